@@ -439,6 +439,11 @@ impl Step {
         }
     }
 
+    /// Lets it wait for other steps.
+    pub(super) fn later(self) -> Self {
+        self.after(Some(Wait::Earlier))
+    }
+
     /// Lets it wait for other steps if `is_early`.
     pub(super) fn later_if(self, is_early: bool) -> Self {
         self.after(is_early.then_some(Wait::Earlier))

@@ -2,7 +2,7 @@
 
 use super::history;
 use super::record::{Record, Signature};
-use fabkube_generate::channel::{Comparison, Current};
+use fabkube_generate::channel::{Comparison, Current, Membership};
 use fabkube_generate::desired::{self, Key, ObjectKey};
 use fabkube_model::diag::Problem;
 use fabkube_model::network::{FabricVersion, names};
@@ -72,15 +72,14 @@ pub struct Inventory {
 impl Inventory {
     /// The namespaces that records name, but the files do not, such as those of removed orgs.
     pub fn former_namespaces(&self, desired: &desired::Desired) -> BTreeSet<&str> {
-        let records = self
-            .records
-            .values()
-            .filter(|_| desired.scope.orgs.is_none());
+        if desired.scope.orgs.is_some() {
+            return BTreeSet::new();
+        }
         let named = desired.named_namespaces();
-        let recorded = records
+        self.records
+            .values()
             .flat_map(|record| &record.namespaces)
-            .map(String::as_str);
-        recorded
+            .map(String::as_str)
             .filter(|name| names::check_namespace(name).is_ok() && !named.contains(name))
             .collect()
     }
@@ -94,11 +93,9 @@ impl Inventory {
         checksum: &str,
     ) -> impl Iterator<Item = &Signature> {
         self.signatures.iter().filter(move |signature| {
-            (
-                &*signature.channel,
-                signature.sequence,
-                &*signature.checksum,
-            ) == (channel, sequence, checksum)
+            signature.channel == channel
+                && signature.sequence == sequence
+                && signature.checksum == checksum
         })
     }
 }
@@ -177,14 +174,36 @@ impl Observed {
         ledgers.get(channel)?.as_ref().ok()
     }
 
+    /// Whether a node has answered that it has no channel at all.
+    pub fn has_no_ledgers(&self, node: &desired::Node) -> bool {
+        self.nodes
+            .get(&node.key)
+            .is_some_and(|found| found.ledgers.as_ref().is_ok_and(BTreeMap::is_empty))
+    }
+
+    /// Whether an orderer says that it does not order a channel.
+    pub fn is_passive(&self, node: &desired::Node, channel: &str) -> bool {
+        self.ledger(node, channel)
+            .is_some_and(|ledger| ledger.is_passive)
+    }
+
+    /// Whether an orderer says that it leads a channel.
+    pub fn leads(&self, node: &desired::Node, channel: &str) -> bool {
+        self.ledger(node, channel)
+            .is_some_and(|ledger| ledger.is_leader == Some(true))
+    }
+
+    /// The members and consenters in a channel's running configuration, if it was read.
+    pub fn membership(&self, channel: &str) -> Option<&Membership> {
+        self.channels.get(channel)?.config.as_ref()?.as_ref().ok()
+    }
+
     /// The network's peers and orderers that the files lack.
     pub fn removed_nodes(&self, desired: &desired::Desired) -> impl Iterator<Item = &Key> {
         let known: BTreeSet<_> = desired.nodes.iter().map(|node| &node.key).collect();
-        let nodes = self
-            .workloads
+        self.workloads
             .iter()
-            .filter(|(_, workload)| workload.is_node && workload.network == desired.name);
-        nodes
+            .filter(|(_, workload)| workload.is_node && workload.network == desired.name)
             .filter(move |(key, _)| !known.contains(key))
             .map(|(key, _)| key)
     }
@@ -307,23 +326,33 @@ pub struct Node {
 }
 
 impl Node {
+    /// A node that has only been asked for its ledgers.
+    pub fn new(ledgers: Fact<BTreeMap<String, Fact<Ledger>>>) -> Self {
+        Self {
+            version: None,
+            ledgers,
+            packages: None,
+            anonymous: None,
+            admin_error: None,
+            unloaded: BTreeMap::new(),
+            details: Vec::new(),
+        }
+    }
+
     /// The errors of all questions to it that have failed.
     pub fn errors(&mut self) -> Vec<&mut fabric_client::Error> {
+        let ledgers = match &mut self.ledgers {
+            Ok(ledgers) => ledgers,
+            Err(error) => return vec![error],
+        };
         let mut errors = Vec::new();
-        match &mut self.ledgers {
-            Err(error) => errors.push(error),
-            Ok(ledgers) => {
-                for ledger in ledgers.values_mut() {
-                    match ledger {
-                        Err(error) => errors.push(error),
-                        Ok(ledger) => errors.extend(
-                            ledger
-                                .chaincodes
-                                .values_mut()
-                                .filter_map(|fact| fact.as_mut().err()),
-                        ),
-                    }
+        for ledger in ledgers.values_mut() {
+            match ledger {
+                Ok(ledger) => {
+                    let answers = ledger.chaincodes.values_mut();
+                    errors.extend(answers.filter_map(|answer| answer.as_mut().err()));
                 }
+                Err(error) => errors.push(error),
             }
         }
         errors
@@ -381,7 +410,7 @@ pub struct Channel {
     /// The highest ledger when the observation began. Nodes had some seconds to reach it.
     pub height: u64,
     /// `None` if no node could be asked.
-    pub config: Option<Fact<fabkube_generate::channel::Membership>>,
+    pub config: Option<Fact<Membership>>,
     /// For a plan: its configuration beside that in the files, or why no update can lead there.
     pub comparison: Option<Result<Compared, Vec<Problem>>>,
     /// The desired chaincodes by name, if a peer could be asked.
@@ -424,8 +453,9 @@ pub struct Chaincode {
 impl Chaincode {
     /// Whether an org has approved the definition in the files as the next one.
     pub fn is_approved_by(&self, msp_id: &str) -> bool {
-        let mut pending = self.pending.iter();
-        pending.any(|definition| definition.approvals.get(msp_id) == Some(&true))
+        self.pending
+            .iter()
+            .any(|definition| definition.approvals.get(msp_id) == Some(&true))
     }
 }
 

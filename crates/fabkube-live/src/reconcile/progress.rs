@@ -130,11 +130,12 @@ impl Progress {
         let ready: BTreeSet<_> = plan.ready().map(Step::id).collect();
         self.refusals.retain(|id, _| ready.contains(id));
         // Records and signatures have the same ID for different content.
-        let counted = plan
+        let counted: BTreeMap<_, _> = plan
             .steps
             .iter()
-            .filter(|step| step.action.kind() != Kind::Note && !step.only_signs());
-        let counted: BTreeMap<_, _> = counted.map(|step| (step.id(), step)).collect();
+            .filter(|step| step.action.kind() != Kind::Note && !step.only_signs())
+            .map(|step| (step.id(), step))
+            .collect();
         self.repeats.retain(|id, _| counted.contains_key(id));
         let (id, _) = self
             .repeats
@@ -155,7 +156,7 @@ impl Progress {
             .managed_workloads()
             .map(|workload| &workload.key.name)
             .collect();
-        // A new pod may run.
+        // A pod that a step is about to replace does not count, because the new one may run.
         for step in &self.plan.steps {
             let kind = step.action.kind();
             // A deletion waits until the pods work.
@@ -165,7 +166,7 @@ impl Progress {
         }
 
         self.faults
-            .retain(|_, fault| now - fault.last_seen < RETRY_LIMIT);
+            .retain(|_, fault| now.saturating_sub(fault.last_seen) < RETRY_LIMIT);
         self.broken.clear();
         let mut new = Vec::new();
         for finding in &findings {
@@ -176,12 +177,12 @@ impl Progress {
                 Cause::NotRunning if !finding.details.is_empty() => (true, TIME_TO_START),
                 _ => continue,
             };
-            let (mut is_new, mut is_broken) = (false, false);
-            for subject in finding
-                .subjects
-                .iter()
-                .filter(|subject| subjects.contains(subject))
-            {
+            let mut is_new = false;
+            let mut is_broken = false;
+            for subject in &finding.subjects {
+                if !subjects.contains(subject) {
+                    continue;
+                }
                 let fault = self
                     .faults
                     .entry((subject.clone(), finding.cause))
@@ -191,10 +192,10 @@ impl Progress {
                         is_reported: false,
                     });
                 fault.last_seen = now;
-                if now - fault.first_seen >= usual {
+                if now.saturating_sub(fault.first_seen) >= usual {
                     is_new |= !std::mem::replace(&mut fault.is_reported, true);
                 }
-                is_broken |= !can_heal && now - fault.first_seen > RETRY_LIMIT;
+                is_broken |= !can_heal && now.saturating_sub(fault.first_seen) > RETRY_LIMIT;
             }
             new.extend(is_new.then(|| finding.clone()));
             self.broken.extend(is_broken.then(|| finding.clone()));
@@ -225,12 +226,13 @@ impl Progress {
 
     /// For how long no step has succeeded.
     pub fn idle(&self, now: Duration) -> Duration {
-        now - self.last_success
+        now.saturating_sub(self.last_success)
     }
 
     /// Whether to give up after a round in which no step has succeeded, and none still runs.
     pub fn gives_up(&self, now: Duration) -> Option<Ending> {
-        let (plan, idle) = (&self.plan, self.idle(now));
+        let plan = &self.plan;
+        let idle = self.idle(now);
         if !self.broken.is_empty() {
             return Some(Ending::Broken(self.broken.clone()));
         }
@@ -238,9 +240,11 @@ impl Progress {
             // The success of another step can remove the cause of a refusal.
             return plan.ready().find_map(|step| {
                 let refusal = self.refusals.get(&step.id())?;
-                (idle.min(now - refusal.since) > RETRY_LIMIT).then(|| Ending::Failed {
-                    step: step.clone().into(),
-                    reason: refusal.reason.clone(),
+                (idle.min(now.saturating_sub(refusal.since)) > RETRY_LIMIT).then(|| {
+                    Ending::Failed {
+                        step: step.clone().into(),
+                        reason: refusal.reason.clone(),
+                    }
                 })
             });
         }
@@ -248,16 +252,18 @@ impl Progress {
         let is_waiting = plan.waits().next().is_some();
         let has_waited = idle > TIME_TO_FIND_OTHERS;
         // Whatever else waits now usually waits for a damaged node.
-        let is_starting =
-            |finding: &Finding| matches!(finding.cause, Cause::NotRunning | Cause::NoAnswer);
-        let is_hopeless = !plan.damage.is_empty() && !self.findings.iter().any(is_starting);
+        let is_starting = self
+            .findings
+            .iter()
+            .any(|finding| matches!(finding.cause, Cause::NotRunning | Cause::NoAnswer));
+        let is_hopeless = !plan.damage.is_empty() && !is_starting;
         if !plan.obstacles.is_empty() && (!is_waiting || has_waited || is_hopeless) {
             return Some(Ending::Refused(plan.clone()));
         }
-        let needs_others = |step: &Step| !step.others.is_empty();
-        let is_up_to_others = match is_waiting {
-            true => has_waited && plan.waits().all(|(step, _)| needs_others(step)),
-            false => plan.steps.iter().any(needs_others),
+        let is_up_to_others = if is_waiting {
+            has_waited && plan.waits().all(|(step, _)| !step.others.is_empty())
+        } else {
+            plan.steps.iter().any(|step| !step.others.is_empty())
         };
         is_up_to_others.then(|| Ending::Others(plan.clone()))
     }
@@ -266,7 +272,7 @@ impl Progress {
     pub fn awaits_restart(&self, now: Duration) -> bool {
         let is_recent = self
             .last_restart
-            .is_some_and(|then| now - then < TIME_TO_REJOIN);
+            .is_some_and(|then| now.saturating_sub(then) < TIME_TO_REJOIN);
         is_recent && self.plan.waits().next().is_some()
     }
 

@@ -3,8 +3,7 @@
 use super::Observed;
 use super::observed::{Ledger, PodState};
 use fabkube_generate::channel::Membership;
-use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::{Channel, Node};
+use fabkube_generate::desired::{Channel, Desired, Node};
 use fabkube_model::network::Role;
 use fabric_client::Error;
 
@@ -57,8 +56,7 @@ impl<'a> Quorum<'a> {
     ) -> Self {
         let has_consenters = membership.is_none_or(|membership| membership.quorum().is_some());
         let own: Vec<_> = desired
-            .members(channel)
-            .filter(|node| node.role == Role::Orderer)
+            .orderers_of(channel)
             .filter(|node| !has_consenters || is_consenter(node, channel, membership))
             .collect();
         let listed = membership.map_or(0, |membership| membership.consenters.len());
@@ -93,13 +91,14 @@ impl<'a> Quorum<'a> {
             .iter()
             .filter_map(|ledger| ledger.active_consenters)
             .max();
-        let knows_leader =
-            |ledger: &&Ledger| ledger.is_leader == Some(true) || ledger.has_leader != Some(false);
+        let knows_leader = reliable
+            .iter()
+            .any(|ledger| ledger.is_leader == Some(true) || ledger.has_leader != Some(false));
         Self {
             size,
             needed,
             up: active.map_or(most, |active| active.clamp(reliable.len(), most)),
-            has_leader: reliable.is_empty() || reliable.iter().any(knows_leader),
+            has_leader: reliable.is_empty() || knows_leader,
             own,
             votes,
         }

@@ -2,6 +2,7 @@
 //! somebody else made. It is kept in the cluster, and contains no secrets.
 
 use fabkube_generate::channel::{Current, Edit, Wanted};
+use fabkube_generate::desired::Desired;
 use fabric_proto::configtx::ConfigSignature;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -124,6 +125,19 @@ impl Record {
         }
     }
 
+    /// Whether it names one of this project's CAs.
+    pub fn is_of(&self, desired: &Desired) -> bool {
+        desired
+            .orgs
+            .iter()
+            .any(|org| !org.authorities.is_disjoint(&self.authorities))
+    }
+
+    /// Whether any value has this digest.
+    pub fn has_digest(&self, digest: &str) -> bool {
+        self.values.values().flatten().any(|known| known == digest)
+    }
+
     /// Compares the digests of a value, and updates its entry. Returns `None` if they are equal.
     /// `before` is the record in the cluster.
     pub fn compare(
@@ -139,7 +153,8 @@ impl Record {
             return None;
         }
 
-        let (running, wanted) = (running.unwrap_or(ABSENT), wanted.unwrap_or(ABSENT));
+        let running = running.unwrap_or(ABSENT);
+        let wanted = wanted.unwrap_or(ABSENT);
         let known = match before {
             None => Vec::new(),
             Some(before) => (before.values.get(&key).cloned()).unwrap_or(vec![ABSENT.to_owned()]),
@@ -152,9 +167,10 @@ impl Record {
             (false, true) => Origin::Channel,
             (false, false) => Origin::Both,
         };
-        match origin {
-            Origin::Channel => drop(self.values.insert(key, known)),
-            _ => self.announce(key, Some(running), Some(wanted)),
+        if origin == Origin::Channel {
+            self.values.insert(key, known);
+        } else {
+            self.announce(key, Some(running), Some(wanted));
         }
         Some(origin)
     }
@@ -182,7 +198,8 @@ mod tests {
 
     /// The origin of the last of several comparisons, each of a running and a wanted value.
     fn origin(history: &[(&str, &str)]) -> Option<Origin> {
-        let (mut before, mut origin) = (None, None);
+        let mut before = None;
+        let mut origin = None;
         for (running, wanted) in history {
             let [running, wanted] =
                 [running, wanted].map(|digest| Some(*digest).filter(|digest| !digest.is_empty()));

@@ -3,10 +3,9 @@
 use super::Index;
 use fabkube_generate::channel::Membership;
 use fabkube_generate::crypto::FormerKeys;
-use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::{Channel, Node, digest};
+use fabkube_generate::desired::{Channel, Desired, Node, Org, digest};
 use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::{FabricVersion, Role};
+use fabkube_model::network::FabricVersion;
 use std::collections::BTreeSet;
 
 /// What a restore has to do besides replacing data.
@@ -49,23 +48,26 @@ impl Index {
         }
 
         let mut fit = Fit::default();
-        for channel in desired.channels.iter().filter(|_| goes_back) {
+        if !goes_back {
+            return Ok(fit);
+        }
+        for channel in &desired.channels {
             self.check_consensus(channel)?;
             self.add_former_keys(desired, channel, former, &mut fit)?;
         }
-        let is_saved = |msp_id, certificate| {
-            let saved = self
-                .records
-                .iter()
-                .filter_map(|record| record.revoked.get(msp_id));
-            saved.flatten().any(|other| other == certificate)
-        };
-        let lacks_revocations = desired
-            .orgs
-            .iter()
-            .any(|org| org.revoked.iter().any(|name| !is_saved(&org.msp_id, name)));
-        fit.accepts_old_keys = !fit.former_keys.is_empty() || goes_back && lacks_revocations;
+        let has_revocations = desired.orgs.iter().all(|org| self.has_revocations_of(org));
+        fit.accepts_old_keys = !fit.former_keys.is_empty() || !has_revocations;
         Ok(fit)
+    }
+
+    fn has_revocations_of(&self, org: &Org) -> bool {
+        let saved: BTreeSet<_> = self
+            .records
+            .iter()
+            .filter_map(|record| record.revoked.get(&org.msp_id))
+            .flatten()
+            .collect();
+        org.revoked.iter().all(|name| saved.contains(name))
     }
 
     fn membership(&self, channel: &str) -> Option<Membership> {
@@ -83,13 +85,13 @@ impl Index {
         };
         // A channel without consenters in the files can inherit them.
         let has_gained_consenters = saved.quorum().is_none() && !channel.consenters.is_empty();
-        match saved.is_bft() != channel.is_bft || has_gained_consenters {
-            true => Err(self.needs_its_files(&format!(
+        if saved.is_bft() != channel.is_bft || has_gained_consenters {
+            return Err(self.needs_its_files(&format!(
                 "has `{}` with the consensus type `{}`, unlike your files",
                 channel.name, saved.consensus
-            ))),
-            false => Ok(()),
+            )));
         }
+        Ok(())
     }
 
     /// The digests of the TLS keys of a channel's consenters, and how many of them make a quorum.
@@ -102,11 +104,12 @@ impl Index {
             .records
             .iter()
             .find(|record| record.channel == channel)?;
-        let keys = record
+        let keys: BTreeSet<_> = record
             .orderers
             .iter()
-            .filter_map(|name| record.keys.get(name)?.split(' ').next());
-        let keys: BTreeSet<_> = keys.map(str::to_owned).collect();
+            .filter_map(|name| record.keys.get(name)?.split(' ').next())
+            .map(str::to_owned)
+            .collect();
         let needed = keys.len() / 2 + 1;
         (!keys.is_empty()).then_some((keys, needed))
     }
@@ -123,17 +126,15 @@ impl Index {
         };
         let is_saved = |key: &str| keys.contains(&digest(key.as_bytes()));
         let mut votes = 0;
-        for orderer in desired
-            .members(channel)
-            .filter(|node| node.role == Role::Orderer)
-        {
+        for orderer in desired.orderers_of(channel) {
             let is_current = orderer.tls_key.as_deref().is_some_and(is_saved);
             let old = former
                 .iter()
                 .find(|keys| keys.holder == orderer.common_name && is_saved(keys.tls_key()));
             votes += usize::from(is_current || old.is_some());
-            fit.former_keys
-                .extend(old.filter(|_| !is_current).map(|keys| (orderer, keys)));
+            if !is_current && let Some(keys) = old {
+                fit.former_keys.push((orderer, keys));
+            }
         }
         // `targets` refuses the orderers of other companies.
         if votes >= needed || channel.has_other_consenters {

@@ -6,7 +6,6 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use fabkube_generate::crypto::BackupKey;
 use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::Org;
 use fabkube_model::diag::{Code, Problem};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -125,18 +124,20 @@ impl IndexFile {
 
     /// Its content. Nothing is decrypted before it is authenticated.
     pub fn open(&self, name: &str, key: Option<&BackupKey>) -> Result<Index, Problem> {
-        let decrypted = || {
-            let file = BASE64_STANDARD.decode(self.index.as_str()?).ok()?;
-            let mut json = Vec::new();
-            key?.decrypt(&file).ok()?.read_to_end(&mut json).ok()?;
-            Some(json)
-        };
         self.authenticate(name, key)?;
-        let index = decrypted().and_then(|json| serde_json::from_slice(&json).ok());
+        let json = self.decrypt(key);
+        let index = json.and_then(|json| serde_json::from_slice(&json).ok());
         Ok(Index {
             name: name.to_owned(),
             ..index.ok_or_else(|| Index::unusable(name, "has a damaged index"))?
         })
+    }
+
+    fn decrypt(&self, key: Option<&BackupKey>) -> Option<Vec<u8>> {
+        let file = BASE64_STANDARD.decode(self.index.as_str()?).ok()?;
+        let mut json = Vec::new();
+        key?.decrypt(&file).ok()?.read_to_end(&mut json).ok()?;
+        Some(json)
     }
 }
 
@@ -152,7 +153,7 @@ impl Volume {
 impl Index {
     /// A backup without volumes and records.
     pub fn new(name: &str, desired: &Desired, created: i64) -> Self {
-        let orgs = desired.orgs.iter().filter(|org| desired.manages(&org.name));
+        let orgs = desired.managed_orgs();
         let blocks = desired.channels.iter().filter_map(|channel| {
             Some((
                 channel.name.clone(),
@@ -176,14 +177,12 @@ impl Index {
 
     /// Notes what the files must fit at a restore.
     pub fn describe(&mut self, desired: &Desired, observed: &Observed) {
-        let nodes = desired
-            .nodes
-            .iter()
-            .filter(|node| desired.manages(&node.org));
-        let versions = nodes.filter_map(|node| observed.version(node));
+        let versions = desired
+            .managed_nodes()
+            .filter_map(|node| observed.version(node));
         self.fabric_version = Some(versions.max().unwrap_or(desired.version).to_string());
         let channels = observed.channels.iter().filter_map(|(name, found)| {
-            let membership = found.config.as_ref()?.as_ref().ok()?;
+            let membership = observed.membership(name)?;
             let saved = SavedChannel {
                 height: found.height,
                 consensus: membership.consensus.clone(),
@@ -217,16 +216,16 @@ impl Index {
 
     /// Refuses a backup whose ledgers the project's nodes could not use.
     pub fn check_network(&self, desired: &Desired) -> Result<(), Problem> {
-        let shared = desired
+        let shared: Vec<_> = desired
             .orgs
             .iter()
-            .filter_map(|org| Some((org, self.authorities.get(&org.name)?)));
-        let shared: Vec<_> = shared.collect();
-        let is_foreign = |(org, saved): &(&Org, &BTreeSet<String>)| {
+            .filter_map(|org| Some((org, self.authorities.get(&org.name)?)))
+            .collect();
+        let has_other_cas = shared.iter().any(|(org, saved)| {
             let mut own = org.authorities.iter().chain(org.former.keys());
             !own.any(|ca| saved.contains(ca))
-        };
-        if shared.is_empty() || shared.iter().any(is_foreign) {
+        });
+        if shared.is_empty() || has_other_cas {
             return Err(Self::unusable(
                 &self.name,
                 "is from another network, whose CAs have other keys",
@@ -242,16 +241,13 @@ impl Index {
             ));
         }
         let own = Self::new("", desired, 0).blocks;
-        match self
-            .blocks
-            .iter()
-            .find(|(name, hash)| own.get(*name).is_some_and(|own| own != *hash))
-        {
-            Some((name, _)) => Err(Self::unusable(
-                &self.name,
-                &format!("has another genesis block of `{name}` than your `channel-artifacts`"),
-            )),
-            None => Ok(()),
+        for (name, hash) in &self.blocks {
+            if own.get(name).is_some_and(|own| own != hash) {
+                let reason =
+                    format!("has another genesis block of `{name}` than your `channel-artifacts`");
+                return Err(Self::unusable(&self.name, &reason));
+            }
         }
+        Ok(())
     }
 }

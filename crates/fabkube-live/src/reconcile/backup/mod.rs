@@ -14,9 +14,8 @@ pub use fit::Fit;
 pub use index::{Index, IndexFile, Part, SavedChannel, Volume};
 
 use super::Observed;
-use super::observed::{PodState, Runnable};
-use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::{Channel, Key, Node, Workload};
+use super::observed::{Ledger, PodState, Runnable};
+use fabkube_generate::desired::{Desired, Node, Workload};
 use fabkube_model::diag::{Code, Problem, first};
 use fabkube_model::network::names;
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,26 +26,20 @@ pub type Heights = BTreeMap<String, u64>;
 /// One orderer's data works for all only if all have the same channels.
 pub fn check_orderers(desired: &Desired) -> Result<(), Problem> {
     let all: Vec<_> = desired.orderers().collect();
-    let managed = all
-        .iter()
-        .filter(|orderer| desired.manages(&orderer.org))
-        .count();
-    let message = match all
-        .iter()
-        .find(|orderer| orderer.channels != all[0].channels)
-    {
-        _ if managed == 0 => return Ok(()),
-        _ if desired.scope.orgs.is_some() => {
-            "orderers can only be saved and restored with the whole network".to_owned()
-        }
-        Some(other) => format!(
+    if !all.iter().any(|orderer| desired.manages(&orderer.org)) {
+        return Ok(());
+    }
+    let message = if desired.scope.orgs.is_some() {
+        "orderers can only be saved and restored with the whole network".to_owned()
+    } else if let Some(other) = all.iter().find(|node| node.channels != all[0].channels) {
+        format!(
             "all orderers would get the same data, but `{}` and `{}` have different channels",
             all[0].key, other.key
-        ),
-        None if candidates(desired).next().is_none() => {
-            "no orderer is a consenter of every channel".to_owned()
-        }
-        None => return Ok(()),
+        )
+    } else if candidates(desired).next().is_none() {
+        "no orderer is a consenter of every channel".to_owned()
+    } else {
+        return Ok(());
     };
     let help = "select an organization with peers: `--org ORG`; its peers fetch newer blocks from \
                 the orderers";
@@ -82,8 +75,9 @@ pub fn saved_last(desired: &Desired) -> Vec<&Workload> {
 
 /// The highest ledger of each channel.
 pub fn heights(observed: &Observed) -> Heights {
-    let channels = observed.channels.iter();
-    channels
+    observed
+        .channels
+        .iter()
         .map(|(name, channel)| (name.clone(), channel.height))
         .collect()
 }
@@ -98,21 +92,16 @@ pub fn saved_orderer<'a>(
     if candidates(desired).next().is_none() {
         return Ok(None);
     }
-    let ledgers = |node: &'a Node| {
-        node.channels
-            .iter()
-            .map(move |name| (name, observed.ledger(node, name)))
-    };
     let complete = candidates(desired).filter(|node| {
-        ledgers(node).all(|(name, ledger)| {
-            ledger
+        node.channels.iter().all(|name| {
+            observed
+                .ledger(node, name)
                 .is_some_and(|ledger| !ledger.is_passive && Some(&ledger.height) >= goal.get(name))
         })
     });
-    let best = complete.min_by_key(|node| {
-        ledgers(node).any(|(_, ledger)| ledger.is_some_and(|ledger| ledger.is_leader == Some(true)))
-    });
-    let best = best.ok_or("no orderer is known to have all blocks")?;
+    let best = complete
+        .min_by_key(|node| node.channels.iter().any(|name| observed.leads(node, name)))
+        .ok_or("no orderer is known to have all blocks")?;
     Ok(desired
         .workloads
         .iter()
@@ -131,25 +120,13 @@ pub fn wait_to_stop(desired: &Desired, observed: &Observed, before: &Observed) -
             return Some(format!("{}: the pod is not ready", set.key));
         }
     }
-    for node in desired
-        .nodes
-        .iter()
-        .filter(|node| desired.manages(&node.org))
-    {
+    for node in desired.managed_nodes() {
         for channel in &node.channels {
             let Some(old) = before.ledger(node, channel) else {
                 continue;
             };
-            let is_back = observed.ledger(node, channel).is_some_and(|new| {
-                let runs = |name| new.chaincodes.get(name) == Some(&Ok(Runnable::Yes));
-                new.height >= old.height
-                    && (new.has_leader != Some(false) || old.has_leader == Some(false))
-                    && old
-                        .chaincodes
-                        .iter()
-                        .all(|(name, runnable)| *runnable != Ok(Runnable::Yes) || runs(name))
-            });
-            if !is_back {
+            let new = observed.ledger(node, channel);
+            if !new.is_some_and(|new| has_recovered(old, new)) {
                 return Some(format!("{}: does not serve `{channel}` yet", node.key));
             }
         }
@@ -157,25 +134,33 @@ pub fn wait_to_stop(desired: &Desired, observed: &Observed, before: &Observed) -
     None
 }
 
+/// Whether a node serves a channel as well as it did before it stopped.
+fn has_recovered(old: &Ledger, new: &Ledger) -> bool {
+    let runs_chaincodes = old
+        .chaincodes
+        .iter()
+        .filter(|(_, runnable)| **runnable == Ok(Runnable::Yes))
+        .all(|(name, runnable)| new.chaincodes.get(name) == Some(runnable));
+    let has_lost_leader = new.has_leader == Some(false) && old.has_leader != Some(false);
+    new.height >= old.height && !has_lost_leader && runs_chaincodes
+}
+
 /// The orderers that may use the Raft log of each channel, by their names. The logs of BFT belong
 /// to one node, which tolerates their loss.
 pub fn log_users(desired: &Desired, observed: &Observed) -> BTreeMap<String, BTreeSet<String>> {
-    let users = |channel: &Channel| {
-        let found = observed.channels.get(&channel.name);
-        let running = found.and_then(|found| found.config.as_ref()?.as_ref().ok());
+    let mut all = BTreeMap::new();
+    for channel in &desired.channels {
+        let running = observed.membership(&channel.name);
         let users = desired
             .orderers()
             .filter(|node| match (running, &node.tls_key) {
                 (Some(running), Some(key)) => running.is_raft() && running.consenters.contains(key),
                 _ => !channel.is_bft && desired.is_consenter(node, channel),
-            });
-        users.map(|node| node.key.name.clone()).collect()
-    };
-    desired
-        .channels
-        .iter()
-        .map(|channel| (channel.name.clone(), users(channel)))
-        .collect()
+            })
+            .map(|node| node.key.name.clone());
+        all.insert(channel.name.clone(), users.collect());
+    }
+    all
 }
 
 /// A StatefulSet whose volumes a restore replaces.
@@ -202,17 +187,23 @@ fn has_orderers(desired: &Desired, index: &Index) -> bool {
 
 /// The nodes that were added after a backup, and that the files lack because they are of its time.
 pub fn later_nodes(desired: &Desired, observed: &Observed, index: &Index) -> Vec<Workload> {
-    let is_later = |key: &&Key| {
-        let mut records = index.records.iter();
-        !index.records.is_empty() && records.all(|record| !record.nodes.contains(&key.name))
-    };
-    let nodes = observed.removed_nodes(desired).filter(is_later);
-    let workload = |key: &Key| Workload {
-        key: key.clone(),
-        stateful_pods: 1,
-        ..Workload::default()
-    };
-    nodes.map(workload).collect()
+    if index.records.is_empty() {
+        return Vec::new();
+    }
+    let saved: BTreeSet<_> = index
+        .records
+        .iter()
+        .flat_map(|record| &record.nodes)
+        .collect();
+    observed
+        .removed_nodes(desired)
+        .filter(|key| !saved.contains(&key.name))
+        .map(|key| Workload {
+            key: key.clone(),
+            stateful_pods: 1,
+            ..Workload::default()
+        })
+        .collect()
 }
 
 /// What a restore replaces, or why it must not. If the orderers go back, nodes that the backup
@@ -246,7 +237,7 @@ pub fn targets<'a>(
     let sets = desired
         .stateful_sets()
         .filter(|set| index.has(set) || goes_back && set.component != names::CA)
-        .chain(later.iter().filter(|_| goes_back));
+        .chain(if goes_back { later } else { &[] });
     let targets: Vec<_> = sets
         .map(|set| {
             let logs = index
@@ -259,10 +250,10 @@ pub fn targets<'a>(
             }
         })
         .collect();
-    match targets.is_empty() {
-        true => Err(Index::unusable(&index.name, "has none of these nodes")),
-        false => Ok(targets),
+    if targets.is_empty() {
+        return Err(Index::unusable(&index.name, "has none of these nodes"));
     }
+    Ok(targets)
 }
 
 /// A node that the files lack would keep the blocks that all others forget.
@@ -271,8 +262,10 @@ pub fn check_other_nodes(
     observed: &Observed,
     targets: &[Target<'_>],
 ) -> Result<(), Problem> {
-    let is_left = |key: &&Key| targets.iter().all(|target| target.set.key != **key);
-    let others: Vec<_> = observed.removed_nodes(desired).filter(is_left).collect();
+    let others: Vec<_> = observed
+        .removed_nodes(desired)
+        .filter(|key| targets.iter().all(|target| target.set.key != **key))
+        .collect();
     if others.is_empty() || !goes_back(targets) {
         return Ok(());
     }

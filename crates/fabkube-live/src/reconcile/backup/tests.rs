@@ -1,5 +1,6 @@
 use super::*;
 use crate::reconcile::plan::tests::Case;
+use crate::reconcile::record::Record;
 
 /// A running network, and a backup of all its nodes.
 fn saved() -> (Case, Index) {
@@ -88,7 +89,8 @@ fn orderers_are_not_restored_without_those_of_other_companies() {
 #[test]
 fn a_backup_of_another_network_is_refused() {
     let (case, index) = saved();
-    let (mut keys, mut blocks) = (index.clone(), index);
+    let mut keys = index.clone();
+    let mut blocks = index;
     keys.authorities
         .values_mut()
         .for_each(|authorities| *authorities = ["other".into()].into());
@@ -107,12 +109,13 @@ fn restore_refuses_to_leave_nodes_ahead_of_the_orderers() {
     let removed = case.desired.nodes.pop().unwrap();
     case.desired.workloads.pop();
     let found = case.observed.workloads.get_mut(&removed.key).unwrap();
-    (found.is_node, found.network) = (true, case.desired.name.clone());
+    found.is_node = true;
+    found.network = case.desired.name.clone();
     let targets = targets(&case.desired, &index, &[]).unwrap();
     assert!(check_other_nodes(&case.desired, &case.observed, &targets).is_err());
 
     // One that was added after the backup starts empty.
-    index.records.push(Default::default());
+    index.records.push(Record::default());
     let later = later_nodes(&case.desired, &case.observed, &index);
     let targets = super::targets(&case.desired, &index, &later).unwrap();
     assert!(check_other_nodes(&case.desired, &case.observed, &targets).is_ok());

@@ -5,8 +5,8 @@ use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::quorum::Quorum;
-use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::{Channel, CouchDb, Node};
+use fabkube_generate::channel::Membership;
+use fabkube_generate::desired::{Channel, CouchDb, Desired, Node};
 use fabkube_model::diag::{Code, Problem, first};
 use fabkube_model::network::Role;
 
@@ -64,15 +64,11 @@ pub fn cures<'a>(
     done: &[Cure<'_>],
 ) -> Result<Vec<Cure<'a>>, Problem> {
     let mut cures: Vec<Cure<'a>> = Vec::new();
-    for node in desired
-        .nodes
-        .iter()
-        .filter(|node| desired.manages(&node.org))
-    {
-        let of_node = damage.iter().filter_map(|damage| match damage {
-            Damage::Node { fault, .. } if damage.is_of(&node.key) => fault.depth(),
-            _ => None,
-        });
+    for node in desired.managed_nodes() {
+        let of_node = damage
+            .iter()
+            .filter(|damage| damage.is_of(&node.key))
+            .filter_map(|damage| damage.fault()?.depth());
         let Some(depth) = of_node.max() else { continue };
         let had = done
             .iter()
@@ -99,22 +95,22 @@ pub fn cures<'a>(
     }
 
     // The nodes come first: one of them may have more blocks than the survivor.
-    for channel in desired
-        .channels
-        .iter()
-        .filter(|_| cures.is_empty())
-        .collect::<Vec<_>>()
-    {
+    if !cures.is_empty() {
+        return Ok(cures);
+    }
+    for channel in &desired.channels {
         let survivor = damage.iter().find_map(|damage| match damage {
             Damage::LostQuorum { survivor, .. } if damage.stops(&channel.name) => survivor.as_ref(),
             _ => None,
         });
         let name = &channel.name;
-        let is_done = |cure: &Cure<'_>| matches!(cure, Cure::Rescue(had) if had.channel == name);
+        let is_done = done
+            .iter()
+            .any(|cure| matches!(cure, Cure::Rescue(had) if had.channel == name));
         if let Some(survivor) = desired
             .members(channel)
             .find(|node| Some(&node.key) == survivor)
-            && !done.iter().any(is_done)
+            && !is_done
         {
             cures.push(Cure::Rescue(rescue(desired, observed, channel, survivor)?));
         }
@@ -124,29 +120,31 @@ pub fn cures<'a>(
 
 /// An orderer's own files may be too damaged to show which blocks only it has. The peers show it.
 fn check_spare(desired: &Desired, observed: &Observed, node: &Node) -> Result<(), Problem> {
-    let is_needed = |channel: &&Channel| {
-        let others = desired
-            .members(channel)
-            .filter(|other| other.role == Role::Orderer && other.key != node.key);
-        let kept = others
-            .filter_map(|other| Some(observed.ledger(other, &channel.name)?.height))
+    if node.role != Role::Orderer {
+        return Ok(());
+    }
+    for channel in &desired.channels {
+        let name = &channel.name;
+        if !node.channels.contains(name) || channel.has_other_consenters {
+            continue;
+        }
+        let kept = desired
+            .orderers_of(channel)
+            .filter(|other| other.key != node.key)
+            .filter_map(|other| Some(observed.ledger(other, name)?.height))
             .max();
-        let height = observed
-            .channels
-            .get(&channel.name)
-            .map(|found| found.height);
-        node.role == Role::Orderer
-            && node.channels.contains(&channel.name)
-            && !channel.has_other_consenters
-            && (kept.is_none() || kept < height)
-    };
-    desired.channels.iter().find(is_needed).map_or(Ok(()), |channel| {
-        let message = format!("`{}` cannot be emptied, because no other \
-                               orderer has all blocks of `{}`", node.key, channel.name);
-        let help = "if other orderers are down, start them, and run this command again; otherwise \
-                    restore a backup (`fabkube explain damage`)";
-        Err(Problem::new(Code::FK0927, message).help(help))
-    })
+        let height = observed.channels.get(name).map(|found| found.height);
+        if kept.is_none() || kept < height {
+            let message = format!(
+                "`{}` cannot be emptied, because no other orderer has all blocks of `{name}`",
+                node.key
+            );
+            let help = "if other orderers are down, start them, and run this command again; \
+                        otherwise restore a backup (`fabkube explain damage`)";
+            return Err(Problem::new(Code::FK0927, message).help(help));
+        }
+    }
+    Ok(())
 }
 
 fn rescue<'a>(
@@ -156,12 +154,10 @@ fn rescue<'a>(
     survivor: &'a Node,
 ) -> Result<Rescue<'a>, Problem> {
     let name = &channel.name;
-    let is_unknown = |node: &&Node| {
-        observed.ledger(node, name).is_none() && !is_empty(desired, observed, node, name)
-    };
     let unknown: Vec<_> = desired
         .members(channel)
-        .filter(is_unknown)
+        .filter(|node| observed.ledger(node, name).is_none())
+        .filter(|node| !is_empty(desired, observed, node, name))
         .map(|node| &node.key.name)
         .collect();
     if !unknown.is_empty() {
@@ -174,8 +170,7 @@ fn rescue<'a>(
         return Err(Problem::new(Code::FK0927, message).help(help));
     }
 
-    let found = observed.channels.get(name);
-    let membership = found.and_then(|found| found.config.as_ref()?.as_ref().ok());
+    let membership = observed.membership(name);
     let mut others = Quorum::new(desired, observed, channel, membership).own;
     if !others.iter().all(|node| desired.manages(&node.org)) {
         let message = format!("the repair of `{name}` changes the orderers of other organizations");
@@ -186,7 +181,7 @@ fn rescue<'a>(
         channel: name,
         survivor,
         others,
-        is_raft: membership.is_some_and(|membership| membership.is_raft()),
+        is_raft: membership.is_some_and(Membership::is_raft),
     })
 }
 
@@ -201,16 +196,16 @@ impl<'a> Cure<'a> {
 
     /// What it does and what it loses, as a step of a plan.
     pub fn step(&self, desired: &Desired) -> Step {
-        let step = |effect, title: &str, subject: &String| {
-            Step::new(Action::Prepare, effect, title, subject)
-        };
+        let node = self.nodes()[0];
         let mut step = match self {
-            Self::Rebuild(node) => step(Effect::Change, "rebuild databases", &node.key.name)
-                .because(
+            Self::Rebuild(_) => {
+                let title = "rebuild databases";
+                Step::new(Action::Prepare, Effect::Change, title, &node.key).because(
                     "from its own blocks; nothing is lost, and it serves no clients meanwhile",
-                ),
-            Self::Empty(node) => {
-                let step = step(Effect::Remove, "empty", &node.key.name).because(
+                )
+            }
+            Self::Empty(_) => {
+                let step = Step::new(Action::Prepare, Effect::Remove, "empty", &node.key).because(
                     "it fetches all blocks again; fabkube first checks that an orderer has them",
                 );
                 match node.role {
@@ -220,24 +215,16 @@ impl<'a> Cure<'a> {
                     Role::Orderer => step,
                 }
             }
-            Self::Rescue(Rescue {
-                channel,
-                survivor,
-                others,
-                ..
-            }) => Step {
-                interrupts: true,
-                ..step(
-                    Effect::Change,
-                    &format!("copy `{channel}` from {}", survivor.key),
-                    &first(usize::MAX, others.iter().map(|node| &node.key.name)),
-                )
-                .because(
+            Self::Rescue(rescue) => {
+                let title = format!("copy `{}` from {}", rescue.channel, rescue.survivor.key);
+                let others = first(usize::MAX, rescue.others.iter().map(|node| &node.key.name));
+                let mut step = Step::new(Action::Prepare, Effect::Change, title, &others);
+                step.interrupts = true;
+                step.because(
                     "it has every block that your peers have; these orderers all stop meanwhile",
                 )
-            },
+            }
         };
-        let node = self.nodes()[0];
         let mut shared = desired
             .channels
             .iter()

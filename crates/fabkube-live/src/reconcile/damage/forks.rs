@@ -3,8 +3,7 @@
 use super::{Damage, Fault};
 use crate::reconcile::Observed;
 use crate::reconcile::observed::Ledger;
-use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::{Channel, Node};
+use fabkube_generate::desired::{Channel, Desired, Node};
 use fabkube_model::network::Role;
 use fabric_proto::BlockHashes;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,9 +11,11 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A node with its ledger.
 type Witness<'a> = (&'a Node, &'a Ledger);
 
-/// The result of a comparison.
-#[derive(Default)]
-struct Forks {
+/// A comparison of the ledgers of one channel.
+struct Forks<'a> {
+    channel: &'a str,
+    /// The nodes that have not been found wrong so far.
+    trusted: Vec<Witness<'a>>,
     damage: Vec<Damage>,
     /// See [`has_other_values`].
     other_values: Option<u64>,
@@ -32,128 +33,130 @@ pub fn has_other_values(desired: &Desired, observed: &Observed, channel: &Channe
     compare(desired, observed, channel).other_values
 }
 
-fn compare(desired: &Desired, observed: &Observed, channel: &Channel) -> Forks {
-    let name = &channel.name;
-    let members = desired.members(channel);
-    let mut left: Vec<Witness<'_>> = members
-        .filter_map(|node| Some((node, observed.ledger(node, name)?)))
+fn compare<'a>(desired: &'a Desired, observed: &'a Observed, channel: &'a Channel) -> Forks<'a> {
+    let trusted: Vec<_> = desired
+        .members(channel)
+        .filter_map(|node| Some((node, observed.ledger(node, &channel.name)?)))
         .collect();
-    let numbers: BTreeSet<_> = left
+    let numbers: BTreeSet<_> = trusted
         .iter()
         .flat_map(|(_, ledger)| ledger.blocks.keys().copied())
         .collect();
-
-    let mut forks = Forks::default();
-    let mut blame = |left: &mut Vec<Witness<'_>>, wrong: &[&Node], fault: Fault| {
-        left.retain(|(node, _)| wrong.iter().all(|other| other.key != node.key));
-        forks.damage.extend(wrong.iter().map(|node| Damage::Node {
-            node: node.key.clone(),
-            fault: fault.clone(),
-            details: Vec::new(),
-        }));
+    let mut forks = Forks {
+        channel: &channel.name,
+        trusted,
+        damage: Vec::new(),
+        other_values: None,
     };
+
     for &block in &numbers {
-        let has = |side: &[&Node], role| side.iter().any(|node| node.role == role);
-        // Clients have been told what the peers have, so these count more than orderers alone.
-        let (right, wrong) = sides(
-            &left,
+        let channel = channel.name.clone();
+        // Clients have been told what the peers have, so peers count more than orderers.
+        let (right, wrong) = forks.sides(
             block,
             |hashes| &hashes.header,
             |_, side| (has(side, Role::Peer), has(side, Role::Orderer), side.len()),
         );
         if has(&wrong, Role::Orderer) && !has(&right, Role::Orderer) {
             forks.damage.push(Damage::LostBlocks {
-                channel: name.clone(),
+                channel,
                 first: block,
                 last: *numbers.last().unwrap_or(&block),
                 are_replaced: true,
             });
             return forks;
         }
-        let channel = name.clone();
-        blame(&mut left, &wrong, Fault::OtherBlocks { channel, block });
+        forks.blame(&wrong, &Fault::OtherBlocks { channel, block });
     }
 
-    left.retain(|(node, _)| node.role == Role::Peer);
+    forks.trusted.retain(|(node, _)| node.role == Role::Peer);
     for &block in &numbers {
-        let fault = Fault::OtherState {
-            channel: name.clone(),
-            block,
-        };
-        // A wrong state usually makes valid transactions look like conflicts, and is usually that
-        // of a minority. But several peers can have had the same accident.
-        let valid = |codes: &[u8]| codes.iter().filter(|code| **code == 0).count();
-        let (right, wrong) = sides(
-            &left,
-            block,
-            |hashes| &hashes.codes,
-            |codes, side| (side.len(), valid(codes)),
-        );
-        let (lenient, _) = sides(
-            &left,
-            block,
-            |hashes| &hashes.codes,
-            |codes, side| (valid(codes), side.len()),
-        );
-        if lenient.first().map(|node| &node.key) == right.first().map(|node| &node.key) {
-            blame(&mut left, &wrong, fault.clone());
-        } else {
-            let channel = name.clone();
-            blame(
-                &mut left,
-                &[right, wrong].concat(),
-                Fault::Disputed { channel, block },
-            );
-        }
-
-        let commit_hashes = |block| {
-            sides(
-                &left,
-                block,
-                |hashes| &hashes.commit_hash,
-                |_, side| side.len(),
-            )
-        };
-        let (_, wrong) = commit_hashes(block);
-        if wrong.is_empty() || forks.other_values.is_some() {
-            continue;
-        }
-        let has_previous = |(_, ledger): &Witness<'_>| {
-            !ledger.blocks.contains_key(&block)
-                || ledger.blocks.contains_key(&block.wrapping_sub(1))
-        };
-        match left.iter().all(has_previous) {
-            true => forks.other_values = Some(block),
-            false => blame(&mut left, &wrong, fault),
-        }
+        forks.compare_validation_codes(block);
+        forks.compare_commit_hashes(block);
     }
     forks
 }
 
-/// Groups nodes by a part of one block, and returns the group with the highest rank, and all other
-/// nodes. A node without that part is in neither.
-fn sides<'a, R: Ord>(
-    witnesses: &[Witness<'a>],
-    block: u64,
-    part: impl Fn(&BlockHashes) -> &Vec<u8>,
-    rank: impl Fn(&[u8], &[&Node]) -> R,
-) -> (Vec<&'a Node>, Vec<&'a Node>) {
-    let mut groups = BTreeMap::<_, Vec<_>>::new();
-    for (node, ledger) in witnesses {
-        if let Some(part) = ledger
-            .blocks
-            .get(&block)
-            .map(&part)
-            .filter(|part| !part.is_empty())
-        {
-            groups.entry(part).or_default().push(*node);
+fn has(side: &[&Node], role: Role) -> bool {
+    side.iter().any(|node| node.role == role)
+}
+
+#[expect(clippy::naive_bytecount, reason = "a block has few transactions")]
+fn count_valid(codes: &[u8]) -> usize {
+    codes.iter().filter(|code| **code == 0).count()
+}
+
+impl<'a> Forks<'a> {
+    /// A wrong state usually makes valid transactions look like conflicts, and is usually that of a
+    /// minority. But several peers can have had the same accident, so both signs must agree.
+    fn compare_validation_codes(&mut self, block: u64) {
+        let (majority, others) = self.sides(
+            block,
+            |hashes| &hashes.codes,
+            |codes, side| (side.len(), count_valid(codes)),
+        );
+        let (lenient, _) = self.sides(
+            block,
+            |hashes| &hashes.codes,
+            |codes, side| (count_valid(codes), side.len()),
+        );
+        let channel = self.channel.to_owned();
+        if lenient.first().map(|node| &node.key) == majority.first().map(|node| &node.key) {
+            self.blame(&others, &Fault::OtherState { channel, block });
+        } else {
+            let all = [majority, others].concat();
+            self.blame(&all, &Fault::Disputed { channel, block });
         }
     }
-    let mut groups: Vec<_> = groups.into_iter().collect();
-    groups.sort_by_key(|(part, side)| rank(part, side));
-    let right = groups.pop().map(|(_, side)| side).unwrap_or_default();
-    (
-        right,
-        groups.into_iter().flat_map(|(_, side)| side).collect(),
-    )
+
+    fn compare_commit_hashes(&mut self, block: u64) {
+        let (_, wrong) = self.sides(block, |hashes| &hashes.commit_hash, |_, side| side.len());
+        if wrong.is_empty() || self.other_values.is_some() {
+            return;
+        }
+        let begins_here = self.trusted.iter().all(|(_, ledger)| {
+            !ledger.blocks.contains_key(&block)
+                || ledger.blocks.contains_key(&block.wrapping_sub(1))
+        });
+        if begins_here {
+            self.other_values = Some(block);
+        } else {
+            let channel = self.channel.to_owned();
+            self.blame(&wrong, &Fault::OtherState { channel, block });
+        }
+    }
+
+    fn blame(&mut self, wrong: &[&Node], fault: &Fault) {
+        for node in wrong {
+            self.trusted.retain(|(other, _)| other.key != node.key);
+            self.damage.push(Damage::Node {
+                node: node.key.clone(),
+                fault: fault.clone(),
+                details: Vec::new(),
+            });
+        }
+    }
+
+    /// Groups nodes by a part of one block, and returns the group with the highest rank, and all
+    /// other nodes. A node without that part is in neither.
+    fn sides<R: Ord>(
+        &self,
+        block: u64,
+        part: impl Fn(&BlockHashes) -> &Vec<u8>,
+        rank: impl Fn(&[u8], &[&Node]) -> R,
+    ) -> (Vec<&'a Node>, Vec<&'a Node>) {
+        let mut groups = BTreeMap::<_, Vec<_>>::new();
+        for (node, ledger) in &self.trusted {
+            if let Some(part) = ledger.blocks.get(&block).map(&part)
+                && !part.is_empty()
+            {
+                groups.entry(part).or_default().push(*node);
+            }
+        }
+        let mut groups: Vec<_> = groups.into_iter().collect();
+        groups.sort_by_key(|(part, side)| rank(part, side));
+        let right = groups.pop().map(|(_, side)| side).unwrap_or_default();
+        let wrong = groups.into_iter().flat_map(|(_, side)| side).collect();
+        (right, wrong)
+    }
 }

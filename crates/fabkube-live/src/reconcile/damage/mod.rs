@@ -13,8 +13,7 @@ use super::Observed;
 use super::observed::PodState;
 use super::quorum::Quorum;
 use super::status::Commands;
-use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::{Channel, Key, Node};
+use fabkube_generate::desired::{Channel, Desired, Key, Node};
 use fabkube_model::diag::{Code, Problem, first};
 use fabkube_model::network::Role;
 use fabric_client::Symptom;
@@ -86,16 +85,7 @@ pub fn diagnose(desired: &Desired, observed: &Observed) -> Vec<Damage> {
     for channel in &desired.channels {
         let forks = forks::find(desired, observed, channel);
         // Heights mean nothing if the blocks differ.
-        let has_same_blocks = |fork: &Damage| {
-            matches!(
-                fork,
-                Damage::Node {
-                    fault: Fault::OtherState { .. } | Fault::Disputed { .. },
-                    ..
-                }
-            )
-        };
-        if forks.iter().all(has_same_blocks) {
+        if forks.iter().all(Damage::is_only_of_state) {
             all.extend(of_ordering(desired, observed, channel));
         }
         all.extend(forks);
@@ -141,12 +131,15 @@ fn of_node(desired: &Desired, observed: &Observed, node: &Node) -> Option<Damage
         return Some(damage(Fault::Database, &[error.to_string()]));
     }
 
-    let has_lost = |channel: &&String| {
-        let record = observed.inventory.records.get(*channel);
-        record.is_some_and(|record| record.peers.contains(&node.key.name))
-            && !ledgers.contains_key(*channel)
-    };
-    let channel = node.channels.iter().find(has_lost)?.clone();
+    let channel = node
+        .channels
+        .iter()
+        .find(|channel| {
+            let record = observed.inventory.records.get(*channel);
+            record.is_some_and(|record| record.peers.contains(&node.key.name))
+                && !ledgers.contains_key(*channel)
+        })
+        .cloned()?;
     // Otherwise, it has emptied its CouchDB at its start, or when it left a former channel.
     let is_stale = desired.keeps_state(node)
         || !ledgers.is_empty() && observed.channels.contains_key(&channel);
@@ -189,12 +182,9 @@ fn of_ordering(desired: &Desired, observed: &Observed, channel: &Channel) -> Opt
             .all(|node| height(node).is_some() || is_empty(node));
 
     // A block reaches a peer only after a consenter has stored it.
-    let peers = || {
-        desired
-            .members(channel)
-            .filter(|node| node.role == Role::Peer)
-    };
-    let of_peers = peers()
+    let of_peers = desired
+        .members(channel)
+        .filter(|node| node.role == Role::Peer)
         .filter_map(height)
         .max()
         .unwrap_or(0)
@@ -209,8 +199,12 @@ fn of_ordering(desired: &Desired, observed: &Observed, channel: &Channel) -> Opt
         });
     }
 
-    let empty = quorum.own.iter().filter(|node| is_empty(node));
-    let empty: Vec<_> = empty.map(|node| node.key.clone()).collect();
+    let empty: Vec<_> = quorum
+        .own
+        .iter()
+        .filter(|node| is_empty(node))
+        .map(|node| node.key.clone())
+        .collect();
     // Of two consenters, each has all blocks, so the other one simply joins again.
     if quorum.size - empty.len() >= quorum.needed || (quorum.size, empty.len()) == (2, 1) {
         return None;
@@ -233,6 +227,21 @@ impl Damage {
         }
     }
 
+    fn fault(&self) -> Option<&Fault> {
+        match self {
+            Self::Node { fault, .. } => Some(fault),
+            Self::LostBlocks { .. } | Self::LostQuorum { .. } => None,
+        }
+    }
+
+    /// Whether it is a fork between peers that have the same blocks.
+    fn is_only_of_state(&self) -> bool {
+        matches!(
+            self.fault(),
+            Some(Fault::OtherState { .. } | Fault::Disputed { .. })
+        )
+    }
+
     /// Whether it is the damage of this node.
     pub fn is_of(&self, key: &Key) -> bool {
         matches!(self, Self::Node { node, .. } if node == key)
@@ -240,13 +249,7 @@ impl Damage {
 
     /// Whether a cure needs no decision on who is right.
     pub fn is_certain(&self) -> bool {
-        !matches!(
-            self,
-            Self::Node {
-                fault: Fault::Disputed { .. },
-                ..
-            }
-        )
+        !matches!(self.fault(), Some(Fault::Disputed { .. }))
     }
 
     /// Whether it is the damage of this node, or has this node among its causes.
@@ -259,7 +262,7 @@ impl Damage {
         !matches!(self, Self::Node { .. }) && self.subject() == name
     }
 
-    /// Continues its subject.
+    /// What is wrong, as the text that follows [`Self::subject`].
     pub fn message(&self) -> String {
         match self {
             Self::Node { fault, .. } => match fault {
@@ -291,9 +294,10 @@ impl Damage {
                 ..
             } => format!("the orderers have forked: their block {first} is not that of the peers"),
             Self::LostBlocks { first, last, .. } => {
-                let blocks = match first == last {
-                    true => format!("block {last}"),
-                    false => format!("blocks {first} to {last}"),
+                let blocks = if first == last {
+                    format!("block {last}")
+                } else {
+                    format!("blocks {first} to {last}")
                 };
                 format!(
                     "the orderers are behind the peers: they have lost {blocks}, and new \
@@ -307,7 +311,7 @@ impl Damage {
         }
     }
 
-    /// The way out.
+    /// The remedy.
     pub fn help(&self, commands: &Commands) -> String {
         let repair = commands.on_cluster("repair");
         let restore = format!(
@@ -350,7 +354,7 @@ impl Damage {
         }
     }
 
-    /// For a plan.
+    /// The same damage as an obstacle of a plan.
     pub fn problem(&self) -> Problem {
         let message = format!("{}: {}", self.subject(), self.message());
         Problem::new(Code::FK0927, message).help(self.help(&Commands::default()))

@@ -1,9 +1,11 @@
 use super::*;
+use crate::reconcile::observed::Ledger;
 use crate::reconcile::plan::tests::Case;
 use crate::reconcile::status::{Health, Status};
 use crate::simulation::files::key;
 use fabkube_generate::desired::CouchDb;
 use fabric_proto::BlockHashes;
+use std::collections::BTreeMap;
 
 const PEERS: [&str; 4] = ["a0", "a1", "b0", "b1"];
 const ORDERERS: [&str; 3] = ["o0", "o1", "o2"];
@@ -34,7 +36,7 @@ impl Case {
     }
 
     fn lose_ledger(&mut self, node: &str) {
-        self.observed.nodes.get_mut(&key(node)).unwrap().ledgers = Ok(Default::default());
+        self.observed.nodes.get_mut(&key(node)).unwrap().ledgers = Ok(BTreeMap::new());
     }
 
     fn crash(&mut self, node: &str, container: &str, panic: &str) {
@@ -111,9 +113,9 @@ fn an_orderer_is_emptied_only_if_another_has_all_blocks() {
         "panic: tocommit(9) is out of range [lastIndex(5)]",
     );
     assert_eq!(case.labels(&[]), ["empty: o0"]);
-    ["o1", "o2"]
-        .into_iter()
-        .for_each(|orderer| case.ledger(orderer).height -= 1);
+    for orderer in ["o1", "o2"].into_iter() {
+        case.ledger(orderer).height -= 1;
+    }
     assert!(case.cures(&[]).is_err());
 }
 
@@ -127,7 +129,7 @@ fn a_peer_with_an_older_volume_does_not_join_with_its_newer_couchdb() {
     case.ready();
     case.lose_ledger("a0");
     assert_eq!(case.damaged(), [""; 0]);
-    let other = [("two".to_owned(), Ok(Default::default()))];
+    let other = [("two".to_owned(), Ok(Ledger::default()))];
     case.observed.nodes.get_mut(&key("a0")).unwrap().ledgers = Ok(other.into());
     assert_eq!(case.labels(&[]), ["rebuild databases: a0"]);
 }
@@ -165,21 +167,21 @@ fn a_node_with_other_blocks_has_no_cure() {
 #[test]
 fn orderers_that_no_peer_agrees_with_have_lost_blocks() {
     let mut case = agreeing();
-    ["a1", "b0", "b1"]
-        .into_iter()
-        .for_each(|peer| case.ledger(peer).blocks.clear());
-    ORDERERS
-        .into_iter()
-        .for_each(|orderer| case.block(orderer, 2).header = vec![7]);
+    for peer in ["a1", "b0", "b1"].into_iter() {
+        case.ledger(peer).blocks.clear();
+    }
+    for orderer in ORDERERS.into_iter() {
+        case.block(orderer, 2).header = vec![7];
+    }
     assert_eq!(case.damaged(), ["one"]);
 }
 
 #[test]
 fn orderers_are_behind_only_if_all_are_known_to_be() {
     let mut case = agreeing();
-    ORDERERS
-        .into_iter()
-        .for_each(|orderer| case.ledger(orderer).height -= 1);
+    for orderer in ORDERERS.into_iter() {
+        case.ledger(orderer).height -= 1;
+    }
     assert_eq!(case.damaged(), ["one"]);
     case.observed.nodes.remove(&key("o2"));
     assert_eq!(case.damaged(), [""; 0]);

@@ -4,8 +4,7 @@ use super::draft::Plan;
 use super::planner::Planner;
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Effect, Kind, Step, Wait};
-use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::{Key, Workload};
+use fabkube_generate::desired::{Desired, Key};
 use fabkube_model::diag::{Code, Problem, first};
 use fabkube_model::network::names;
 use std::collections::BTreeSet;
@@ -13,7 +12,8 @@ use std::collections::BTreeSet;
 /// Two writers with different files would undo each other's work. A run that applies the manifests
 /// itself gives the operators its files first.
 pub(super) fn other_files(desired: &Desired, observed: &Observed) -> Option<Problem> {
-    let (found, operator) = (&observed.inventory.bundles, names::operator(&desired.name));
+    let found = &observed.inventory.bundles;
+    let operator = names::operator(&desired.name);
     let operated = desired.operated_namespaces();
     let operators = operated
         .iter()
@@ -43,11 +43,10 @@ impl Planner<'_> {
         let mut plan = self.until_manifests_are_applied(plan);
 
         // The setting in the help replaces the present one, so it has to permit the whole plan.
-        let permissible = plan
+        let ids: BTreeSet<_> = plan
             .steps
             .iter()
-            .filter(|step| step.effect != Effect::Remove);
-        let ids: BTreeSet<_> = permissible
+            .filter(|step| step.effect != Effect::Remove)
             .flat_map(|step| &step.hazards)
             .map(|hazard| hazard.id.as_str())
             .collect();
@@ -73,14 +72,15 @@ impl Planner<'_> {
     /// kubectl applies objects one by one, and can fail for some. Until then, only other nodes are
     /// repaired, and none restarts.
     fn until_manifests_are_applied(&self, mut plan: Plan) -> Plan {
-        let desired = self.desired;
-        let is_unapplied = |Workload { key, .. }: &&Workload| match self.observed.workloads.get(key)
-        {
-            Some(_) => self.unapplied.contains(key),
-            None => desired.nodes.iter().any(|node| node.key == *key),
-        };
-        let unapplied = desired.managed_workloads().filter(is_unapplied);
-        let unapplied: Vec<_> = unapplied.map(|workload| &workload.key).collect();
+        let unapplied: Vec<_> = self
+            .desired
+            .managed_workloads()
+            .map(|workload| &workload.key)
+            .filter(|key| match self.observed.workloads.get(key) {
+                Some(_) => self.unapplied.contains(key),
+                None => self.desired.node(key).is_some(),
+            })
+            .collect();
         let Some(key) = unapplied.first() else {
             return plan;
         };
@@ -109,7 +109,9 @@ impl Planner<'_> {
         }
 
         let can_be_allowed = step.effect != Effect::Remove;
-        let harms: Vec<_> = (step.hazards.iter())
+        let harms: Vec<_> = step
+            .hazards
+            .iter()
             .filter(|hazard| !can_be_allowed || !self.desired.allowed.contains(hazard.id.as_str()))
             .map(|hazard| hazard.harm.to_string())
             .collect();

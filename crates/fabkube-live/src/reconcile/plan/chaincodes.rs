@@ -1,6 +1,6 @@
 //! Approves, commits and initializes chaincode definitions.
 
-use super::definitions::record_key;
+use super::definitions::{check_definition, record_key};
 use super::draft::Draft;
 use super::planner::Planner;
 use super::view::View;
@@ -30,36 +30,33 @@ impl<'a> Planner<'a> {
         for &peer in &view.peers {
             orgs.entry(&*peer.msp_id).or_default().push(peer);
         }
+        let undefined = observed::Chaincode::default();
+        let has_peers = self.manages_any(&view.peers);
         let is_visible = view
             .peers
             .iter()
             .any(|peer| self.synced(peer, view).is_some());
         // Until the first peer has joined, a channel without transactions has no definitions.
         let is_unused = view.desired.others.is_empty() && (view.is_new || view.height == 1);
-        let undefined = observed::Chaincode::default();
-        let has_peers = view
-            .peers
-            .iter()
-            .any(|peer| self.desired.manages(&peer.org));
 
         for chaincode in &view.desired.chaincodes {
             if !self.is_selected(chaincode) || !has_peers {
-                // An agent's own record would become outdated.
+                // An agent without peers cannot see definitions, so its record would get outdated.
                 let is_blind = !has_peers && self.desired.agent().is_some();
-                let known = view.recorded.filter(|_| !is_blind);
+                let known = if is_blind { None } else { view.recorded };
                 out.record.keep(known, record_key(chaincode));
                 continue;
             }
-            let found = match view
+            let answer = view
                 .found
-                .and_then(|channel| channel.chaincodes.get(&chaincode.name))
-            {
+                .and_then(|channel| channel.chaincodes.get(&chaincode.name));
+            let found = match answer {
                 Some(Ok(found)) if is_visible => found,
                 _ if is_unused => &undefined,
-                found => {
+                _ => {
                     out.record.keep(view.recorded, record_key(chaincode));
                     // Otherwise, the peers have steps of their own.
-                    if let Some(Err(error)) = found
+                    if let Some(Err(error)) = answer
                         && !view.peers.iter().any(|peer| self.is_outdated(peer))
                     {
                         let reason =
@@ -69,12 +66,6 @@ impl<'a> Planner<'a> {
                     continue;
                 }
             };
-            let Some(hazards) =
-                self.check_definition(view, chaincode, found.committed.as_ref(), out)
-            else {
-                continue;
-            };
-
             let rollout = Rollout {
                 view,
                 chaincode,
@@ -82,42 +73,59 @@ impl<'a> Planner<'a> {
                 orgs: &orgs,
                 is_changing: out.is_changing,
             };
-            let is_committed = found
-                .committed
-                .as_ref()
-                .is_some_and(|committed| committed.is(chaincode));
-            let is_lost = found
-                .approved
-                .iter()
-                .any(|(org, approved)| approved.is_lost && self.acts_for(&rollout, org))
-                // That is why a partner approves the committed definition again.
-                || view.desired.others.is_empty()
-                    && self.desired.partners().any(|partner| found.is_approved_by(&partner.msp_id));
-            let mut is_unconfirmed = false;
-            let mut steps = match chaincode.lifecycle {
-                Lifecycle::Instantiation if is_committed => Vec::new(),
-                Lifecycle::Instantiation => self.instantiate(&rollout).into_iter().collect(),
-                Lifecycle::Definition if is_committed && !is_lost => self.complete(&rollout),
-                Lifecycle::Definition => self.define(&rollout, out),
-            };
-            match steps.last_mut() {
-                _ if hazards.is_empty() => {}
-                Some(last) => last.hazards = hazards,
-                // No step asks for `--allow-destructive`, so the hazards are not confirmed.
-                None => is_unconfirmed = true,
-            }
+            self.roll_out(&rollout, out);
+        }
+    }
 
-            if is_committed && !is_lost && steps.is_empty() {
-                self.endorsers(&rollout, out);
-            }
-            let is_early = out.is_changing || !view.takes_transactions();
-            for step in steps {
-                out.plan.add(step.later_if(is_early));
-            }
-            if is_unconfirmed {
-                out.record.keep(view.recorded, record_key(chaincode));
+    /// Plans the steps from the committed definition to the one in the files.
+    fn roll_out(&self, rollout: &Rollout<'_, 'a>, out: &mut Draft<'a>) {
+        let Rollout {
+            view, chaincode, ..
+        } = *rollout;
+        let committed = rollout.found.committed.as_ref();
+        let Some(hazards) = check_definition(view, chaincode, committed, out) else {
+            return;
+        };
+
+        let is_committed = committed.is_some_and(|committed| committed.is(chaincode));
+        let is_in_effect = is_committed && !self.has_lost_approval(rollout);
+        let mut steps = match chaincode.lifecycle {
+            Lifecycle::Instantiation if is_committed => Vec::new(),
+            Lifecycle::Instantiation => self.instantiate(rollout).into_iter().collect(),
+            Lifecycle::Definition if is_in_effect => self.complete(rollout),
+            Lifecycle::Definition => self.define(rollout, out),
+        };
+        if !hazards.is_empty() {
+            match steps.last_mut() {
+                Some(last) => last.hazards = hazards,
+                // No step asks for consent, so the record must not announce the change.
+                None => out.record.keep(view.recorded, record_key(chaincode)),
             }
         }
+
+        if is_in_effect && steps.is_empty() {
+            self.endorsers(rollout, out);
+        }
+        let is_early = out.is_changing || !view.takes_transactions();
+        for step in steps {
+            out.plan.add(step.later_if(is_early));
+        }
+    }
+
+    /// Whether an org's peers have lost its approval, so that the definition needs a new sequence.
+    fn has_lost_approval(&self, rollout: &Rollout<'_, 'a>) -> bool {
+        let Rollout { view, found, .. } = *rollout;
+        let is_lost_here = found
+            .approved
+            .iter()
+            .any(|(org, approved)| approved.is_lost && self.acts_for(rollout, org));
+        // A partner shows its loss by approving the committed definition again.
+        let is_lost_by_partner = view.desired.others.is_empty()
+            && self
+                .desired
+                .partners()
+                .any(|partner| found.is_approved_by(&partner.msp_id));
+        is_lost_here || is_lost_by_partner
     }
 
     pub(super) fn is_selected(&self, chaincode: &Chaincode) -> bool {
@@ -126,8 +134,8 @@ impl<'a> Planner<'a> {
     }
 
     fn acts_for(&self, rollout: &Rollout<'_, 'a>, org: &str) -> bool {
-        let mut peers = rollout.orgs.get(org).into_iter().flatten();
-        peers.any(|peer| self.desired.manages(&peer.org))
+        let peers = rollout.orgs.get(org);
+        peers.is_some_and(|peers| self.manages_any(peers))
     }
 
     /// The approvals and the commit of the next definition.
@@ -179,31 +187,20 @@ impl<'a> Planner<'a> {
         }
         let is_approving = !steps.is_empty();
         if orgs.keys().any(|org| self.acts_for(rollout, org)) {
-            steps.push(
-                self.commit(rollout, sequence)
-                    .because(reason)
-                    .later_if(is_approving),
-            );
+            let commit = self.commit(rollout, sequence).because(reason);
+            steps.push(commit.later_if(is_approving));
         }
         steps
     }
 
     /// What a committed definition can still lack: approvals of the right packages, and `Init`.
     fn complete(&self, rollout: &Rollout<'_, 'a>) -> Vec<Step> {
-        let Rollout {
-            view,
-            chaincode,
-            found,
-            ..
-        } = *rollout;
+        let Rollout { found, orgs, .. } = *rollout;
+        let chaincode = rollout.chaincode;
         let committed = found.committed.as_ref().map(|committed| &committed.content);
         let sequence = committed.map_or(0, |committed| committed.sequence);
         let mut steps = Vec::new();
-        for &org in rollout
-            .orgs
-            .keys()
-            .filter(|org| self.acts_for(rollout, org))
-        {
+        for &org in orgs.keys().filter(|org| self.acts_for(rollout, org)) {
             let wanted = approval(chaincode, org, sequence);
             let mut committed = found.committed.iter();
             let is_counted = committed.any(|committed| committed.approvals.get(org) == Some(&true));
@@ -214,13 +211,11 @@ impl<'a> Planner<'a> {
                     .as_ref()
                     .is_none_or(|current| current.source != wanted.source)
             });
-            if !is_counted || has_other_package {
-                let reason = if is_counted {
-                    "its package has changed"
-                } else {
-                    ""
-                };
-                steps.push(self.approve(rollout, org, wanted).because(reason));
+            if !is_counted {
+                steps.push(self.approve(rollout, org, wanted));
+            } else if has_other_package {
+                let step = self.approve(rollout, org, wanted);
+                steps.push(step.because("its package has changed"));
             }
         }
 
@@ -228,40 +223,35 @@ impl<'a> Planner<'a> {
             let reason = format!("cannot find out whether it is initialized: {error}");
             steps.push(Step::waiting(&chaincode.name, reason));
         } else if found.is_initialized == Some(Ok(false)) {
-            let runs = |peer: &Node| {
-                self.desired.manages(&peer.org)
-                    && self.runnable(rollout, peer) == Some(Runnable::Yes)
-            };
-            let peer: Vec<_> = view
-                .peers
-                .iter()
-                .copied()
-                .find(|peer| runs(peer))
-                .into_iter()
-                .collect();
-            let step = self.call(rollout, Call::Init, chaincode.definition.clone(), &peer);
-            let reason = format!(
-                "{}: the peers have not found enough endorsers yet",
-                chaincode.name
-            );
-            let wait = match steps.is_empty() {
-                true => peer.is_empty().then_some(Wait::Network(reason)),
-                false => Some(Wait::Earlier),
-            };
-            steps.push(Step { wait, ..step });
+            let mut step = self.initialize(rollout);
+            if !steps.is_empty() {
+                step.wait = Some(Wait::Earlier);
+            }
+            steps.push(step);
         }
         steps
     }
 
+    /// The first call of a chaincode, through a peer that has found enough endorsers.
+    fn initialize(&self, rollout: &Rollout<'_, 'a>) -> Step {
+        let Chaincode {
+            name, definition, ..
+        } = rollout.chaincode;
+        let peer = self
+            .managed(&rollout.view.peers)
+            .find(|peer| self.runnable(rollout, peer) == Some(Runnable::Yes));
+        let mut step = rollout.call(Call::Init, definition.clone(), peer.as_slice());
+        if peer.is_none() {
+            let reason = format!("{name}: the peers have not found enough endorsers yet");
+            step.wait = Some(Wait::Network(reason));
+        }
+        step
+    }
+
     /// All peers of the org endorse, so that each has the approval's private data without gossip.
     fn approve(&self, rollout: &Rollout<'_, 'a>, org: &str, definition: Definition) -> Step {
-        let mut step = self.call(
-            rollout,
-            Call::Approve,
-            definition,
-            &self.endorsing(rollout, org),
-        );
-        step.subject = org.to_owned();
+        let mut step = rollout.call(Call::Approve, definition, &self.endorsing(rollout, org));
+        step.subject = org.into();
         step.signers = vec![org.to_owned()];
         step.later_if(!rollout.found.approved.contains_key(org))
             .later_if(self.awaits_package(rollout, org))
@@ -276,21 +266,16 @@ impl<'a> Planner<'a> {
             ..
         } = *rollout;
         let has_approved = |org: &str| self.acts_for(rollout, org) || found.is_approved_by(org);
-        let own: Vec<_> = orgs.keys().filter(|org| has_approved(org)).collect();
-        let mut endorsers: Vec<_> = own
-            .iter()
+        let mut endorsers: Vec<_> = orgs
+            .keys()
+            .filter(|org| has_approved(org))
             .filter_map(|org| self.endorsing(rollout, org).first().copied())
             .collect();
         endorsers.sort_by_key(|peer| !self.desired.manages(&peer.org));
 
         let policy = view.comparison.map(|comparison| &comparison.commit_policy);
-        let holds = |endorses: &dyn Fn(&str) -> bool| {
-            policy.is_none_or(|rule| {
-                rule.holds(&|principal| principal.role.is_of_peers() && endorses(&principal.msp_id))
-            })
-        };
         let reached: BTreeSet<_> = endorsers.iter().map(|peer| &*peer.msp_id).collect();
-        let call = if holds(&|org| reached.contains(org)) {
+        let call = if is_endorsed(policy, |org| reached.contains(org)) {
             Call::Commit
         } else {
             Call::CommitWithOthers
@@ -299,17 +284,18 @@ impl<'a> Planner<'a> {
             sequence,
             ..chaincode.definition.clone()
         };
-        let mut step = self.call(rollout, call, definition, &endorsers);
+        let mut step = rollout.call(call, definition, &endorsers);
         // Transactions that were endorsed with the old definition are invalid after the commit.
         step.interrupts = found.committed.is_some();
         // A partner approves when its peers and its server are ready for the commit.
         let partners = self.desired.partners().map(|partner| &*partner.msp_id);
         let mut missing: BTreeSet<_> = partners.filter(|org| orgs.contains_key(org)).collect();
-        if !holds(&has_approved) {
+        let has_enough_approvals = is_endorsed(policy, has_approved);
+        if !has_enough_approvals {
             missing.extend(policy.into_iter().flat_map(Rule::msp_ids));
         }
         missing.retain(|org| !has_approved(org));
-        if (!missing.is_empty() || !holds(&has_approved)) && !rollout.is_changing {
+        if (!missing.is_empty() || !has_enough_approvals) && !rollout.is_changing {
             step.others = missing.into_iter().map(str::to_owned).collect();
             return step.after(Some(Wait::Others));
         }
@@ -335,49 +321,16 @@ impl<'a> Planner<'a> {
         } else {
             Call::Instantiate
         };
-        let step = self.call(rollout, call, chaincode.definition.clone(), &peers);
+        let step = rollout.call(call, chaincode.definition.clone(), &peers);
         Some(step.later_if(orgs.any(|org| self.awaits_package(rollout, org))))
-    }
-
-    fn call(
-        &self,
-        rollout: &Rollout<'_, 'a>,
-        call: Call,
-        definition: Definition,
-        peers: &[&Node],
-    ) -> Step {
-        let (verb, effect) = match (call, &rollout.found.committed) {
-            (Call::Approve, None) => ("approve", Effect::Add),
-            (Call::Approve, Some(_)) => ("approve", Effect::Change),
-            (Call::Commit | Call::CommitWithOthers, None) => ("commit", Effect::Add),
-            (Call::Commit | Call::CommitWithOthers, Some(_)) => ("commit", Effect::Change),
-            (Call::Init, _) => ("initialize", Effect::Change),
-            (Call::Instantiate, _) => ("instantiate", Effect::Add),
-            (Call::Upgrade, _) => ("upgrade to", Effect::Change),
-        };
-        let (name, channel) = (&definition.name, rollout.view.name());
-        let mut title = format!("{verb} `{name}` {}", definition.version);
-        if call == Call::Approve {
-            title += &format!(" in `{channel}`");
-        }
-        if matches!(call, Call::Approve | Call::Commit | Call::CommitWithOthers) {
-            title += &format!(" as sequence {}", definition.sequence);
-        }
-        let action = Action::Chaincode {
-            channel: channel.to_owned(),
-            call,
-            definition,
-            endorsers: peers.iter().map(|peer| peer.key.clone()).collect(),
-        };
-        Step::new(action, effect, title, &channel).later_if(peers.is_empty())
     }
 
     /// The peers of an org that have all blocks, and are not about to restart.
     fn endorsing(&self, rollout: &Rollout<'_, 'a>, org: &str) -> Vec<&'a Node> {
         let peers = rollout.orgs.get(org).into_iter().flatten().copied();
-        let stays = |peer: &Node| !self.is_outdated(peer) || !self.desired.manages(&peer.org);
         peers
-            .filter(|peer| self.synced(peer, rollout.view).is_some() && stays(peer))
+            .filter(|peer| self.synced(peer, rollout.view).is_some())
+            .filter(|peer| !self.is_outdated(peer) || !self.desired.manages(&peer.org))
             .collect()
     }
 
@@ -404,12 +357,12 @@ impl<'a> Planner<'a> {
         let Rollout {
             view, chaincode, ..
         } = *rollout;
-        let (name, channel) = (&chaincode.name, view.name());
+        let name = &chaincode.name;
+        let channel = view.name();
         let orgs: BTreeSet<_> = chaincode.orgs.iter().collect();
         let others: Vec<_> = self.others(view).into_iter().collect();
-        for &peer in &view.peers {
-            let is_checked = self.desired.manages(&peer.org) && orgs.contains(&peer.msp_id);
-            if !is_checked || self.synced(peer, view).is_none() {
+        for peer in self.managed(&view.peers) {
+            if !orgs.contains(&peer.msp_id) || self.synced(peer, view).is_none() {
                 continue;
             }
             let step = match self.runnable(rollout, peer) {
@@ -426,6 +379,44 @@ impl<'a> Planner<'a> {
             out.plan.add(step);
         }
     }
+}
+
+impl Rollout<'_, '_> {
+    /// A transaction that these peers endorse.
+    fn call(&self, call: Call, definition: Definition, peers: &[&Node]) -> Step {
+        let (verb, effect) = match (call, &self.found.committed) {
+            (Call::Approve, None) => ("approve", Effect::Add),
+            (Call::Approve, Some(_)) => ("approve", Effect::Change),
+            (Call::Commit | Call::CommitWithOthers, None) => ("commit", Effect::Add),
+            (Call::Commit | Call::CommitWithOthers, Some(_)) => ("commit", Effect::Change),
+            (Call::Init, _) => ("initialize", Effect::Change),
+            (Call::Instantiate, _) => ("instantiate", Effect::Add),
+            (Call::Upgrade, _) => ("upgrade to", Effect::Change),
+        };
+        let name = &definition.name;
+        let channel = self.view.name();
+        let mut title = format!("{verb} `{name}` {}", definition.version);
+        if call == Call::Approve {
+            title += &format!(" in `{channel}`");
+        }
+        if matches!(call, Call::Approve | Call::Commit | Call::CommitWithOthers) {
+            title += &format!(" as sequence {}", definition.sequence);
+        }
+        let action = Action::Chaincode {
+            channel: channel.to_owned(),
+            call,
+            definition,
+            endorsers: peers.iter().map(|peer| peer.key.clone()).collect(),
+        };
+        Step::new(action, effect, title, &channel).later_if(peers.is_empty())
+    }
+}
+
+/// Whether the peers of the orgs that `endorses` accepts satisfy a policy, or it is unknown.
+fn is_endorsed(policy: Option<&Rule>, endorses: impl Fn(&str) -> bool) -> bool {
+    policy.is_none_or(|rule| {
+        rule.holds(&|principal| principal.role.is_of_peers() && endorses(&principal.msp_id))
+    })
 }
 
 /// The definition that an org approves. Members that do not run the chaincode approve it too,

@@ -29,7 +29,8 @@ impl<'a> Planner<'a> {
             ..Channels::default()
         };
         let has_old_types = views.iter().any(View::may_have_old_type);
-        let (mut is_system_changing, mut has_snapshot) = (false, false);
+        let mut is_system_changing = false;
+        let mut has_snapshot = false;
         for view in views {
             if let Some(Some(Err(problems))) = view.found.map(|found| &found.comparison) {
                 all.plan.refusals.extend(problems.iter().cloned());
@@ -49,7 +50,7 @@ impl<'a> Planner<'a> {
             self.set_goals(view, out);
             self.find_stale_gateways(view, out);
             self.config(view, &lost, out);
-            self.migrate(view, has_old_types.then_some(Wait::Earlier), out);
+            self.migrate(view, has_old_types.then_some(&Wait::Earlier), out);
             self.chaincodes(view, out);
             self.health(view, out);
 
@@ -77,37 +78,29 @@ impl<'a> Planner<'a> {
 
     /// The record without its values, which the comparisons add.
     fn next_record(&self, view: &View<'a>) -> Record {
+        let nodes = &self.desired.nodes;
         let mut before = view.recorded.cloned().unwrap_or_default();
         before
             .nodes
-            .extend(self.desired.nodes.iter().map(|node| node.key.name.clone()));
+            .extend(nodes.iter().map(|node| node.key.name.clone()));
         let orgs = self.desired.orgs.iter();
-        let oldest = self
-            .desired
-            .nodes
+        let oldest = nodes
             .iter()
             .filter_map(|node| self.observed.version(node))
             .min();
-        // See `Fault::StaleState`.
-        let has_state = |peer: &&&Node| {
-            let found = self.observed.nodes.get(&peer.key);
-            let is_empty =
-                found.is_some_and(|found| found.ledgers.as_ref().is_ok_and(BTreeMap::is_empty));
-            let has_forgotten = (is_empty || view.is_new) && !self.desired.keeps_state(peer);
-            let has_ledger = self.observed.ledger(peer, view.name()).is_some();
-            peer.couchdb.is_some()
-                && (has_ledger || before.peers.contains(&peer.key.name) && !has_forgotten)
-        };
         let peers = view
             .peers
             .iter()
-            .filter(has_state)
+            .filter(|peer| self.has_couchdb_state(peer, view, &before))
             .map(|peer| peer.key.name.clone())
             .collect();
         // A namespace stays until its last object is deleted.
         let objects = self.observed.inventory.objects.iter();
         let extra = objects.filter(|(_, state)| matches!(state, Object::Extra { .. }));
-        let namespaces = (self.desired.namespaces().into_iter())
+        let namespaces = self
+            .desired
+            .namespaces()
+            .into_iter()
             .chain(extra.map(|(object, _)| &*object.key.namespace));
         Record {
             channel: view.name().to_owned(),
@@ -117,16 +110,26 @@ impl<'a> Planner<'a> {
             fabric_version: oldest
                 .map(|version| version.to_string())
                 .or(before.fabric_version.clone()),
-            values: Default::default(),
+            values: BTreeMap::new(),
             peers,
             ..before
         }
     }
 
+    /// Whether a peer's CouchDB has the state of a channel. See `Fault::StaleState`.
+    fn has_couchdb_state(&self, peer: &Node, view: &View<'a>, record: &Record) -> bool {
+        let is_empty = self.observed.has_no_ledgers(peer) || view.is_new;
+        let has_forgotten = is_empty && !self.desired.keeps_state(peer);
+        let has_ledger = self.observed.ledger(peer, view.name()).is_some();
+        peer.couchdb.is_some()
+            && (has_ledger || record.peers.contains(&peer.key.name) && !has_forgotten)
+    }
+
     /// Waits for the nodes and the leader of a channel.
     fn health(&self, view: &View<'a>, out: &mut Draft<'a>) {
-        let (name, quorum) = (view.name(), &view.quorum);
-        // Those that the files no longer have may also be needed to admit a new member.
+        let name = view.name();
+        let quorum = &view.quorum;
+        // Companies that the files no longer have may also be needed to admit a new member.
         let own: BTreeSet<_> = self
             .desired
             .nodes
@@ -137,10 +140,9 @@ impl<'a> Planner<'a> {
         let running = view.members().into_iter().flatten();
         companies.extend(running.filter(|id| !own.contains(id)).map(str::to_owned));
         // Other orderers fetch blocks only now and then.
-        for &node in quorum.own.iter().chain(&view.peers) {
+        for node in self.managed(&quorum.own).chain(self.managed(&view.peers)) {
             let found = self.observed.nodes.get(&node.key);
             let reason = match found.and_then(|found| found.ledgers.as_ref().ok()?.get(name)) {
-                _ if !self.desired.manages(&node.org) => continue,
                 Some(Err(Error::Denied(_))) if !companies.is_empty() => {
                     let mut step =
                         Step::waiting(&node.key, format!("is not a member of `{name}` yet"));
@@ -169,11 +171,7 @@ impl<'a> Planner<'a> {
             _ => return,
         };
         let mut step = Step::waiting(&name, reason);
-        let managed = quorum
-            .own
-            .iter()
-            .filter(|node| self.desired.manages(&node.org));
-        if quorum.size > managed.count() {
+        if quorum.size > self.managed(&quorum.own).count() {
             step.others = self.others(view).into_iter().collect();
         }
         out.plan.add(step);

@@ -9,13 +9,13 @@
 //! `set_goals`, and `consenter_updates`. The later ones read what the earlier ones have put into
 //! the record.
 
-use super::difference::Difference;
+use super::difference::{Difference, is_consenter_of};
 use super::draft::Draft;
 use super::planner::{Planner, Presence};
 use super::view::View;
 use crate::reconcile::action::{Effect, Step, Wait};
 use crate::reconcile::quorum::Vote;
-use fabkube_generate::channel::{ConsenterChange, Part};
+use fabkube_generate::channel::ConsenterChange;
 use fabkube_generate::desired::{Key, Node};
 use fabkube_model::diag::{Code, Problem, first};
 
@@ -35,12 +35,10 @@ impl<'a> Planner<'a> {
         matches!(self.presence(node, view.name()), Presence::Has(_))
     }
 
-    /// Whether it is certain that a node has no ledger of the channel.
-    fn lacks_ledger(&self, node: &Node, view: &View<'_>) -> bool {
-        matches!(
-            self.presence(node, view.name()),
-            Presence::Lacks | Presence::New
-        )
+    /// Whether a node that this run manages does not answer.
+    fn is_away(&self, node: &Node, view: &View<'_>) -> bool {
+        let presence = self.presence(node, view.name());
+        self.desired.manages(&node.org) && matches!(presence, Presence::Unknown | Presence::New)
     }
 
     /// The Raft consenters that have lost their ledger, and that this run can replace. Also notes
@@ -51,10 +49,6 @@ impl<'a> Planner<'a> {
             return Vec::new();
         }
         let quorum = &view.quorum;
-        let is_recorded = |node: &Node| {
-            view.recorded
-                .is_some_and(|record| record.orderers.contains(&node.key.name))
-        };
         // The record can miss a consenter. So once the channel is in use, every consenter without a
         // ledger counts as lost. Replacing one that has never voted does no harm, but it could need
         // the signatures of other companies, so shared channels go by the record only.
@@ -62,19 +56,21 @@ impl<'a> Planner<'a> {
         let can_vote = with_ledger.count() >= quorum.needed;
         let is_in_use = self.others(view).is_empty() && (view.height > 1 || can_vote);
 
-        let (mut known, mut lost) = (Vec::new(), Vec::new());
-        for &node in quorum.own.iter().filter(|_| !view.is_new) {
-            match self.presence(node, view.name()) {
-                Presence::Has(_) => known.push(node),
-                Presence::Unknown if is_recorded(node) => known.push(node),
-                Presence::Lacks | Presence::New if is_recorded(node) || is_in_use => {
-                    lost.push(node)
-                }
-                Presence::Unknown | Presence::Lacks | Presence::New => {}
+        out.record.orderers.clear();
+        if view.is_new {
+            return Vec::new();
+        }
+        let mut lost = Vec::new();
+        for &node in &quorum.own {
+            let has_voted = view.has_recorded_orderer(node);
+            let is_lost = self.lacks_ledger(node, view.name()) && (has_voted || is_in_use);
+            if has_voted || is_lost || self.has_ledger(node, view) {
+                out.record.orderers.insert(node.key.name.clone());
+            }
+            if is_lost {
+                lost.push(node);
             }
         }
-        let names = known.iter().chain(&lost).map(|node| node.key.name.clone());
-        out.record.orderers = names.collect();
 
         // The removal is an update, which needs a quorum. With a system channel, orderers cannot
         // join on request.
@@ -118,7 +114,8 @@ impl<'a> Planner<'a> {
         let empty: Vec<_> = quorum
             .own
             .iter()
-            .filter(|node| self.lacks_ledger(node, view))
+            .filter(|node| self.lacks_ledger(node, view.name()))
+            .copied()
             .collect();
         let has_quorum = quorum.size - empty.len() >= quorum.needed;
         if has_quorum && !view.is_raft() {
@@ -127,27 +124,28 @@ impl<'a> Planner<'a> {
         }
 
         // One that does not answer may be empty too, or may be the only one with the blocks.
-        let is_away = |node: &&Node| {
-            self.desired.manages(&node.org)
-                && matches!(
-                    self.presence(node, view.name()),
-                    Presence::Unknown | Presence::New
-                )
-        };
-        if let Some(away) = quorum.own.iter().copied().find(is_away) {
-            return Some(Wait::Network(format!(
-                "{}: the pod does not answer",
-                away.key
-            )));
+        if let Some(away) = quorum.own.iter().find(|node| self.is_away(node, view)) {
+            let reason = format!("{}: the pod does not answer", away.key);
+            return Some(Wait::Network(reason));
         }
         // It has never voted, or the others keep the channel going. In the second case, it is among
         // the `lost_orderers`, whose join waits for their removal anyway.
         if !out.record.orderers.contains(&node.key.name) || has_quorum {
             return None;
         }
+        self.wait_without_quorum(view, &empty, out)
+    }
 
-        // The quorum is lost. Joining is still safe in two cases. Of two consenters, each has all
-        // blocks, because every block needs both.
+    /// Why the `empty` consenters may not join a channel that has lost its quorum with them.
+    fn wait_without_quorum(
+        &self,
+        view: &View<'a>,
+        empty: &[&Node],
+        out: &mut Draft<'a>,
+    ) -> Option<Wait> {
+        let quorum = &view.quorum;
+        // Joining is still safe in two cases. Of two consenters, each has all blocks, because every
+        // block needs both.
         let synced: Vec<_> = quorum
             .own
             .iter()
@@ -157,9 +155,9 @@ impl<'a> Planner<'a> {
         // And a channel with only its genesis block has nothing to lose. Peers of other companies
         // and peers that do not answer may have more blocks.
         let may_be_unused = view.height < 2 && view.desired.others.is_empty();
-        let is_unused = may_be_unused && !view.peers.iter().any(is_away);
+        let is_unused = may_be_unused && !view.peers.iter().any(|peer| self.is_away(peer, view));
         if is_complete || is_unused {
-            // Only a new leader does not expect the empty consenter to remember its votes.
+            // The old leader would expect the empty consenter to remember its votes.
             let has_old_leader = synced.iter().any(|ledger| ledger.is_leader == Some(true));
             let reason = format!("{}: waiting until the leader has stepped down", view.name());
             return has_old_leader.then_some(Wait::Network(reason));
@@ -192,54 +190,48 @@ impl<'a> Planner<'a> {
         let quorum = &view.quorum;
         let first_added = differences
             .iter()
-            .find(|difference| difference.running.is_none());
-        let first_added = first_added.map(|difference| difference.key);
+            .find(|difference| difference.running.is_none())
+            .map(|difference| difference.key);
 
         let mut steps = Vec::new();
         for difference in differences {
             // `None` if it belongs to another company, or if the files no longer have it.
-            let node = view.orderers.iter().copied().find(|node| {
-                matches!(&difference.key.part, Part::Consenter(key) if node.tls_key.as_ref() == Some(key))
-            });
-            let ledger = node.and_then(|node| self.ordering(node, view));
-            let is_working = node.is_none() || ledger.is_some();
-            let leads = ledger.is_some_and(|ledger| ledger.is_leader == Some(true));
-            let name = match (node, difference.running.or(difference.wanted)) {
-                (Some(node), _) => node.key.name.as_str(),
-                (None, setting) => {
-                    self.short_name(setting.map_or("", |setting| setting.fact("address")))
-                }
+            let node = view
+                .orderers
+                .iter()
+                .copied()
+                .find(|node| is_consenter_of(difference.key, node));
+            let turn = self.turn(difference, node, view);
+            let name = match node {
+                Some(node) => node.key.name.as_str(),
+                None => self.short_name(difference.address()),
             };
 
             let mut step = self.update(view, &[difference]);
             step.details.clear();
-            let change = match (difference.running, difference.wanted) {
-                (None, _) => ConsenterChange::Add,
-                (_, None) => ConsenterChange::Remove,
-                _ => ConsenterChange::Replace,
-            };
-            let verb = if change == ConsenterChange::Add {
+            let verb = if turn.change == ConsenterChange::Add {
                 step.effect = Effect::Add;
                 step.interrupts = quorum.size == 1 && Some(difference.key) == first_added;
                 step = step.after(self.wait_to_add(node, view, out));
                 "add"
-            } else if change == ConsenterChange::Remove {
+            } else if turn.change == ConsenterChange::Remove {
                 step.effect = Effect::Remove;
                 // The leader may be one that the files no longer have.
-                step.interrupts = leads || node.is_none();
+                step.interrupts = turn.leads || node.is_none();
                 if lost.iter().any(|lost| lost.key.name == name) {
                     step.hazards.clear();
                     step = step.because("it has lost its ledger, and is added again");
                 }
                 // One that works stays until its successors vote, and until no peer sends the
                 // transactions of its clients there (see `gateways`).
-                let is_needed = is_working && (first_added.is_some() || out.has_stale_gateways);
+                let is_needed =
+                    turn.is_working && (first_added.is_some() || out.has_stale_gateways);
                 step = step
                     .later_if(is_needed)
                     .after(self.wait_to_remove(node, view));
                 "remove"
             } else if let Some(node) = node.filter(|node| view.has_old_key(node)) {
-                step.interrupts = leads;
+                step.interrupts = turn.leads;
                 // This wait comes before that for signatures, so that others sign only when it is
                 // due.
                 step.wait = self.wait_to_replace(node, view).or(step.wait);
@@ -251,17 +243,23 @@ impl<'a> Planner<'a> {
                 "change"
             };
             step.title = format!("{verb} consenter {name}");
-            steps.push((
-                Turn {
-                    is_working,
-                    change,
-                    leads,
-                },
-                step,
-            ));
+            steps.push((turn, step));
         }
         steps.sort_by_key(|(turn, _)| *turn);
         steps.into_iter().map(|(_, step)| step).collect()
+    }
+
+    fn turn(&self, difference: &Difference<'a>, node: Option<&Node>, view: &View<'a>) -> Turn {
+        let ledger = node.and_then(|node| self.ordering(node, view));
+        Turn {
+            is_working: node.is_none() || ledger.is_some(),
+            change: match (difference.running, difference.wanted) {
+                (None, _) => ConsenterChange::Add,
+                (_, None) => ConsenterChange::Remove,
+                _ => ConsenterChange::Replace,
+            },
+            leads: ledger.is_some_and(|ledger| ledger.is_leader == Some(true)),
+        }
     }
 
     /// The name of the StatefulSet at an address, if there is one; otherwise the address.
@@ -304,10 +302,9 @@ impl<'a> Planner<'a> {
     /// assumed to be one that works.
     fn wait_to_remove(&self, node: Option<&Node>, view: &View<'a>) -> Option<Wait> {
         let quorum = &view.quorum;
-        let is_leaving = |other: &Node| node.is_some_and(|node| node.key == other.key);
         let own = quorum
             .with(Vote::Reliable)
-            .filter(|other| !is_leaving(other))
+            .filter(|other| node.is_none_or(|node| node.key != other.key))
             .count();
         let is_working = node.is_none_or(|node| self.ordering(node, view).is_some());
         // `up` includes the consenters of others, but the leader's count can be some seconds old.

@@ -2,7 +2,6 @@
 
 use super::difference::overwrites;
 use super::draft::Draft;
-use super::planner::Planner;
 use super::view::View;
 use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::observed::{Definition, collections};
@@ -18,148 +17,158 @@ pub(super) fn record_key(chaincode: &Chaincode) -> String {
     format!("chaincode {}", chaincode.name)
 }
 
-impl<'a> Planner<'a> {
-    /// Compares the committed definition with the files and the record. Returns the hazards of
-    /// replacing it, or `None` if it must stay, which is then reported.
-    pub(super) fn check_definition(
-        &self,
-        view: &View<'a>,
-        chaincode: &Chaincode,
-        committed: Option<&Definition>,
-        out: &mut Draft<'a>,
-    ) -> Option<Vec<Hazard>> {
-        let (name, wanted) = (&chaincode.name, &chaincode.definition);
-        let new = definition_digest(wanted);
-        // The first definition replaces an instantiation of Fabric 1.4, which is not visible.
-        let Some(committed) = committed else {
-            out.record.announce(record_key(chaincode), None, Some(&new));
-            return Some(Vec::new());
-        };
-        let old = definition_digest(&committed.content);
-        let origin =
-            out.record
-                .compare(view.recorded, record_key(chaincode), Some(&old), Some(&new));
-        let versions = out.record.versions.entry(name.clone()).or_default();
-        versions.insert(committed.version.clone());
-        let is_older = committed.version != wanted.version
-            && is_older(&wanted.version, &committed.version)
-                .unwrap_or(versions.contains(&wanted.version));
-        let Some(mut origin) = origin else {
-            return Some(Vec::new());
-        };
+/// Compares the committed definition with the files and the record. Returns the hazards of
+/// replacing it, or `None` if it must stay, which is then reported.
+pub(super) fn check_definition(
+    view: &View<'_>,
+    chaincode: &Chaincode,
+    committed: Option<&Definition>,
+    out: &mut Draft<'_>,
+) -> Option<Vec<Hazard>> {
+    let name = &chaincode.name;
+    let wanted = &chaincode.definition;
+    let new = definition_digest(wanted);
+    // The first definition replaces an instantiation of Fabric 1.4, which is not visible.
+    let Some(committed) = committed else {
+        out.record.announce(record_key(chaincode), None, Some(&new));
+        return Some(Vec::new());
+    };
+    let old = definition_digest(&committed.content);
+    let origin = out
+        .record
+        .compare(view.recorded, record_key(chaincode), Some(&old), Some(&new));
+    let versions = out.record.versions.entry(name.clone()).or_default();
+    versions.insert(committed.version.clone());
+    let is_older = committed.version != wanted.version
+        && is_older(&wanted.version, &committed.version)
+            .unwrap_or(versions.contains(&wanted.version));
+    let Some(mut origin) = origin else {
+        return Some(Vec::new());
+    };
 
-        let next = committed.sequence.unwrap_or(0).saturating_add(1);
-        let written = wanted.sequence.unsigned_abs();
-        if committed.sequence.is_some() && written >= next {
-            // Whoever writes the next number knows the committed definition.
-            origin = Origin::Files;
-            out.record
-                .announce(record_key(chaincode), Some(&old), Some(&new));
-        }
-        let key = committed.difference(chaincode).unwrap_or("version");
-        let what = format!("`{name}` in `{}`", view.name());
-        if origin == Origin::Channel {
-            let message =
-                format!("somebody else has changed `{key}` of {what}, and fabkube keeps that");
-            let help = format!(
-                "write the committed definition in network.yaml, which has version `{}`; to \
-                 replace it, write `sequence: {next}`",
-                committed.version
-            );
-            let problem = Problem::new(Code::FK0926, message).at(&chaincode.place);
-            out.plan.obstacles.push(problem.help(help));
+    let next = committed.sequence.unwrap_or(0).saturating_add(1);
+    let written = wanted.sequence.unsigned_abs();
+    if committed.sequence.is_some() && written >= next {
+        // A user who writes the next sequence knows the committed definition.
+        origin = Origin::Files;
+        out.record
+            .announce(record_key(chaincode), Some(&old), Some(&new));
+    }
+    let key = committed.difference(chaincode).unwrap_or("version");
+    let what = format!("`{name}` in `{}`", view.name());
+    if origin == Origin::Channel {
+        let message =
+            format!("somebody else has changed `{key}` of {what}, and fabkube keeps that");
+        let help = format!(
+            "write the committed definition in network.yaml, which has version `{}`; to \
+             replace it, write `sequence: {next}`",
+            committed.version
+        );
+        let problem = Problem::new(Code::FK0926, message).at(&chaincode.place);
+        out.plan.obstacles.push(problem.help(help));
+        return None;
+    }
+
+    let refusals = out.plan.refusals.len();
+    if let Some(problem) = unusable_number(view, chaincode, committed, key) {
+        out.plan.refuse(problem.at(&chaincode.place));
+    }
+    let mut harms = check_collections(chaincode, committed, out);
+    if is_older {
+        harms.push(Harm::Downgrade {
+            chaincode: name.clone(),
+            from: committed.version.clone(),
+            to: wanted.version.clone(),
+        });
+    }
+    harms.extend(overwrites(origin, name));
+
+    // With the sequence, consent for one change is not valid for the same change a year later.
+    let change = [view.name(), name, &next.to_string(), &old, &new];
+    let hazards = harms.into_iter().map(|harm| harm.of(&change));
+    (out.plan.refusals.len() == refusals).then(|| hazards.collect())
+}
+
+/// Why the sequence or the version in the files cannot follow that of the committed definition,
+/// which differs in `key`.
+fn unusable_number(
+    view: &View<'_>,
+    chaincode: &Chaincode,
+    committed: &Definition,
+    key: &str,
+) -> Option<Problem> {
+    let what = format!("`{}` in `{}`", chaincode.name, view.name());
+    let Some(sequence) = committed.sequence else {
+        if committed.version != chaincode.definition.version {
             return None;
         }
+        let message = format!("in Fabric 1.4, `{key}` of {what} changes only with a new version");
+        let help = "raise its `version` in network.yaml";
+        return Some(Problem::new(Code::FK0923, message).help(help));
+    };
 
-        let refusals = out.plan.refusals.len();
-        let is_shared = !view.desired.others.is_empty();
-        if committed.sequence.is_some() && written < next && (written > 0 || is_shared) {
-            let message = format!(
-                "{what} has sequence {}, and another `{key}` than your files",
-                next - 1
-            );
-            let help = match is_shared {
-                true => format!(
-                    "if your files are the newer ones, write `sequence: {next}`, as the other \
-                     companies must"
-                ),
-                false => "if your files are the newer ones, remove `sequence`: fabkube counts it"
-                    .to_owned(),
-            };
-            let problem = Problem::new(Code::FK0925, message).at(&chaincode.place);
-            out.plan.refusals.push(problem.help(help));
-        }
-        if committed.sequence.is_none() && committed.version == wanted.version {
-            let message =
-                format!("in Fabric 1.4, `{key}` of {what} changes only with a new version");
-            let problem = Problem::new(Code::FK0923, message).at(&chaincode.place);
-            out.plan
-                .refusals
-                .push(problem.help("raise its `version` in network.yaml"));
-        }
-        let mut harms = self.check_collections(chaincode, committed, out);
-        if is_older {
-            harms.push(Harm::Downgrade {
-                chaincode: name.clone(),
-                from: committed.version.clone(),
-                to: wanted.version.clone(),
-            });
-        }
-        harms.extend(overwrites(origin, name));
-
-        // With the sequence, consent for one change is not valid for the same change a year later.
-        let change = [view.name(), name, &next.to_string(), &old, &new];
-        let hazards = harms.into_iter().map(|harm| harm.of(&change));
-        (out.plan.refusals.len() == refusals).then(|| hazards.collect())
+    let next = sequence.saturating_add(1);
+    let written = chaincode.definition.sequence.unsigned_abs();
+    let is_shared = !view.desired.others.is_empty();
+    if written >= next || written == 0 && !is_shared {
+        return None;
     }
+    let message = format!("{what} has sequence {sequence}, and another `{key}` than your files");
+    let remedy = if is_shared {
+        format!("write `sequence: {next}`, as the other companies must")
+    } else {
+        "remove `sequence`: fabkube counts it".to_owned()
+    };
+    let help = format!("if your files are the newer ones, {remedy}");
+    Some(Problem::new(Code::FK0925, message).help(help))
+}
 
-    /// Refuses what peers would refuse (fabric `core/chaincode/lifecycle/scc.go`,
-    /// validateCollConfigsAgainstCommittedDef), and returns the harm of new members.
-    fn check_collections(
-        &self,
-        chaincode: &Chaincode,
-        committed: &Definition,
-        out: &mut Draft<'a>,
-    ) -> Vec<Harm> {
-        let wanted = collections(&chaincode.definition);
-        let mut harms = Vec::new();
-        for (name, old) in collections(&committed.content) {
-            let (message, help) = match wanted.get(name) {
-                None => (
-                    format!(
-                        "the collection `{name}` cannot be removed from `{}`",
-                        chaincode.name
-                    ),
-                    "keep it in network.yaml; to stop its use, narrow its `policy`".to_owned(),
+/// Refuses what peers would refuse (fabric `core/chaincode/lifecycle/scc.go`,
+/// validateCollConfigsAgainstCommittedDef), and returns the harm of new members.
+fn check_collections(
+    chaincode: &Chaincode,
+    committed: &Definition,
+    out: &mut Draft<'_>,
+) -> Vec<Harm> {
+    let wanted = collections(&chaincode.definition);
+    let mut harms = Vec::new();
+    for (name, old) in collections(&committed.content) {
+        let (message, help) = match wanted.get(name) {
+            None => (
+                format!(
+                    "the collection `{name}` cannot be removed from `{}`",
+                    chaincode.name
                 ),
-                Some(new) if new.block_to_live != old.block_to_live => (
-                    format!("`blockToLive` of the collection `{name}` cannot change"),
-                    format!(
-                        "write `blockToLive: {}` again, and add another collection",
-                        old.block_to_live
-                    ),
+                "keep it in network.yaml; to stop its use, narrow its `policy`".to_owned(),
+            ),
+            Some(new) if new.block_to_live != old.block_to_live => (
+                format!("`blockToLive` of the collection `{name}` cannot change"),
+                format!(
+                    "write `blockToLive: {}` again, and add another collection",
+                    old.block_to_live
                 ),
-                Some(new) => {
-                    let added = &members(new) - &members(old);
-                    if !added.is_empty() {
-                        harms.push(Harm::SharesData {
-                            collection: name.to_owned(),
-                            readers: added,
-                        });
-                    }
-                    continue;
+            ),
+            Some(new) => {
+                let added = &members(new) - &members(old);
+                if !added.is_empty() {
+                    harms.push(Harm::SharesData {
+                        collection: name.to_owned(),
+                        readers: added,
+                    });
                 }
-            };
-            let problem = Problem::new(Code::FK0923, message).at(&chaincode.place);
-            out.plan.refusals.push(problem.help(help));
-        }
-        harms
+                continue;
+            }
+        };
+        let problem = Problem::new(Code::FK0923, message).at(&chaincode.place);
+        out.plan.refuse(problem.help(help));
     }
+    harms
 }
 
 fn members(collection: &StaticCollectionConfig) -> BTreeSet<String> {
-    let policy = collection.member_orgs_policy.iter();
-    policy
+    collection
+        .member_orgs_policy
+        .iter()
         .flat_map(|policy| &policy.signature_policy)
         .flat_map(msp_ids)
         .collect()
@@ -167,11 +176,12 @@ fn members(collection: &StaticCollectionConfig) -> BTreeSet<String> {
 
 /// Compares versions such as `1.10` and `v2`. Others, such as commit hashes, have no order.
 fn is_older(version: &str, than: &str) -> Option<bool> {
-    let numbers = |text: &str| -> Option<Vec<u64>> {
-        text.trim_start_matches('v')
-            .split('.')
-            .map(|number| number.parse().ok())
-            .collect()
-    };
     Some(numbers(version)? < numbers(than)?)
+}
+
+fn numbers(text: &str) -> Option<Vec<u64>> {
+    text.trim_start_matches('v')
+        .split('.')
+        .map(|number| number.parse().ok())
+        .collect()
 }

@@ -3,7 +3,7 @@
 use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::record::Origin;
 use fabkube_generate::channel::{Part, Setting, SettingHazard, SettingKey};
-use fabkube_generate::desired::Org;
+use fabkube_generate::desired::{Node, Org};
 use fabkube_model::diag::first;
 use fabkube_model::network::Rule;
 use std::collections::BTreeSet;
@@ -18,42 +18,50 @@ pub(super) struct Difference<'a> {
     pub guard: &'a Rule,
 }
 
-impl Difference<'_> {
+impl<'a> Difference<'a> {
+    pub fn is_consenter(&self) -> bool {
+        matches!(self.key.part, Part::Consenter(_))
+    }
+
+    pub fn removes_ordering_org(&self) -> bool {
+        self.key.part == Part::Group && self.key.group[0] == "Orderer" && self.wanted.is_none()
+    }
+
+    /// The address of a consenter: the running one, unless the consenter is new.
+    pub fn address(&self) -> &'a str {
+        let setting = self.running.or(self.wanted);
+        setting.map_or("", |setting| setting.fact("address"))
+    }
+
     /// A line for each fact that differs.
     pub fn lines(&self) -> Vec<String> {
-        let sides = || self.running.into_iter().chain(self.wanted);
-        let key = match (&self.key.part, sides().next()) {
-            (Part::Group, _) if self.running.is_none() => return vec![format!("+ {}", self.key)],
-            (Part::Group, _) => return vec![format!("- {}", self.key)],
-            (Part::Consenter(_), Some(setting)) if self.running.is_none() => {
-                return vec![format!("+ consenter {}", setting.fact("address"))];
-            }
-            (Part::Consenter(_), Some(setting)) if self.wanted.is_none() => {
-                return vec![format!("- consenter {}", setting.fact("address"))];
-            }
-            (Part::Consenter(_), Some(setting)) => format!("consenter {}", setting.fact("address")),
-            _ => self.key.to_string(),
+        let key = if self.is_consenter() {
+            format!("consenter {}", self.address())
+        } else {
+            self.key.to_string()
         };
-        let names: BTreeSet<_> = sides().flat_map(|setting| setting.facts.keys()).collect();
-        let line = |name: &String| {
+        match (&self.key.part, self.running, self.wanted) {
+            (Part::Group | Part::Consenter(_), None, _) => return vec![format!("+ {key}")],
+            (Part::Group, ..) | (Part::Consenter(_), _, None) => return vec![format!("- {key}")],
+            _ => {}
+        }
+
+        let sides = self.running.into_iter().chain(self.wanted);
+        let names: BTreeSet<_> = sides.flat_map(|setting| setting.facts.keys()).collect();
+        let mut lines = Vec::new();
+        for name in names {
             let [old, new] = [self.running, self.wanted].map(|setting| setting?.facts.get(name));
-            let words = |text: &str| {
-                [&key, name, text]
-                    .into_iter()
-                    .filter(|word| !word.is_empty())
-                    .collect::<Vec<_>>()
-                    .join(" ")
+            let (sign, value) = match (old, new) {
+                (Some(old), Some(new)) if old != new => ("~", format!("{old} → {new}")),
+                (None, Some(new)) => ("+", new.clone()),
+                (Some(old), None) => ("-", old.clone()),
+                _ => continue,
             };
-            Some(match (old, new) {
-                (Some(old), Some(new)) if old != new => {
-                    format!("~ {}", words(&format!("{old} → {new}")))
-                }
-                (None, Some(new)) => format!("+ {}", words(new)),
-                (Some(old), None) => format!("- {}", words(old)),
-                _ => return None,
-            })
-        };
-        names.into_iter().filter_map(line).collect()
+            let mut words = vec![sign, &key, name, &value];
+            words.retain(|word| !word.is_empty());
+            lines.push(words.join(" "));
+        }
+        lines
     }
 
     /// The MSP ID, if only revocations and administrators of an MSP differ.
@@ -65,8 +73,10 @@ impl Difference<'_> {
     /// The project's org whose MSP this is, with the root CAs that it has and those that it gets.
     fn roots<'o>(&self, orgs: &'o [Org]) -> Option<(&'o Org, [&BTreeSet<String>; 2])> {
         let (old, new) = self.running.zip(self.wanted)?;
-        let mut orgs = orgs.iter().filter(|_| self.key.is_value("MSP"));
-        let org = orgs.find(|org| org.msp_id == new.fact("ID"))?;
+        if !self.key.is_value("MSP") {
+            return None;
+        }
+        let org = orgs.iter().find(|org| org.msp_id == new.fact("ID"))?;
         Some((org, [&old.roots, &new.roots]))
     }
 
@@ -82,7 +92,7 @@ impl Difference<'_> {
     pub fn hazards(&self, channel: &str, orgs: &[Org]) -> Vec<Hazard> {
         let key = self.key.to_string();
         let mut harms = Setting::hazards(self.key, self.running, self.wanted);
-        // Whoever has the key of a CA in the channel gains nothing by a successor.
+        // A root that a trusted CA has certified as its successor gives nobody new rights.
         if let Some((org, [old, new])) = self.roots(orgs) {
             let trusted = old.iter().filter_map(|root| org.former.get(root));
             let successors: Vec<_> = trusted.flat_map(|former| &former.successor).collect();
@@ -106,6 +116,11 @@ impl Difference<'_> {
         let change = [channel, &key, old, new];
         harms.into_iter().map(|harm| harm.of(&change)).collect()
     }
+}
+
+/// Whether a setting is the entry of this node in the list of consenters.
+pub(super) fn is_consenter_of(key: &SettingKey, node: &Node) -> bool {
+    matches!(&key.part, Part::Consenter(key) if node.tls_key.as_ref() == Some(key))
 }
 
 /// Why the origin of a value makes its change destructive.

@@ -67,6 +67,10 @@ impl Plan {
         self.obstacles.extend(other.obstacles);
     }
 
+    pub(super) fn refuse(&mut self, problem: Problem) {
+        self.refusals.push(problem);
+    }
+
     pub(super) fn add(&mut self, step: Step) {
         self.steps.push(step);
     }

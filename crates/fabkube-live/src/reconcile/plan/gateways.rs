@@ -3,32 +3,31 @@
 //! (fabric 2.5 and 3.1 `internal/peer/node/start.go`, serve).
 
 use super::draft::Draft;
-use super::planner::{Planner, Presence};
+use super::planner::Planner;
 use super::view::View;
 use fabkube_generate::channel::Settings;
 use std::collections::BTreeSet;
 
 /// The orderers' addresses, each with the value that lists it.
 fn endpoints(settings: &Settings) -> BTreeSet<String> {
-    let all = settings.iter().filter(|(key, _)| key.lists_orderers());
-    all.flat_map(|(key, setting)| {
-        setting
-            .facts
-            .keys()
-            .map(move |address| format!("{key} {address}"))
-    })
-    .collect()
+    let mut endpoints = BTreeSet::new();
+    for (key, setting) in settings.iter().filter(|(key, _)| key.lists_orderers()) {
+        for address in setting.facts.keys() {
+            endpoints.insert(format!("{key} {address}"));
+        }
+    }
+    endpoints
 }
 
 impl<'a> Planner<'a> {
     /// Notes the pods that know removed orderers, in the record and for [`Self::restarts`].
     pub(super) fn find_stale_gateways(&self, view: &View<'a>, out: &mut Draft<'a>) {
-        let Some(comparison) = view
-            .comparison
-            .filter(|_| self.desired.version.features().gateway)
-        else {
+        let Some(comparison) = view.comparison else {
             return;
         };
+        if !self.desired.version.features().gateway {
+            return;
+        }
         let running = endpoints(&comparison.running);
         let has_lost = !out.record.endpoints.is_subset(&running) && !view.is_new;
         let will_lose = !running.is_subset(&endpoints(&comparison.wanted)) && !view.is_new;
@@ -36,11 +35,10 @@ impl<'a> Planner<'a> {
         out.record.endpoints = running;
 
         for &peer in &view.peers {
-            let has_channel = matches!(
-                self.presence(peer, view.name()),
-                Presence::Has(_) | Presence::Unknown
-            );
-            let Some(pod) = self.pod(peer).filter(|_| has_channel) else {
+            if self.lacks_ledger(peer, view.name()) {
+                continue;
+            }
+            let Some(pod) = self.pod(peer) else {
                 continue;
             };
             let is_stale = has_lost || known.contains(&pod.uid);

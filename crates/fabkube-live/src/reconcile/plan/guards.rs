@@ -3,9 +3,7 @@
 use super::planner::Planner;
 use crate::reconcile::Observed;
 use crate::reconcile::observed::Object;
-use crate::reconcile::record::Record;
-use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::Node;
+use fabkube_generate::desired::{Desired, Node};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Role;
 use fabric_client::Error;
@@ -41,22 +39,17 @@ fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
     }
 
     // The Secrets prove nothing if they cannot be read, or if kubectl has just overwritten them.
-    let own: BTreeSet<_> = desired
-        .orgs
-        .iter()
-        .flat_map(|org| &org.authorities)
-        .collect();
-    let is_own = |record: &Record| {
-        record
-            .authorities
-            .iter()
-            .any(|authority| own.contains(authority))
-    };
     let inventory = &observed.inventory;
-    let is_proven = !observed.authorities.is_empty() && inventory.records.values().any(is_own);
-    let mut nodes = observed.nodes.iter().filter(|_| !is_proven);
-    if let Some((key, _)) =
-        nodes.find(|(_, node)| matches!(node.ledgers, Err(Error::UnknownAuthority)))
+    let is_proven = !observed.authorities.is_empty()
+        && inventory
+            .records
+            .values()
+            .any(|record| record.is_of(desired));
+    if !is_proven
+        && let Some((key, _)) = observed
+            .nodes
+            .iter()
+            .find(|(_, node)| matches!(node.ledgers, Err(Error::UnknownAuthority)))
     {
         return Some(format!(
             "the TLS certificate of `{key}` is not from a CA in your `crypto-config`"
@@ -64,13 +57,12 @@ fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
     }
 
     let records = inventory.records.values().chain(&inventory.other_records);
-    let foreign = records.filter(|record| !is_own(record));
+    let foreign = records.filter(|record| !record.is_of(desired));
     let names: BTreeSet<_> = foreign.flat_map(|record| &record.nodes).collect();
-    let nodes = desired
+    let claim = desired
         .nodes
         .iter()
-        .filter(|node| names.contains(&node.key.name));
-    let claim = nodes
+        .filter(|node| names.contains(&node.key.name))
         .map(|node| node.key.claim("data"))
         .find(|claim| inventory.claims.contains_key(claim))?;
     Some(format!(
@@ -91,11 +83,15 @@ fn other_objects(desired: &Desired, observed: &Observed) -> Option<String> {
     }
 
     // Two projects can have the same name, and no organization in common.
-    let mut all = observed.workloads.iter();
-    let (key, _) =
-        all.find(|(_, workload)| workload.is_node && workload.network == desired.name)?;
-    let is_known = |node: &Node| observed.workloads.contains_key(&node.key);
-    (observed.authorities.is_empty() && !desired.nodes.iter().any(is_known)).then(|| {
+    let (key, _) = observed
+        .workloads
+        .iter()
+        .find(|(_, workload)| workload.is_node && workload.network == desired.name)?;
+    let has_own_node = desired
+        .nodes
+        .iter()
+        .any(|node| observed.workloads.contains_key(&node.key));
+    (observed.authorities.is_empty() && !has_own_node).then(|| {
         format!(
             "the namespace `{}` contains another project's network, with nodes such as `{key}`",
             key.namespace
@@ -127,12 +123,8 @@ fn other_channel(desired: &Desired, observed: &Observed) -> Option<Problem> {
 impl Planner<'_> {
     /// Without an administrator, a node's state is unknown, and stays so.
     pub(super) fn unusable_keys(&self) -> Vec<Problem> {
-        let (desired, mut refusals) = (self.desired, Vec::new());
-        for org in desired
-            .orgs
-            .iter()
-            .filter(|org| org.is_locked_out && desired.manages(&org.name))
-        {
+        let mut refusals = Vec::new();
+        for org in self.desired.managed_orgs().filter(|org| org.is_locked_out) {
             let message = format!(
                 "your files revoke `{}`, which would lock you out",
                 org.admin
@@ -141,10 +133,10 @@ impl Planner<'_> {
             refusals.push(Problem::new(Code::FK0370, message).help(help));
         }
 
-        let found = self
+        let reasons: BTreeSet<_> = self
             .managed_nodes()
-            .filter_map(|node| self.observed.nodes.get(&node.key));
-        let reasons: BTreeSet<_> = found.filter_map(|node| node.anonymous.as_ref()).collect();
+            .filter_map(|node| self.observed.nodes.get(&node.key)?.anonymous.as_ref())
+            .collect();
         refusals.extend(reasons.into_iter().map(|reason| {
             Problem::new(Code::FK0307, reason).help(
                 "run `fabkube crypto unseal`, renew the certificate with `fabkube crypto \
@@ -164,8 +156,11 @@ impl Planner<'_> {
         self.managed_nodes().find_map(|node| {
             // After `destroy`, only the volumes and the record are left.
             let has_pod = self.pod(node).is_some();
-            let recorded = recorded.filter(|_| !has_pod && !self.is_new(node));
-            let running = self.observed.version(node).or(recorded)?;
+            let running = match self.observed.version(node) {
+                Some(version) => version,
+                None if !has_pod && !self.is_new(node) => recorded?,
+                None => return None,
+            };
             let stage = match (running.major, wanted.major) {
                 (old, new) if old > new && (self.is_outdated(node) || !has_pod) => {
                     format!("set `fabric.version` to {running} or later in values.yaml")
@@ -191,16 +186,11 @@ impl Planner<'_> {
             return None;
         }
 
-        let mut configs = self
-            .observed
-            .channels
-            .values()
-            .filter_map(|channel| channel.config.as_ref());
-        if configs.any(|answer| {
-            answer
-                .as_ref()
-                .is_ok_and(|config| config.quorum().is_none())
-        }) {
+        let channels = self.observed.channels.keys();
+        let has_solo_or_kafka = channels
+            .filter_map(|channel| self.observed.membership(channel))
+            .any(|membership| membership.quorum().is_none());
+        if has_solo_or_kafka {
             return Some("keep Fabric 2.5, change to Raft");
         }
         self.has_former_system_channel(node)

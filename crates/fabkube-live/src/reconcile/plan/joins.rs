@@ -5,7 +5,7 @@ use super::planner::{Planner, Presence};
 use super::view::View;
 use crate::reconcile::action::{Action, Effect, Source, Step, Wait};
 use crate::reconcile::hazard::Harm;
-use fabkube_generate::channel::{Part, Setting};
+use fabkube_generate::channel::{Comparison, Part};
 use fabkube_generate::desired::{Key, Node};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{Beginning, JoinBy, Role};
@@ -25,7 +25,8 @@ impl<'a> Planner<'a> {
             return;
         }
 
-        let (name, channel) = (view.name(), view.name().to_owned());
+        let name = view.name();
+        let channel = view.name().to_owned();
         if view.orderers.is_empty() {
             let message = format!("fabkube cannot reach the orderers that create `{name}`");
             let help =
@@ -57,55 +58,57 @@ impl<'a> Planner<'a> {
     /// A channel that starts again, for example after `destroy --delete-volumes`, has the
     /// consenters and the CAs of its genesis block.
     pub(super) fn check_genesis(&self, view: &View<'a>, out: &mut Draft<'a>) {
-        let genesis = view
-            .desired
-            .genesis
-            .as_ref()
-            .filter(|_| view.is_new && view.desired.others.is_empty());
+        if !view.is_new || !view.desired.others.is_empty() {
+            return;
+        }
+        let genesis = view.desired.genesis.as_ref();
         let Some(comparison) = genesis.and_then(|genesis| genesis.comparison.as_ref()) else {
             return;
         };
-        let consenters = comparison
+        let staying = comparison
             .running
             .keys()
-            .filter(|key| matches!(key.part, Part::Consenter(_)));
-        let staying = consenters
+            .filter(|key| matches!(key.part, Part::Consenter(_)))
             .filter(|key| comparison.wanted.contains_key(key))
             .count();
-        let has_left_ca = |(key, old): (_, &Setting)| {
-            let has_left = |root: &String| self.desired.orgs.iter().any(|org| org.has_left(root));
-            let new = comparison.wanted.get(key);
-            old.roots.iter().any(has_left)
-                && new.is_some_and(|new| !new.roots.is_subset(&old.roots))
-        };
         let needed = comparison.membership.quorum();
-        let lacking = match needed.is_some_and(|needed| staying < needed) {
-            true => Some("the orderers"),
-            false => comparison.running.iter().any(has_left_ca).then_some("a CA"),
+        let lacking = if needed.is_some_and(|needed| staying < needed) {
+            "the orderers"
+        } else if self.has_former_ca(comparison) {
+            "a CA"
+        } else {
+            return;
         };
-        if let Some(lacking) = lacking {
-            let name = view.name();
-            let message = format!(
-                "`{name}` cannot start: your files no longer have {lacking} in its genesis block"
-            );
-            let help = format!(
-                "to start it with a new ledger, run `fabkube channel genesis --replace --channel \
-                 {name}`"
-            );
-            let problem = Problem::new(Code::FK0927, message).at(&view.desired.place);
-            out.plan.refusals.push(problem.help(help));
-        }
+
+        let name = view.name();
+        let message = format!(
+            "`{name}` cannot start: your files no longer have {lacking} in its genesis block"
+        );
+        let help = format!(
+            "to start it with a new ledger, run `fabkube channel genesis --replace --channel \
+             {name}`"
+        );
+        let problem = Problem::new(Code::FK0927, message).at(&view.desired.place);
+        out.plan.refuse(problem.help(help));
+    }
+
+    /// Whether a configuration has a CA that its org no longer uses, and lacks the new one.
+    fn has_former_ca(&self, comparison: &Comparison) -> bool {
+        let orgs = &self.desired.orgs;
+        comparison.running.iter().any(|(key, old)| {
+            let new = comparison.wanted.get(key);
+            old.roots
+                .iter()
+                .any(|root| orgs.iter().any(|org| org.has_left(root)))
+                && new.is_some_and(|new| !new.roots.is_subset(&old.roots))
+        })
     }
 
     /// `lost` are the consenters that must leave the configuration before they join again.
     pub(super) fn join_orderers(&self, view: &View<'a>, lost: &[&'a Node], out: &mut Draft<'a>) {
         let name = view.name();
         let quorum = &view.quorum;
-        for &node in view
-            .orderers
-            .iter()
-            .filter(|orderer| self.desired.manages(&orderer.org))
-        {
+        for node in self.managed(&view.orderers) {
             let is_wanted = view.desired.consenters.contains(&node.key);
             let is_consenter = quorum.has(node);
             match self.presence(node, name) {
@@ -138,10 +141,7 @@ impl<'a> Planner<'a> {
             // Blocks that only an unreachable node has must not be created a second time.
             let is_certain = view.is_new || view.comparison.is_some();
             // A follower delivers no blocks, so nobody could read a channel that only it has.
-            let is_founded_here = quorum
-                .own
-                .iter()
-                .any(|consenter| self.desired.manages(&consenter.org));
+            let is_founded_here = self.manages_any(&quorum.own);
             step = step
                 .later_if(!is_certain)
                 .later_if(view.is_new && is_founded_here && !is_consenter)
@@ -149,10 +149,7 @@ impl<'a> Planner<'a> {
             if is_consenter {
                 step = step.after(self.wait_to_rejoin(node, view, out));
             }
-            if view
-                .recorded
-                .is_some_and(|record| !view.is_new && record.orderers.contains(&node.key.name))
-            {
+            if !view.is_new && view.has_recorded_orderer(node) {
                 step = step.because("it has lost its ledger");
             }
             out.plan.add_for(node, step);
@@ -167,12 +164,10 @@ impl<'a> Planner<'a> {
         out: &mut Draft<'a>,
     ) {
         let name = view.name();
-        let (mut sources, mut may_have) = (BTreeMap::new(), BTreeSet::new());
+        let mut sources = BTreeMap::new();
+        let mut may_have = BTreeSet::new();
         for &peer in &view.peers {
-            if matches!(
-                self.presence(peer, name),
-                Presence::Unknown | Presence::Has(_)
-            ) {
+            if !self.lacks_ledger(peer, name) {
                 may_have.insert(&peer.org);
             }
             if self.synced(peer, view).is_some() {
@@ -185,59 +180,61 @@ impl<'a> Planner<'a> {
         // See `View::is_new`.
         let is_early = view.desired.beginning == Beginning::Block
             && view.desired.others.is_empty()
-            && view
-                .quorum
-                .own
-                .iter()
-                .any(|consenter| self.desired.manages(&consenter.org))
+            && self.manages_any(&view.quorum.own)
             && view
                 .recorded
                 .is_none_or(|record| record.orderers.is_empty())
             && view.height < 2;
 
-        for &peer in view
-            .peers
-            .iter()
-            .filter(|peer| self.desired.manages(&peer.org))
-        {
-            if !matches!(self.presence(peer, name), Presence::Lacks | Presence::New) {
+        for peer in self.managed(&view.peers) {
+            if !self.lacks_ledger(peer, name) {
                 continue;
             }
             let wants_snapshot = peer.join_by == JoinBy::Snapshot
                 && self.desired.version.features().snapshots
                 && view.height > 1;
-            let snapshot = sources.get(&peer.org).filter(|_| wants_snapshot);
-            let mut step = match (snapshot, &view.desired.genesis) {
-                (Some(&source), _) => Step {
-                    interrupts: true,
-                    ..self.join(peer, view, Source::Snapshot(source.clone()))
-                }
-                .because(format!(
-                    "from a snapshot of {source}, which commits no blocks meanwhile"
-                ))
+            let snapshot = if wants_snapshot {
+                sources.get(&peer.org)
+            } else {
+                None
+            };
+            let mut step = match snapshot {
                 // A peer makes or imports one snapshot at a time.
-                .after(snapshot_wait.clone()),
-                (None, Some(_)) => self.join(peer, view, Source::Genesis),
-                (None, None) => {
-                    let source = view.source.map(|source| source.key.clone());
-                    self.join(peer, view, Source::FirstBlock(source.unwrap_or_default()))
-                        .later_if(view.source.is_none())
-                }
+                Some(source) => self
+                    .join_by_snapshot(peer, view, source)
+                    .after(snapshot_wait.clone()),
+                None => self.join_by_first_block(peer, view),
             };
             // A peer that is about to get a snapshot must not start with all blocks instead.
             let is_source_away =
                 wants_snapshot && snapshot.is_none() && may_have.contains(&peer.org);
-            let is_outside = members
-                .as_ref()
-                .is_some_and(|members| !members.contains(&*peer.msp_id));
             // In a shared channel, the peer's own blocks may be the only ones that show the update.
-            let is_outside = is_outside && view.desired.others.is_empty();
+            let is_outside = view.desired.others.is_empty()
+                && members
+                    .as_ref()
+                    .is_some_and(|members| !members.contains(&*peer.msp_id));
             step = step.later_if(is_early || is_outside || is_source_away);
             if snapshot.is_some() && step.wait.is_none() {
                 snapshot_wait = Some(Wait::Earlier);
             }
             out.plan.add_for(peer, step);
         }
+    }
+
+    fn join_by_snapshot(&self, peer: &Node, view: &View<'a>, source: &Key) -> Step {
+        let reason = format!("from a snapshot of {source}, which commits no blocks meanwhile");
+        let mut step = self.join(peer, view, Source::Snapshot(source.clone()));
+        step.interrupts = true;
+        step.because(reason)
+    }
+
+    fn join_by_first_block(&self, peer: &Node, view: &View<'a>) -> Step {
+        if view.desired.genesis.is_some() {
+            return self.join(peer, view, Source::Genesis);
+        }
+        let source = view.source.map(|source| source.key.clone());
+        self.join(peer, view, Source::FirstBlock(source.unwrap_or_default()))
+            .later_if(view.source.is_none())
     }
 
     fn join(&self, node: &Node, view: &View<'a>, from: Source) -> Step {
@@ -293,13 +290,16 @@ impl<'a> Planner<'a> {
                             leave(node, name).destroying(harm.of(&[&node.key.qualified(), name]));
                         all.plan
                             .add(step.because("not in your files").later_if(is_needed));
-                        self.needed_by_others(node, name).filter(|_| view.is_none())
+                        match view {
+                            Some(_) => None,
+                            None => self.needed_by_others(node, name),
+                        }
                     }
                 };
-                if let Some(refusal) =
-                    refusal.filter(|refusal| !all.plan.refusals.contains(refusal))
+                if let Some(refusal) = refusal
+                    && !all.plan.refusals.contains(&refusal)
                 {
-                    all.plan.refusals.push(refusal);
+                    all.plan.refuse(refusal);
                 }
             }
         }
@@ -326,10 +326,6 @@ fn leave(orderer: &Node, channel: &str) -> Step {
         node: orderer.key.clone(),
         channel: channel.to_owned(),
     };
-    Step::new(
-        action,
-        Effect::Remove,
-        format!("leave `{channel}`"),
-        &orderer.key,
-    )
+    let title = format!("leave `{channel}`");
+    Step::new(action, Effect::Remove, title, &orderer.key)
 }

@@ -11,8 +11,7 @@ use crate::reconcile::action::{Action, Effect, Step, Wait};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::Object;
 use crate::reconcile::record::Record;
-use fabkube_generate::channel::Setting;
-use fabkube_generate::desired::{Key, Node, ObjectKey, digest};
+use fabkube_generate::desired::{Node, ObjectKey, digest};
 use fabkube_model::network::Role;
 use std::collections::BTreeSet;
 
@@ -29,7 +28,14 @@ fn key_digest(node: &Node) -> String {
     )
 }
 
-impl<'a> View<'a> {
+/// The running channels in which the files make an orderer a consenter.
+fn ordered_by<'v, 'a>(node: &Node, views: &'v [View<'a>]) -> impl Iterator<Item = &'v View<'a>> {
+    views
+        .iter()
+        .filter(|view| !view.is_new && view.desired.consenters.contains(&node.key))
+}
+
+impl View<'_> {
     /// Whether a consenter has a former key in this channel. If the configuration is unknown, the
     /// record says so.
     pub(super) fn has_old_key(&self, node: &Node) -> bool {
@@ -52,7 +58,8 @@ impl<'a> View<'a> {
     /// at their next start.
     pub(super) fn undo_revocations(&self, next: &Record) -> Option<Step> {
         let recorded = self.recorded?;
-        let (none, mut hazards) = (BTreeSet::new(), Vec::new());
+        let none = BTreeSet::new();
+        let mut hazards = Vec::new();
         for (msp_id, revoked) in &recorded.revoked {
             let kept = next.revoked.get(msp_id).unwrap_or(&none);
             let lost: Vec<_> = revoked.difference(kept).map(String::as_str).collect();
@@ -82,57 +89,36 @@ impl<'a> View<'a> {
 }
 
 impl<'a> Planner<'a> {
+    /// Chooses the consenter whose key changes now, and the nodes that must not restart meanwhile.
     pub(super) fn rotation(&self, views: &[View<'a>]) -> Rotation<'a> {
-        let ordered = |node: &'a Node| {
-            views
-                .iter()
-                .filter(|view| !view.is_new && view.desired.consenters.contains(&node.key))
-        };
-        let orderers = self
+        let (mut held, others): (Vec<_>, Vec<_>) = self
             .managed_nodes()
-            .filter(|node| node.role == Role::Orderer);
-        let (mut held, others): (Vec<_>, Vec<_>) =
-            orderers.partition(|&node| ordered(node).any(|view| view.has_old_key(node)));
+            .filter(|node| node.role == Role::Orderer)
+            .partition(|node| ordered_by(node, views).any(|view| view.has_old_key(node)));
 
-        let has_begun = |node: &'a Node| {
-            let is_known = |view: &View<'a>| {
-                view.comparison.is_some() && view.has_consenter(node) && !view.has_old_key(node)
-            };
-            self.is_current(node)
-                || ordered(node).any(|view| is_known(view) || self.is_evicted(node, view))
-        };
-        // Its next pod would have the new key. But this pod still votes, so the quorum still
-        // counts.
-        let has_new_secret = |node: &Node| {
-            node.secrets.keys().any(|name| {
-                let object = ObjectKey {
-                    kind: "Secret".to_owned(),
-                    key: Key::new(&node.key.namespace, name),
-                };
-                self.observed.inventory.objects.get(&object) == Some(&Object::Same)
-            })
-        };
-        let next = (held.iter().copied()).min_by_key(|&node| {
+        let next = held.iter().copied().min_by_key(|node| {
             (
-                !has_begun(node),
-                !has_new_secret(node),
+                !self.has_begun_rotation(node, views),
+                !self.has_new_secret(node),
                 self.is_ready(node),
                 self.leads(node),
             )
         });
-        // The previous one looks healthy until it restarts.
-        let is_busy = others.iter().any(|&other| {
-            ordered(other).any(|view| view.has_consenter(other)) && !self.is_current(other)
+        // The consenter that had the previous turn looks healthy until it restarts.
+        let is_busy = others.iter().any(|other| {
+            ordered_by(other, views).any(|view| view.has_consenter(other))
+                && !self.is_current(other)
         });
-        let has_begun = next.is_some_and(|node| has_begun(node) || !self.is_ready(node));
-        let turn = next.filter(|_| has_begun || !is_busy);
+        let has_begun =
+            next.is_some_and(|node| self.has_begun_rotation(node, views) || !self.is_ready(node));
+        let turn = if has_begun || !is_busy { next } else { None };
 
-        let restarts_now = |node: &'a Node| {
-            ordered(node).all(|view| !view.has_old_key(node) || self.restarts_first(view))
-        };
-        held.retain(|&node| {
-            turn.is_none_or(|chosen| chosen.key != node.key) || !restarts_now(node)
-        });
+        if let Some(node) = turn
+            && ordered_by(node, views)
+                .all(|view| !view.has_old_key(node) || self.restarts_first(view))
+        {
+            held.retain(|other| other.key != node.key);
+        }
         held.extend(
             self.managed_nodes()
                 .filter(|node| self.stays_stopped(node, views)),
@@ -144,39 +130,53 @@ impl<'a> Planner<'a> {
         }
     }
 
+    /// Whether a consenter's pod, or one of its channels, already has its new key.
+    fn has_begun_rotation(&self, node: &Node, views: &[View<'a>]) -> bool {
+        self.is_current(node)
+            || ordered_by(node, views).any(|view| {
+                let is_consenter = view.comparison.is_some() && view.has_consenter(node);
+                is_consenter && !view.has_old_key(node) || self.is_evicted(node, view)
+            })
+    }
+
+    /// Whether a node's next pod would have the new key. Its present pod still votes.
+    fn has_new_secret(&self, node: &Node) -> bool {
+        node.secrets.keys().any(|name| {
+            let secret = ObjectKey::new("Secret", &node.key.namespace, name);
+            self.observed.inventory.objects.get(&secret) == Some(&Object::Same)
+        })
+    }
+
     /// After a restore, channels accept the keys that were replaced or revoked since the backup.
     /// Peers start only when that has ended, so that these keys cannot be used.
     fn stays_stopped(&self, node: &Node, views: &[View<'a>]) -> bool {
-        let accepts_old_keys = |view: &View<'a>| {
-            let mut orderers = view
-                .orderers
-                .iter()
-                .filter(|orderer| self.desired.manages(&orderer.org));
-            let Some(comparison) = view.comparison else {
-                return !view.is_new && orderers.next().is_some();
-            };
-            let lacks_revocation = |(key, wanted): (_, &Setting)| {
-                let running = comparison.running.get(key);
-                running.is_some_and(|running| {
-                    running.lacks_revocations_of(wanted) && self.can_sign(&running.guard)
-                })
-            };
-            orderers.any(|orderer| view.has_old_key(orderer))
-                || comparison.wanted.iter().any(lacks_revocation)
-        };
-        let mut own = views
-            .iter()
-            .filter(|view| node.channels.contains(&view.desired.name));
         node.role == Role::Peer
             && self.observed.is_stopped_by_backup(&node.key)
-            && own.any(accepts_old_keys)
+            && views
+                .iter()
+                .any(|view| view.has_member(node) && self.accepts_old_keys(view))
+    }
+
+    /// Whether a channel may accept a replaced or revoked key, and this run can change that.
+    fn accepts_old_keys(&self, view: &View<'a>) -> bool {
+        let Some(comparison) = view.comparison else {
+            return !view.is_new && self.manages_any(&view.orderers);
+        };
+        let lacks_revocation = comparison.wanted.iter().any(|(key, wanted)| {
+            comparison.running.get(key).is_some_and(|running| {
+                running.lacks_revocations_of(wanted) && self.can_sign(&running.guard)
+            })
+        });
+        lacks_revocation
+            || self
+                .managed(&view.orderers)
+                .any(|node| view.has_old_key(node))
     }
 
     /// Whether a consenter has no vote left to lose, usually because it already runs with its new
     /// key.
     fn is_evicted(&self, node: &Node, view: &View<'a>) -> bool {
-        let ledger = self.observed.ledger(node, view.name());
-        view.has_old_key(node) && ledger.is_some_and(|ledger| ledger.is_passive)
+        view.has_old_key(node) && self.observed.is_passive(node, view.name())
     }
 
     /// After the update, a BFT consenter with its old key would store blocks with its own invalid
@@ -203,10 +203,10 @@ impl<'a> Planner<'a> {
         let others = quorum.up - usize::from(self.ordering(node, view).is_some());
         let is_safe =
             self.rotation.has_begun || others + 1 >= quorum.size && others >= quorum.needed;
-        match is_early {
-            true => Some(Wait::Earlier),
-            false => (!is_safe).then(|| view.too_few()),
+        if is_early {
+            return Some(Wait::Earlier);
         }
+        (!is_safe).then(|| view.too_few())
     }
 
     /// Whether a node can still sign with a key that the files have replaced.
@@ -226,19 +226,14 @@ impl<'a> Planner<'a> {
         for &node in view.orderers.iter().chain(&view.peers) {
             let is_current =
                 self.desired.manages(&node.org) && (self.is_new(node) || self.is_current(node));
-            let key = is_current
-                .then(|| key_digest(node))
-                .or_else(|| known.get(&node.key.name).cloned());
-            out.record
-                .keys
-                .extend(key.map(|key| (node.key.name.clone(), key)));
+            let name = &node.key.name;
+            if is_current {
+                out.record.keys.insert(name.clone(), key_digest(node));
+            } else if let Some(digest) = known.get(name) {
+                out.record.keys.insert(name.clone(), digest.clone());
+            }
         }
-        for org in self
-            .desired
-            .orgs
-            .iter()
-            .filter(|org| self.desired.manages(&org.name))
-        {
+        for org in self.desired.managed_orgs() {
             out.record
                 .revoked
                 .insert(org.msp_id.clone(), org.revoked.clone());

@@ -28,7 +28,7 @@ fn consenters(settings: &Settings) -> Vec<&SettingKey> {
 }
 
 /// The running and the wanted consensus type, if they differ.
-pub(super) fn types(comparison: &Comparison) -> Option<(&str, &str)> {
+fn types(comparison: &Comparison) -> Option<(&str, &str)> {
     let both = consensus(&comparison.running).zip(consensus(&comparison.wanted));
     both.filter(|(old, new)| old != new)
 }
@@ -41,37 +41,39 @@ pub(super) fn is_part(key: &SettingKey) -> bool {
 }
 
 impl View<'_> {
+    /// Whether the channel is known to have another consensus type than the files.
+    pub(super) fn is_migrating(&self) -> bool {
+        self.comparison.and_then(types).is_some()
+    }
+
     /// Whether the channel has another consensus type than the files, or that is unknown.
     pub(super) fn may_have_old_type(&self) -> bool {
-        self.comparison
-            .is_none_or(|comparison| types(comparison).is_some())
+        self.comparison.is_none() || self.is_migrating()
     }
 }
 
 impl<'a> Planner<'a> {
     /// The changes of the consensus type that Fabric does not allow.
     pub(super) fn impossible_migrations(&self, views: &[View<'a>]) -> Vec<Problem> {
-        let known = || {
-            views
-                .iter()
-                .filter_map(|view| Some((view, view.comparison?)))
-        };
+        let known = views
+            .iter()
+            .filter_map(|view| Some((view, view.comparison?)));
         let mut refusals = Vec::new();
-        for (view, comparison) in known() {
+        for (view, comparison) in known.clone() {
             let Some((old, new)) = types(comparison) else {
                 continue;
             };
-            let (before, after) = (
-                consenters(&comparison.running),
-                consenters(&comparison.wanted),
-            );
-            let stays = known().find(|(_, other)| consensus(&other.wanted) == Some(old));
+            let before = consenters(&comparison.running);
+            let after = consenters(&comparison.wanted);
+            let stays = known
+                .clone()
+                .find(|(_, other)| consensus(&other.wanted) == Some(old));
+            let drops_system_channel = view
+                .orderers
+                .iter()
+                .any(|orderer| self.has_former_system_channel(orderer));
             let help = match (old, new, stays) {
-                _ if view
-                    .orderers
-                    .iter()
-                    .any(|orderer| self.has_former_system_channel(orderer)) =>
-                {
+                _ if drops_system_channel => {
                     "first change the type with the system channel, and remove that afterwards"
                         .to_owned()
                 }
@@ -116,13 +118,12 @@ impl<'a> Planner<'a> {
         let start = self.change_state(view, ConsensusState::Maintenance);
 
         let mut update = self.update(view, differences).later_if(start.is_some());
-        update.title = "change the consensus type".to_owned();
-        update.details = view
-            .comparison
-            .and_then(types)
-            .map(|(old, new)| format!("{old} → {new}"))
-            .into_iter()
-            .collect::<Vec<_>>();
+        update.title = "change the consensus type".into();
+        let types = view.comparison.and_then(types);
+        update.details.clear();
+        update
+            .details
+            .extend(types.map(|(old, new)| format!("{old} → {new}")));
         update.interrupts = true;
         let hazard = Harm::ChangesConsensus.of(&[view.name(), &update.details.concat()]);
         update = update
@@ -136,7 +137,7 @@ impl<'a> Planner<'a> {
     }
 
     /// The steps after it. `wait` is set while other channels still have their old type.
-    pub(super) fn migrate(&self, view: &View<'a>, wait: Option<Wait>, out: &mut Draft<'a>) {
+    pub(super) fn migrate(&self, view: &View<'a>, wait: Option<&Wait>, out: &mut Draft<'a>) {
         let (Some(comparison), Some(migration)) = (view.comparison, out.record.migration.clone())
         else {
             return;
@@ -144,17 +145,15 @@ impl<'a> Planner<'a> {
         if types(comparison).is_some() {
             return;
         }
-        let orderers = view
-            .orderers
-            .iter()
-            .filter(|orderer| self.desired.manages(&orderer.org));
-        let orderers: Vec<_> = orderers.copied().collect();
+        let orderers: Vec<_> = self.managed(&view.orderers).collect();
         let are_synced = orderers
             .iter()
             .all(|orderer| self.synced(orderer, view).is_some());
         let Some(end) = self.change_state(view, ConsensusState::Normal) else {
             // Peers get no blocks in maintenance mode, so only orderers know that it has ended.
-            out.record.migration.take_if(|_| are_synced);
+            if are_synced {
+                out.record.migration = None;
+            }
             return;
         };
         out.is_changing = true;
@@ -165,7 +164,7 @@ impl<'a> Planner<'a> {
                 let pods: BTreeSet<_> = pods.map(|pod| pod.uid.clone()).collect();
                 out.record.migration = Some(Migration::Restarting(pods));
             }
-            return out.plan.add(end.after(Some(Wait::Earlier)));
+            return out.plan.add(end.later());
         };
 
         let mut is_restarting = false;
@@ -175,10 +174,8 @@ impl<'a> Planner<'a> {
                 out.migrating.push(node);
             }
         }
-        out.plan.add(
-            end.later_if(is_restarting)
-                .later_if(!view.takes_transactions()),
-        );
+        let is_early = is_restarting || !view.takes_transactions();
+        out.plan.add(end.later_if(is_early));
     }
 
     /// `None` if the channel has this state.
@@ -192,10 +189,8 @@ impl<'a> Planner<'a> {
             .map(|setting| &setting.guard);
         let mut step = self.signed(view, Edit::State(state), guard.into_iter());
         step.interrupts = state == ConsensusState::Maintenance;
-        step.title = format!(
-            "{} maintenance mode",
-            if step.interrupts { "start" } else { "end" }
-        );
+        let verb = if step.interrupts { "start" } else { "end" };
+        step.title = format!("{verb} maintenance mode");
         Some(step)
     }
 }

@@ -19,6 +19,7 @@ mod consenters;
 mod definitions;
 mod difference;
 mod gateways;
+mod groups;
 mod guards;
 mod joins;
 mod keys;

@@ -4,11 +4,11 @@
 use super::draft::Plan;
 use super::planner::Planner;
 use super::view::View;
-use crate::reconcile::action::{Action, Effect, Step, Wait};
+use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::{Changed, Object, PackageUse};
 use fabkube_generate::channel::Part;
-use fabkube_generate::desired::{Key, ObjectKey, Volume};
+use fabkube_generate::desired::{Key, ObjectKey};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{Role, names, quantity};
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,10 +36,15 @@ impl<'a> Planner<'a> {
 
         let mut steps = Vec::new();
         for object in self.desired.objects() {
-            match self.object(object, &mut plan) {
-                Some(step) if self.rotation.holds_object(object) => {
-                    plan.add(step.after(Some(Wait::Earlier)))
-                }
+            let found = self
+                .observed
+                .inventory
+                .objects
+                .get(object)
+                .unwrap_or(&Object::Missing);
+            plan.refusals.extend(refusal(object, found));
+            match apply(object, found) {
+                Some(step) if self.rotation.holds_object(object) => plan.add(step.later()),
                 Some(step) => steps.push((object, step)),
                 None => {}
             }
@@ -57,80 +62,6 @@ impl<'a> Planner<'a> {
             plan,
             are_changing: first.is_some(),
         }
-    }
-
-    fn object(&self, object: &ObjectKey, plan: &mut Plan) -> Option<Step> {
-        let (kind, key) = (&object.kind, &object.key);
-        let apply = |effect, verb| {
-            Step::new(
-                Action::Apply(object.clone()),
-                effect,
-                format!("{verb} {kind}"),
-                key,
-            )
-        };
-        let found = self.observed.inventory.objects.get(object);
-        Some(match found.unwrap_or(&Object::Missing) {
-            Object::Same | Object::Foreign(_) | Object::Extra { .. } => return None,
-            Object::Missing => apply(Effect::Add, "create"),
-            Object::Unadopted => apply(Effect::None, "adopt"),
-            Object::Deleting => Step::waiting(key, format!("Kubernetes is deleting this {kind}")),
-            Object::Rejected { reason, applier } => {
-                let message = format!("the cluster rejects the {kind} `{key}`: {reason}");
-                let help = match (&**kind, applier) {
-                    (_, Some(tool)) => applied_by(tool),
-                    ("Namespace", None) => "if the cluster's administrator creates it, write \
-                                            `namespaces: {create: false}` in values.yaml"
-                        .to_owned(),
-                    (_, None) => "correct the setting in values.yaml, or get the rights in \
-                                  `fabkube explain troubleshoot`; if another tool applies the \
-                                  manifests, add `--skip-manifests`"
-                        .to_owned(),
-                };
-                plan.refusals
-                    .push(Problem::new(Code::FK0922, message).help(help));
-                return None;
-            }
-            Object::PodRefused(reason) => {
-                let message = format!("the cluster would refuse the pods of `{key}`: {reason}");
-                let help = "correct the section of each container in values.yaml (`peer`, `couchdb`, \
-                            `orderer`, `chaincode`, …), such as with `resources: {limits: {cpu: 1, \
-                            memory: 1Gi}}`, or ask the cluster's administrator";
-                plan.refusals
-                    .push(Problem::new(Code::FK0922, message).help(help));
-                return None;
-            }
-            Object::Occupied => {
-                let namespace = &key.namespace;
-                let message = format!(
-                    "the address of another company's node would replace the {kind} \
-                     `{namespace}/{key}`"
-                );
-                let help = "ask that company to use another namespace, or to set a `host` in \
-                            `expose`, and import its new file";
-                plan.refusals
-                    .push(Problem::new(Code::FK0930, message).help(help));
-                return None;
-            }
-            Object::Changed(Changed {
-                fields,
-                claims,
-                is_unowned,
-                applier,
-            }) => {
-                let mut step = apply(Effect::Change, "update");
-                step.details.clone_from(fields);
-                step.details.extend(applier.map(applied_by));
-                if claims.is_some() {
-                    step.action = Action::Recreate(object.clone());
-                }
-                if *is_unowned {
-                    step.subject = key.qualified();
-                    step = step.destroying(Harm::TakesOver.of(&[kind, &key.qualified()]));
-                }
-                step
-            }
-        })
     }
 
     /// A peer that has blocks cannot change its state database, and Kafka's volumes never change.
@@ -162,21 +93,23 @@ impl<'a> Planner<'a> {
 
     fn volumes(&self, plan: &mut Plan) {
         let desired = self.desired;
-        let managed = desired.managed_workloads();
-        let managed: BTreeSet<_> = managed.map(|workload| &workload.key).collect();
-        for Volume {
-            workload,
-            name,
-            storage,
-        } in &desired.local.volumes
-        {
-            let key = workload.claim(name);
-            let claim = self.observed.inventory.claims.get(&key);
-            let Some(claim) = claim.filter(|_| managed.contains(workload)) else {
+        let managed: BTreeSet<_> = desired
+            .managed_workloads()
+            .map(|workload| &workload.key)
+            .collect();
+        for volume in &desired.local.volumes {
+            let workload = &volume.workload;
+            let storage = &volume.storage;
+            if !managed.contains(workload) {
+                continue;
+            }
+            let key = workload.claim(volume.name);
+            let Some(claim) = self.observed.inventory.claims.get(&key) else {
                 continue;
             };
 
-            let (old, new) = (&claim.size, &storage.size);
+            let old = &claim.size;
+            let new = &storage.size;
             let remedy = format!("set its `storage.size` to {old} again");
             if let Some(class) = &storage.class
                 && claim.class != storage.class
@@ -203,28 +136,24 @@ impl<'a> Planner<'a> {
 
     /// Only the first volume is reported: they usually have the same cause.
     fn refuse_volume(&self, workload: &Key, message: String, remedy: &str, plan: &mut Plan) {
-        if plan
-            .refusals
-            .iter()
-            .all(|refusal| refusal.code != Code::FK0921)
-        {
-            let mut help = format!("{remedy} in values.yaml");
-            // Only a copy may be deleted. Of two consenters, neither can be spared.
-            let nodes = &self.desired.nodes;
-            if let Some(node) = nodes.iter().find(|node| node.key == *workload)
-                && nodes.iter().filter(|other| other.org == node.org).count()
-                    > 1 + usize::from(node.role == Role::Orderer)
-                && (node.role == Role::Peer || !self.desired.has_system_channel())
-            {
-                help += &format!(
-                    "; or change one node at a time, and let it fetch its ledgers again: `kubectl \
-                     -n {} delete statefulset,pvc -l app={workload}`",
-                    workload.namespace
-                );
-            }
-            plan.refusals
-                .push(Problem::new(Code::FK0921, message).help(help));
+        if plan.refusals.iter().any(|known| known.code == Code::FK0921) {
+            return;
         }
+        let mut help = format!("{remedy} in values.yaml");
+        // Another node must have the same ledgers. Of two consenters, neither can be spared.
+        let nodes = &self.desired.nodes;
+        if let Some(node) = self.desired.node(workload)
+            && nodes.iter().filter(|other| other.org == node.org).count()
+                > 1 + usize::from(node.role == Role::Orderer)
+            && (node.role == Role::Peer || !self.desired.has_system_channel())
+        {
+            help += &format!(
+                "; or change one node at a time, and let it fetch its ledgers again: `kubectl \
+                 -n {} delete statefulset,pvc -l app={workload}`",
+                workload.namespace
+            );
+        }
+        plan.refuse(Problem::new(Code::FK0921, message).help(help));
     }
 
     /// Deletes objects last, after the `other` steps, when no channel needs them.
@@ -246,7 +175,8 @@ impl<'a> Planner<'a> {
             return plan;
         }
 
-        let (uses, named) = (self.package_uses(), self.desired.named_namespaces());
+        let uses = self.package_uses();
+        let named = self.desired.named_namespaces();
         let mut is_early = !other.steps.is_empty() || !other.obstacles.is_empty();
         let mut steps = Vec::new();
         for (object, component) in extra {
@@ -255,16 +185,16 @@ impl<'a> Planner<'a> {
             let title = format!("delete {}", object.kind);
             let mut step = Step::new(Action::Delete(object.clone()), Effect::Remove, title, key);
             if object.kind == "StatefulSet" {
-                self.check_consenter(key, views, &mut plan);
+                check_consenter(key, views, &mut plan);
                 step = step.destroying(Harm::RemovesNode.of(&change));
             } else if object.is_workload() && component == names::CHAINCODE {
                 let server = self.observed.workloads.get(key);
-                let users = server.and_then(|server| uses.get(server.package.as_ref()?));
-                for used in users.into_iter().flatten() {
-                    if self.is_replaced(used, views) {
+                let definitions = server.and_then(|server| uses.get(server.package.as_ref()?));
+                for definition in definitions.into_iter().flatten() {
+                    if is_replaced(definition, views) {
                         is_early = true;
                     } else {
-                        let channel = used.channel.clone();
+                        let channel = definition.channel.clone();
                         step = step.destroying(Harm::RemovesServer { channel }.of(&change));
                     }
                 }
@@ -276,7 +206,7 @@ impl<'a> Planner<'a> {
             }
             let step = step.because("not in your files");
             match &**component {
-                // It would undo the changes of this run.
+                // An old operator goes at once, because it would undo the changes of this run.
                 names::OPERATOR => plan.add(step),
                 _ => steps.push(step),
             }
@@ -290,45 +220,113 @@ impl<'a> Planner<'a> {
     fn package_uses(&self) -> BTreeMap<&'a String, Vec<&'a PackageUse>> {
         let mut uses = BTreeMap::<_, Vec<_>>::new();
         let peers = self.observed.nodes.values();
-        for (package, users) in peers.flat_map(|peer| peer.packages.iter().flatten().flatten()) {
-            uses.entry(package).or_default().extend(users);
+        for (package, more) in peers.flat_map(|peer| peer.packages.iter().flatten().flatten()) {
+            uses.entry(package).or_default().extend(more);
         }
         uses
     }
+}
 
-    /// Whether other steps end this use: by a new definition, or because peers leave the channel.
-    fn is_replaced(&self, used: &PackageUse, views: &[View<'a>]) -> bool {
-        let view = views.iter().find(|view| view.name() == used.channel);
-        let is_defined = |view: &View<'_>| {
-            view.desired
-                .chaincodes
-                .iter()
-                .any(|chaincode| chaincode.name == used.chaincode)
-        };
-        view.is_none_or(is_defined)
+/// The step that makes an object equal to its manifest.
+fn apply(object: &ObjectKey, found: &Object) -> Option<Step> {
+    let ObjectKey { kind, key } = object;
+    let (effect, verb) = match found {
+        Object::Missing => (Effect::Add, "create"),
+        Object::Unadopted => (Effect::None, "adopt"),
+        Object::Changed(_) => (Effect::Change, "update"),
+        Object::Deleting => {
+            let reason = format!("Kubernetes is deleting this {kind}");
+            return Some(Step::waiting(key, reason));
+        }
+        Object::Same
+        | Object::Foreign(_)
+        | Object::Extra { .. }
+        | Object::Rejected { .. }
+        | Object::PodRefused(_)
+        | Object::Occupied => return None,
+    };
+    let title = format!("{verb} {kind}");
+    let mut step = Step::new(Action::Apply(object.clone()), effect, title, key);
+    if let Object::Changed(changed) = found {
+        step.details.clone_from(&changed.fields);
+        step.details.extend(changed.applier.map(applied_by));
+        if changed.claims.is_some() {
+            step.action = Action::Recreate(object.clone());
+        }
+        if changed.is_unowned {
+            step.subject = key.qualified();
+            step = step.destroying(Harm::TakesOver.of(&[kind, &key.qualified()]));
+        }
     }
+    Some(step)
+}
 
-    /// Deleting an orderer that stays a consenter would cost the channel a vote.
-    fn check_consenter(&self, orderer: &Key, views: &[View<'a>], plan: &mut Plan) {
-        let prefix = format!("{orderer}.{}.", orderer.namespace);
-        for view in views {
-            let mut wanted = view
-                .comparison
-                .into_iter()
-                .flat_map(|comparison| &comparison.wanted);
-            if wanted.any(|(key, setting)| {
-                matches!(key.part, Part::Consenter(_))
-                    && setting.fact("address").starts_with(&prefix)
-            }) {
-                let message = format!(
-                    "`{orderer}` is no longer in crypto-config.yaml, but stays a consenter of `{}`",
-                    view.name()
-                );
-                let problem = Problem::new(Code::FK0923, message).at(&view.desired.place);
-                let help =
-                    "also remove it from `Consenters` and `OrdererEndpoints` in configtx.yaml";
-                plan.refusals.push(problem.help(help));
-            }
+/// Why the manifest of an object cannot be applied.
+fn refusal(object: &ObjectKey, found: &Object) -> Option<Problem> {
+    let ObjectKey { kind, key } = object;
+    match found {
+        Object::Rejected { reason, applier } => {
+            let message = format!("the cluster rejects the {kind} `{key}`: {reason}");
+            let help = match (&**kind, applier) {
+                (_, Some(tool)) => applied_by(tool),
+                ("Namespace", None) => "if the cluster's administrator creates it, write \
+                                        `namespaces: {create: false}` in values.yaml"
+                    .to_owned(),
+                (_, None) => "correct the setting in values.yaml, or get the rights in \
+                              `fabkube explain troubleshoot`; if another tool applies the \
+                              manifests, add `--skip-manifests`"
+                    .to_owned(),
+            };
+            Some(Problem::new(Code::FK0922, message).help(help))
+        }
+        Object::PodRefused(reason) => {
+            let message = format!("the cluster would refuse the pods of `{key}`: {reason}");
+            let help = "correct the section of each container in values.yaml (`peer`, `couchdb`, \
+                        `orderer`, `chaincode`, …), such as with `resources: {limits: {cpu: 1, \
+                        memory: 1Gi}}`, or ask the cluster's administrator";
+            Some(Problem::new(Code::FK0922, message).help(help))
+        }
+        Object::Occupied => {
+            let namespace = &key.namespace;
+            let message = format!(
+                "the address of another company's node would replace the {kind} \
+                 `{namespace}/{key}`"
+            );
+            let help = "ask that company to use another namespace, or to set a `host` in \
+                        `expose`, and import its new file";
+            Some(Problem::new(Code::FK0930, message).help(help))
+        }
+        _ => None,
+    }
+}
+
+/// Whether other steps end this use: by a new definition, or because peers leave the channel.
+fn is_replaced(used: &PackageUse, views: &[View<'_>]) -> bool {
+    let Some(view) = views.iter().find(|view| view.name() == used.channel) else {
+        return true;
+    };
+    let chaincodes = &view.desired.chaincodes;
+    chaincodes.iter().any(|code| code.name == used.chaincode)
+}
+
+/// Deleting an orderer that stays a consenter would cost the channel a vote.
+fn check_consenter(orderer: &Key, views: &[View<'_>], plan: &mut Plan) {
+    let prefix = format!("{orderer}.{}.", orderer.namespace);
+    for view in views {
+        let mut wanted = view
+            .comparison
+            .into_iter()
+            .flat_map(|comparison| &comparison.wanted);
+        if wanted.any(|(key, setting)| {
+            matches!(key.part, Part::Consenter(_)) && setting.fact("address").starts_with(&prefix)
+        }) {
+            let message = format!(
+                "`{orderer}` is no longer in crypto-config.yaml, but stays a consenter of `{}`",
+                view.name()
+            );
+            let problem = Problem::new(Code::FK0923, message).at(&view.desired.place);
+            let help = "also remove it from `Consenters` and `OrdererEndpoints` in configtx.yaml";
+            plan.refuse(problem.help(help));
         }
     }
 }

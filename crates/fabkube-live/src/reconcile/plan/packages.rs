@@ -9,11 +9,10 @@ use std::collections::BTreeSet;
 impl Planner<'_> {
     pub(super) fn packages(&self) -> Plan {
         let mut plan = Plan::default();
-        let selected = self
+        let selected: BTreeSet<_> = self
             .desired
             .chaincodes()
-            .filter(|chaincode| self.is_selected(chaincode));
-        let selected: BTreeSet<_> = selected
+            .filter(|chaincode| self.is_selected(chaincode))
             .flat_map(|chaincode| chaincode.packages.values())
             .collect();
         let has_selection = self.desired.scope.chaincodes.is_some();
@@ -49,7 +48,10 @@ impl Planner<'_> {
     }
 
     pub(super) fn has_package(&self, peer: &Node, package: &str) -> bool {
-        let found = self.observed.nodes.get(&peer.key);
-        matches!(found.and_then(|found| found.packages.as_ref()), Some(Ok(all)) if all.contains_key(package))
+        self.observed
+            .nodes
+            .get(&peer.key)
+            .and_then(|found| found.packages.as_ref()?.as_ref().ok())
+            .is_some_and(|packages| packages.contains_key(package))
     }
 }

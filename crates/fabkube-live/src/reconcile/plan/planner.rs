@@ -2,9 +2,8 @@
 
 use crate::reconcile::Observed;
 use crate::reconcile::damage::{Damage, diagnose};
-use crate::reconcile::observed::{Ledger, Object, Pod, PodState};
-use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::{Key, Node, ObjectKey, Workload};
+use crate::reconcile::observed::{Changed, Ledger, Object, Pod, PodState};
+use fabkube_generate::desired::{Desired, Key, Node, ObjectKey, Workload};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Labels and annotations of a workload do not affect its pods.
@@ -40,15 +39,14 @@ impl Rotation<'_> {
     }
 
     pub fn holds_object(&self, object: &ObjectKey) -> bool {
-        let is_of = |node: &&Node| match &*object.kind {
+        self.held.iter().any(|node| match &*object.kind {
             "StatefulSet" => object.key == node.key,
             "Secret" => {
                 object.key.namespace == node.key.namespace
                     && node.secrets.contains_key(&object.key.name)
             }
             _ => false,
-        };
-        self.held.iter().any(is_of)
+        })
     }
 }
 
@@ -64,50 +62,53 @@ pub(super) enum Presence<'a> {
 
 impl<'a> Planner<'a> {
     pub fn new(desired: &'a Desired, observed: &'a Observed) -> Self {
-        let changes_pods = |object: &&ObjectKey| match observed.inventory.objects.get(object) {
-            Some(Object::Changed(changed)) if object.is_workload() => changed
-                .fields
-                .iter()
-                .any(|field| field.starts_with(POD_TEMPLATE)),
-            _ => false,
-        };
-        let is_unapplied = |workload: &&Workload| {
-            let found = observed.workloads.get(&workload.key);
-            found.is_some_and(|found| !workload.settings.is_subset(&found.settings))
-        };
-        let changing = desired.objects().iter().filter(changes_pods);
-        let unapplied = desired.workloads.iter().filter(is_unapplied);
-        let planner = Self {
+        let mut planner = Self {
             desired,
             observed,
-            changing: changing.map(|object| &object.key).collect(),
-            unapplied: unapplied.map(|workload| &workload.key).collect(),
+            changing: BTreeSet::new(),
+            unapplied: BTreeSet::new(),
             starting: BTreeMap::new(),
             rotation: Rotation::default(),
             damage: diagnose(desired, observed),
         };
 
-        let mut starting = BTreeMap::<_, Vec<_>>::new();
-        for workload in &desired.workloads {
-            if planner.changing.contains(&workload.key) || planner.fault(workload).is_some() {
-                starting
-                    .entry(&*workload.org)
-                    .or_default()
-                    .push(&workload.key);
+        for object in desired.objects() {
+            if let Some(Object::Changed(Changed { fields, .. })) =
+                observed.inventory.objects.get(object)
+                && object.is_workload()
+                && fields.iter().any(|field| field.starts_with(POD_TEMPLATE))
+            {
+                planner.changing.insert(&object.key);
             }
         }
-        Self {
-            starting,
-            ..planner
+        for workload in &desired.workloads {
+            let key = &workload.key;
+            if let Some(found) = observed.workloads.get(key)
+                && !workload.settings.is_subset(&found.settings)
+            {
+                planner.unapplied.insert(key);
+            }
+            if planner.changing.contains(key) || planner.fault(workload).is_some() {
+                planner.starting.entry(&workload.org).or_default().push(key);
+            }
         }
+        planner
     }
 
     pub fn managed_nodes(&self) -> impl Iterator<Item = &'a Node> + use<'a> {
-        let desired = self.desired;
-        desired
-            .nodes
+        self.desired.managed_nodes()
+    }
+
+    /// Those of `nodes` that this run may change.
+    pub fn managed(&self, nodes: &[&'a Node]) -> impl Iterator<Item = &'a Node> {
+        nodes
             .iter()
-            .filter(|node| desired.manages(&node.org))
+            .copied()
+            .filter(|node| self.desired.manages(&node.org))
+    }
+
+    pub fn manages_any(&self, nodes: &[&'a Node]) -> bool {
+        self.managed(nodes).next().is_some()
     }
 
     pub fn pod(&self, node: &Node) -> Option<&'a Pod> {
@@ -121,9 +122,10 @@ impl<'a> Planner<'a> {
 
     /// Whether a node has to restart for the settings in the files.
     pub fn is_outdated(&self, node: &Node) -> bool {
-        let is_changing = || self.observed.workloads[&node.key].is_changing;
         self.pod(node).is_some_and(|pod| {
-            pod.is_outdated || self.changing.contains(&node.key) || is_changing()
+            pod.is_outdated
+                || self.changing.contains(&node.key)
+                || self.observed.workloads[&node.key].is_changing
         })
     }
 
@@ -137,13 +139,10 @@ impl<'a> Planner<'a> {
     }
 
     pub fn is_new(&self, node: &Node) -> bool {
-        let observed = self.observed;
-        !observed.nodes.contains_key(&node.key)
-            && !observed.hidden.contains_key(&node.key.namespace)
-            && !observed
-                .inventory
-                .claims
-                .contains_key(&node.key.claim("data"))
+        let claims = &self.observed.inventory.claims;
+        !self.observed.nodes.contains_key(&node.key)
+            && !self.observed.hidden.contains_key(&node.key.namespace)
+            && !claims.contains_key(&node.key.claim("data"))
     }
 
     pub fn presence(&self, node: &Node, channel: &str) -> Presence<'a> {
@@ -158,6 +157,14 @@ impl<'a> Planner<'a> {
             None if self.is_new(node) => Presence::New,
             Some(Some(Err(_))) | None => Presence::Unknown,
         }
+    }
+
+    /// Whether it is certain that a node has no ledger of a channel.
+    pub fn lacks_ledger(&self, node: &Node, channel: &str) -> bool {
+        matches!(
+            self.presence(node, channel),
+            Presence::Lacks | Presence::New
+        )
     }
 
     /// Why a workload does not work.

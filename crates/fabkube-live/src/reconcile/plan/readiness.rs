@@ -3,7 +3,6 @@
 use super::draft::Plan;
 use super::planner::Planner;
 use crate::reconcile::action::{Action, Effect, Step};
-use fabkube_generate::desired::Workload;
 use fabkube_model::network::Role;
 use std::collections::BTreeSet;
 
@@ -12,35 +11,32 @@ impl Planner<'_> {
     /// steps only run if it has died, or if a restore has left the peers to this plan.
     pub(super) fn starts(&self) -> Plan {
         let mut plan = Plan::default();
-        for Workload {
-            key, stateful_pods, ..
-        } in self.desired.stateful_sets()
-        {
-            if self.observed.is_stopped_by_backup(key) {
-                let action = Action::Start {
-                    workload: key.clone(),
-                    pods: *stateful_pods,
-                };
-                let step = Step::new(action, Effect::Change, "start", key);
-                let is_held = self
-                    .rotation
-                    .held
-                    .iter()
-                    .any(|node| node.key == *key && node.role == Role::Peer);
-                plan.add(Step {
-                    explains: Some(key.clone()),
-                    ..step
-                        .because("a backup, a restore or a repair has stopped it")
-                        .later_if(is_held)
-                });
+        for set in self.desired.stateful_sets() {
+            let key = &set.key;
+            if !self.observed.is_stopped_by_backup(key) {
+                continue;
             }
+            let action = Action::Start {
+                workload: key.clone(),
+                pods: set.stateful_pods,
+            };
+            let held = &self.rotation.held;
+            let is_held = held
+                .iter()
+                .any(|node| node.key == *key && node.role == Role::Peer);
+            let mut step = Step::new(action, Effect::Change, "start", key)
+                .because("a backup, a restore or a repair has stopped it")
+                .later_if(is_held);
+            step.explains = Some(key.clone());
+            plan.add(step);
         }
         plan
     }
 
     /// Waits for each workload that does not work, unless one of the `other` steps explains that.
     pub(super) fn readiness(&self, other: &Plan) -> Plan {
-        let (desired, observed) = (self.desired, self.observed);
+        let desired = self.desired;
+        let observed = self.observed;
         let mut explained: BTreeSet<_> =
             other.steps.iter().flat_map(|step| &step.explains).collect();
         let mut plan = Plan::default();

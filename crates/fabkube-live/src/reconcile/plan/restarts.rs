@@ -25,79 +25,79 @@ pub(super) struct Reasons<'a> {
 impl<'a> Planner<'a> {
     /// `other` has the steps of the earlier stages.
     pub(super) fn restarts(&self, views: &[View<'a>], reasons: &Reasons<'a>, other: &Plan) -> Plan {
-        let (mut plan, mut migrating) = (Plan::default(), BTreeSet::new());
-        for node in reasons
-            .migrating
-            .iter()
-            .filter(|node| migrating.insert(&node.key))
-        {
-            let step = self
-                .restart(node, reasons)
-                .because("it gets the new consensus type");
-            plan.add_for(
-                node,
-                Step {
-                    interrupts: true,
-                    ..step
-                },
-            );
+        let mut plan = Plan::default();
+        let mut migrating = BTreeSet::new();
+        for node in &reasons.migrating {
+            if migrating.insert(&node.key) {
+                let mut step = self.restart(node, reasons);
+                step.interrupts = true;
+                plan.add_for(node, step.because("it gets the new consensus type"));
+            }
         }
 
-        let todo = self.managed_nodes().filter(|node| {
-            (self.is_outdated(node)
+        let mut orderers = Vec::new();
+        let mut peers = Vec::new();
+        for node in self.managed_nodes() {
+            let has_reason = self.is_outdated(node)
                 || reasons.unjoins.contains_key(&node.key)
-                || reasons.stale_gateways.contains_key(&node.key))
-                && !migrating.contains(&node.key)
-        });
-        let (held, todo): (Vec<_>, Vec<_>) = todo.partition(|node| self.rotation.holds(node));
-        let (mut orderers, peers): (Vec<_>, Vec<_>) = todo
-            .into_iter()
-            .partition(|node| node.role == Role::Orderer);
-        for node in held {
-            let step = self.restart(node, reasons).because("it gets a new key");
-            plan.add_for(
-                node,
-                Step {
-                    wait: Some(Wait::Earlier),
-                    ..step
-                },
-            );
+                || reasons.stale_gateways.contains_key(&node.key);
+            if !has_reason || migrating.contains(&node.key) {
+                continue;
+            }
+            if self.rotation.holds(node) {
+                let mut step = self.restart(node, reasons).because("it gets a new key");
+                step.wait = Some(Wait::Earlier);
+                plan.add_for(node, step);
+            } else if node.role == Role::Orderer {
+                orderers.push(node);
+            } else {
+                peers.push(node);
+            }
         }
 
         // A restart and a change of consenters could each keep the quorum, but not together. And an
         // orderer has to leave the system channel before it starts without one.
-        let mut is_taken = !migrating.is_empty()
+        let is_busy = !migrating.is_empty()
             || other
                 .ready()
                 .any(|step| step.action.kind().changes_membership());
-        let leads = |node: &Node| self.leads(node);
-        let works = |node: &Node| {
-            views
+        let orderers_wait = is_busy.then_some(Wait::Earlier);
+        let peers_wait = (!orderers.is_empty()).then_some(Wait::Earlier);
+        plan.append(self.restart_orderers(orderers, orderers_wait, views, reasons));
+        plan.append(self.restart_peers(peers, peers_wait.as_ref(), views, reasons));
+        plan
+    }
+
+    /// Orderers that do not work restart first, because that costs no vote. Leaders come last.
+    fn restart_orderers(
+        &self,
+        mut orderers: Vec<&'a Node>,
+        mut wait: Option<Wait>,
+        views: &[View<'a>],
+        reasons: &Reasons<'a>,
+    ) -> Plan {
+        orderers.sort_by_key(|node| {
+            let works = views
                 .iter()
-                .all(|view| !view.has_consenter(node) || self.ordering(node, view).is_some())
-        };
-        orderers.sort_by_key(|node| (self.is_ready(node), works(node), leads(node)));
-        let interrupting: Vec<_> = orderers.iter().map(|node| leads(node)).collect();
-        for (&node, leads) in orderers.iter().zip(interrupting) {
+                .all(|view| !view.has_consenter(node) || self.ordering(node, view).is_some());
+            (self.is_ready(node), works, self.leads(node))
+        });
+
+        let mut plan = Plan::default();
+        for node in orderers {
             let mut step = self.restart(node, reasons);
             if self.is_ready(node) {
-                step = step.later_if(is_taken);
-                for view in views
-                    .iter()
-                    .filter(|view| node.channels.contains(&view.desired.name))
-                {
-                    let quorum = &view.quorum;
-                    step.interrupts |=
-                        leads || view.has_consenter(node) && quorum.size <= quorum.needed;
+                step = step.after(wait);
+                let leads = self.leads(node);
+                for view in views.iter().filter(|view| view.has_member(node)) {
+                    let has_no_spare = view.quorum.size <= view.quorum.needed;
+                    step.interrupts |= leads || view.has_consenter(node) && has_no_spare;
                     step = step.after(self.wait_for_orderers(node, view));
                 }
             }
-            is_taken = true;
+            wait = Some(Wait::Earlier);
             plan.add_for(node, step);
         }
-
-        let wait = (!orderers.is_empty()).then_some(Wait::Earlier);
-        plan.append(self.restart_peers(peers, wait, views, reasons));
         plan
     }
 
@@ -106,41 +106,30 @@ impl<'a> Planner<'a> {
     fn restart_peers(
         &self,
         peers: Vec<&'a Node>,
-        wait: Option<Wait>,
+        wait: Option<&Wait>,
         views: &[View<'a>],
         reasons: &Reasons<'a>,
     ) -> Plan {
         let mut orgs = BTreeMap::<_, Vec<_>>::new();
-        for peer in self
-            .desired
-            .nodes
-            .iter()
-            .filter(|node| node.role == Role::Peer)
-        {
-            orgs.entry(&peer.org).or_default().push(peer);
+        for node in &self.desired.nodes {
+            if node.role == Role::Peer {
+                orgs.entry(&node.org).or_default().push(node);
+            }
         }
         // A peer without channels is not ready before it joins, which may need these restarts.
-        let is_empty = |node: &Node| {
-            let found = self.observed.nodes.get(&node.key);
-            self.is_new(node)
-                || found.is_some_and(|found| found.ledgers.as_ref().is_ok_and(BTreeMap::is_empty))
-        };
-        let mut away = self
+        let away = self
             .managed_nodes()
-            .filter(|node| !self.is_ready(node) && !is_empty(node));
-        let away = away.find(|node| node.role == Role::Peer);
-        let away = away.map(|node| Wait::Network(format!("{}: the pod is not ready", node.key)));
+            .filter(|node| node.role == Role::Peer && !self.is_ready(node))
+            .find(|node| !self.is_new(node) && !self.observed.has_no_ledgers(node))
+            .map(|node| Wait::Network(format!("{}: the pod is not ready", node.key)));
 
-        let (mut plan, mut is_taken) = (Plan::default(), false);
+        let mut plan = Plan::default();
+        let mut has_chosen = false;
         for node in peers {
             let siblings = &orgs[&node.org];
             let mut step = self.restart(node, reasons);
             let is_changed = self.is_outdated(node) || reasons.unjoins.contains_key(&node.key);
-            if let Some(is_due) = reasons
-                .stale_gateways
-                .get(&node.key)
-                .filter(|_| !is_changed)
-            {
+            if !is_changed && let Some(is_due) = reasons.stale_gateways.get(&node.key) {
                 step = step
                     .because("its gateway would keep using removed orderers")
                     .later_if(!is_due);
@@ -148,14 +137,14 @@ impl<'a> Planner<'a> {
             if self.is_ready(node) {
                 step.interrupts = siblings.len() == 1;
                 step = step
-                    .after(wait.clone())
-                    .later_if(is_taken)
+                    .after(wait.cloned())
+                    .later_if(has_chosen)
                     .after(away.clone());
                 if step.wait.is_none() {
                     step.wait = siblings
                         .iter()
                         .find_map(|sibling| self.wait_for_peer(node, sibling, views));
-                    is_taken = true;
+                    has_chosen = true;
                 }
             }
             plan.add_for(node, step);
@@ -176,33 +165,23 @@ impl<'a> Planner<'a> {
             pod: pod.map(|pod| pod.uid.clone()).unwrap_or_default(),
             unjoin: unjoin.clone(),
         };
-        let mut step = match channels.is_empty() {
-            true => Step::new(action, Effect::Change, "restart", &node.key)
-                .because("it has old settings or certificates"),
-            false => Step::new(
-                action,
-                Effect::Remove,
-                format!("leave {channels}"),
-                &node.key,
-            )
-            .because("not in your files; the peer restarts for this")
-            .destroying(
-                Harm::DeletesLedgers { channels: unjoin }.of(&[&node.key.qualified(), &channels]),
-            ),
+        let mut step = if unjoin.is_empty() {
+            Step::new(action, Effect::Change, "restart", &node.key)
+                .because("it has old settings or certificates")
+        } else {
+            let title = format!("leave {channels}");
+            let harm = Harm::DeletesLedgers { channels: unjoin };
+            Step::new(action, Effect::Remove, title, &node.key)
+                .because("not in your files; the peer restarts for this")
+                .destroying(harm.of(&[&node.key.qualified(), &channels]))
         };
-        if self
-            .observed
-            .version(node)
-            .is_some_and(|running| running.major == 1 && self.desired.version.major > 1)
-        {
+        let running = self.observed.version(node);
+        if running.is_some_and(|running| running.major == 1) && self.desired.version.major > 1 {
             step = step.destroying(Harm::LeavesFabric1.of(&[&self.desired.version.to_string()]));
         }
 
-        let is_changing = self
-            .observed
-            .workloads
-            .get(&node.key)
-            .is_some_and(|workload| workload.is_changing);
+        let workload = self.observed.workloads.get(&node.key);
+        let is_changing = workload.is_some_and(|workload| workload.is_changing);
         let is_stopping = pod.is_none_or(|pod| pod.state == PodState::Stopping);
         let wait = Wait::Network(format!("{}: restarting", node.key));
         let other_secrets = self.observed.other_secrets.get(&node.key).map(|key| {
@@ -217,20 +196,16 @@ impl<'a> Planner<'a> {
 
     /// Whether an orderer leads any channel.
     pub(super) fn leads(&self, node: &Node) -> bool {
-        self.ledgers(node)
-            .any(|(_, ledger)| ledger.is_leader == Some(true))
-    }
-
-    fn ledgers(&self, node: &Node) -> impl Iterator<Item = (&'a String, &'a Ledger)> + use<'a> {
-        let found = self.observed.nodes.get(&node.key).into_iter();
-        let all = found.flat_map(|found| found.ledgers.iter().flatten());
-        all.filter_map(|(name, ledger)| Some((name, ledger.as_ref().ok()?)))
+        let found = self.observed.nodes.get(&node.key);
+        let Some(Ok(ledgers)) = found.map(|found| &found.ledgers) else {
+            return false;
+        };
+        ledgers.keys().any(|name| self.observed.leads(node, name))
     }
 
     /// Why a channel cannot do without an orderer now.
     fn wait_for_orderers(&self, node: &Node, view: &View<'a>) -> Option<Wait> {
         let quorum = &view.quorum;
-        let is_own = |other: &&Node| other.key == node.key;
         let has_no_vote = match self.presence(node, view.name()) {
             Presence::Has(ledger) => ledger.is_passive,
             Presence::Lacks => true,
@@ -240,31 +215,8 @@ impl<'a> Planner<'a> {
             return None;
         }
 
-        let others = quorum
-            .own
-            .iter()
-            .filter(|other| !is_own(other) && self.desired.manages(&other.org));
-        for &other in others {
-            let works = match self.ordering(other, view) {
-                // After its restart, it must have found the leader, if there is one.
-                Some(ledger) => {
-                    ledger.has_leader != Some(false)
-                        || !quorum.has_leader
-                        || self.is_outdated(other)
-                }
-                // An outdated pod can have an expired certificate, or not know the administrator
-                // yet.
-                None => {
-                    let found = self
-                        .observed
-                        .nodes
-                        .get(&other.key)
-                        .map(|found| &found.ledgers);
-                    let refuses = matches!(found, Some(Err(error)) if !error.is_transient());
-                    refuses && self.is_ready(other) && self.is_outdated(other)
-                }
-            };
-            if !works {
+        for other in self.managed(&quorum.own) {
+            if other.key != node.key && self.is_worth_waiting_for(other, view) {
                 let reason = format!(
                     "{}: has to order `{}` before {} restarts",
                     other.key,
@@ -275,11 +227,7 @@ impl<'a> Planner<'a> {
             }
         }
 
-        let managed = quorum
-            .own
-            .iter()
-            .filter(|consenter| self.desired.manages(&consenter.org))
-            .count();
+        let managed = self.managed(&quorum.own).count();
         let left = quorum
             .up
             .saturating_sub(usize::from(self.ordering(node, view).is_some()));
@@ -287,31 +235,26 @@ impl<'a> Planner<'a> {
         (managed < quorum.size && quorum.has_leader && is_needed).then(|| view.too_few())
     }
 
+    /// Whether a consenter does not work now, but may do so without a restart.
+    fn is_worth_waiting_for(&self, node: &Node, view: &View<'a>) -> bool {
+        if let Some(ledger) = self.ordering(node, view) {
+            // After its restart, it must have found the leader, if there is one.
+            let misses_leader = ledger.has_leader == Some(false) && view.quorum.has_leader;
+            return misses_leader && !self.is_outdated(node);
+        }
+        // An outdated pod can have an expired certificate, or not know the administrator yet.
+        let found = self.observed.nodes.get(&node.key);
+        let ledgers = found.map(|found| &found.ledgers);
+        let refuses = matches!(ledgers, Some(Err(error)) if !error.is_transient());
+        !(refuses && self.is_ready(node) && self.is_outdated(node))
+    }
+
     /// Why another peer of its org cannot serve the clients of a peer now.
     fn wait_for_peer(&self, node: &Node, other: &Node, views: &[View<'a>]) -> Option<Wait> {
-        let is_isolated = |ledger: &Ledger| {
-            ledger
-                .chaincodes
-                .values()
-                .any(|runnable| *runnable == Ok(Runnable::NoEndorsers))
-        };
-        let is_worse = |view: &View<'a>| {
-            let Some(own) = self.observed.ledger(node, view.name()) else {
-                return false;
-            };
-            let is_member = other.channels.contains(&view.desired.name);
-            is_member
-                && self
-                    .observed
-                    .ledger(other, view.name())
-                    .is_none_or(|ledger| {
-                        ledger.height < own.height.min(view.height)
-                            || is_isolated(ledger) && !is_isolated(own)
-                    })
-        };
         // An outdated peer joins nothing, so waiting for that would never end.
-        let works =
-            self.is_ready(other) && (self.is_outdated(other) || !views.iter().any(is_worse));
+        let works = self.is_ready(other)
+            && (self.is_outdated(other)
+                || !views.iter().any(|view| self.is_behind(other, node, view)));
         (other.key != node.key && !works).then(|| {
             Wait::Network(format!(
                 "{}: has to serve clients before {} restarts",
@@ -319,4 +262,24 @@ impl<'a> Planner<'a> {
             ))
         })
     }
+
+    /// Whether `other` would serve the clients of a channel worse than `node` does.
+    fn is_behind(&self, other: &Node, node: &Node, view: &View<'a>) -> bool {
+        let Some(own) = self.observed.ledger(node, view.name()) else {
+            return false;
+        };
+        let ledger = self.observed.ledger(other, view.name());
+        view.has_member(other)
+            && ledger.is_none_or(|ledger| {
+                ledger.height < own.height.min(view.height)
+                    || lacks_endorsers(ledger) && !lacks_endorsers(own)
+            })
+    }
+}
+
+fn lacks_endorsers(ledger: &Ledger) -> bool {
+    ledger
+        .chaincodes
+        .values()
+        .any(|runnable| *runnable == Ok(Runnable::NoEndorsers))
 }

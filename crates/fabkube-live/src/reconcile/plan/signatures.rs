@@ -1,7 +1,7 @@
 //! Who signs an update. Agents in several namespaces publish their signatures, and the one that
 //! completes them submits the update.
 
-use super::difference::Difference;
+use super::difference::{Difference, is_consenter_of};
 use super::draft::Draft;
 use super::planner::Planner;
 use super::view::View;
@@ -14,7 +14,11 @@ use std::collections::BTreeSet;
 
 impl<'a> Planner<'a> {
     pub(super) fn can_sign(&self, rule: &Rule) -> bool {
-        rule.is_signed_by(|id| self.desired.scope.signers.contains(id))
+        rule.is_signed_by(|id| self.signs_for(id))
+    }
+
+    fn signs_for(&self, msp_id: &str) -> bool {
+        self.desired.scope.signers.contains(msp_id)
     }
 
     /// An update with the signatures that its `guards` need.
@@ -25,28 +29,30 @@ impl<'a> Planner<'a> {
         guards: impl Iterator<Item = &'a Rule>,
     ) -> Step {
         let guards: Vec<_> = guards.collect();
-        let is_own = |id: &str| self.desired.scope.signers.contains(id);
-        let published = self
+        let published: BTreeSet<_> = self
             .published(view)
-            .filter(|signature| signature.edit == edit);
-        let published: BTreeSet<_> = published.map(|signature| &*signature.msp_id).collect();
-        let lacking = guards.iter().copied();
-        let lacking =
-            lacking.filter(|rule| !rule.is_signed_by(|id| is_own(id) || published.contains(&**id)));
-        let lacking: Vec<_> = lacking.collect();
+            .filter(|signature| signature.edit == edit)
+            .map(|signature| &*signature.msp_id)
+            .collect();
+        let has_signature = |id: &str| self.signs_for(id) || published.contains(id);
+        let lacking: Vec<_> = guards
+            .iter()
+            .filter(|rule| !rule.is_signed_by(|id| has_signature(id)))
+            .collect();
 
         let members = view.members().unwrap_or_default();
         let named: BTreeSet<_> = guards.iter().flat_map(|guard| guard.msp_ids()).collect();
-        let signers = named
+        let signers: Vec<_> = named
             .into_iter()
-            .filter(|id| is_own(id) && members.contains(id));
-        let signers: Vec<_> = signers.map(str::to_owned).collect();
+            .filter(|id| self.signs_for(id) && members.contains(id))
+            .map(str::to_owned)
+            .collect();
 
         let is_partner = |id: &String| self.desired.partners().any(|partner| partner.msp_id == *id);
         let asks_partners = !lacking.is_empty()
             && lacking
                 .iter()
-                .all(|rule| rule.is_signed_by(|id| is_own(id) || is_partner(id)))
+                .all(|rule| rule.is_signed_by(|id| self.signs_for(id) || is_partner(id)))
             && signers.iter().any(|id| !published.contains(&**id));
         let action = Action::Update {
             channel: view.name().to_owned(),
@@ -63,32 +69,31 @@ impl<'a> Planner<'a> {
             },
         };
 
-        let others: BTreeSet<_> = lacking.iter().flat_map(|rule| rule.msp_ids()).collect();
-        let others = others
-            .into_iter()
-            .filter(|id| !is_own(id) && !published.contains(id));
+        let mut others: BTreeSet<_> = lacking.iter().flat_map(|rule| rule.msp_ids()).collect();
+        others.retain(|id| !has_signature(id));
         Step {
             signers,
-            others: others.map(str::to_owned).collect(),
+            others: others.into_iter().map(str::to_owned).collect(),
             wait: (!lacking.is_empty() && !asks_partners).then_some(Wait::Others),
             ..Step::new(action, Effect::Change, "update channel", &view.name())
         }
     }
 
-    /// The signatures that fit these files and the running configuration.
+    /// The signatures that fit these files and the running configuration. Only agents use them.
     fn published(&self, view: &View<'a>) -> impl Iterator<Item = &'a Signature> {
-        let (desired, inventory) = (self.desired, &self.observed.inventory);
-        let all = inventory.signatures_for(view.name(), view.sequence(), &desired.scope.checksum);
-        all.filter(|_| desired.agent().is_some())
+        let checksum = &self.desired.scope.checksum;
+        let inventory = &self.observed.inventory;
+        let signatures = self
+            .desired
+            .agent()
+            .map(|_| inventory.signatures_for(view.name(), view.sequence(), checksum));
+        signatures.into_iter().flatten()
     }
 
     /// The orderer of a partner that a setting makes a consenter.
     pub(super) fn partner_consenter(&self, view: &View<'a>, key: &SettingKey) -> Option<&'a Node> {
-        let Part::Consenter(key) = &key.part else {
-            return None;
-        };
         view.orderers.iter().copied().find(|orderer| {
-            orderer.tls_key.as_ref() == Some(key) && self.desired.is_partner(&orderer.key.namespace)
+            is_consenter_of(key, orderer) && self.desired.is_partner(&orderer.key.namespace)
         })
     }
 
@@ -100,11 +105,10 @@ impl<'a> Planner<'a> {
         differences: &[Difference<'a>],
         out: &mut Draft<'a>,
     ) {
-        let is_own = |signature: &Signature| self.desired.scope.signers.contains(&signature.msp_id);
         let step = self.published(view).find_map(|request| {
             if self
                 .published(view)
-                .any(|other| other.edit == request.edit && is_own(other))
+                .any(|other| other.edit == request.edit && self.signs_for(&other.msp_id))
             {
                 return None;
             }
@@ -129,16 +133,17 @@ impl<'a> Planner<'a> {
     ) -> Option<Vec<&'a Rule>> {
         match &request.edit {
             Edit::Settings(keys) => {
-                let is_due = |difference: &&Difference<'a>| difference.origin != Origin::Channel;
-                let find = |key| {
-                    differences
-                        .iter()
-                        .filter(is_due)
-                        .find(|difference| difference.key == key)
-                };
-                let all: Vec<_> = keys.iter().map(find).collect::<Option<_>>()?;
-                let is_early = self.wait_for_restarts(view, &all).is_some();
-                (!is_early).then(|| all.iter().map(|difference| difference.guard).collect())
+                let mut guards = Vec::new();
+                for key in keys {
+                    let difference = differences.iter().find(|known| known.key == key)?;
+                    if difference.origin == Origin::Channel
+                        || self.awaits_restarts(view, difference)
+                    {
+                        return None;
+                    }
+                    guards.push(difference.guard);
+                }
+                Some(guards)
             }
             Edit::RemoveConsenter(key) => {
                 let key = SettingKey::new(&["Orderer"], Part::Consenter(key.clone()));

@@ -64,6 +64,17 @@ impl<'a> View<'a> {
         is_consenter(node, self.desired, self.membership())
     }
 
+    /// Whether the files let a node join the channel.
+    pub fn has_member(&self, node: &Node) -> bool {
+        node.channels.contains(&self.desired.name)
+    }
+
+    /// Whether the record says that an orderer has taken part in the consensus.
+    pub fn has_recorded_orderer(&self, node: &Node) -> bool {
+        self.recorded
+            .is_some_and(|record| record.orderers.contains(&node.key.name))
+    }
+
     pub fn is_raft(&self) -> bool {
         self.membership().is_some_and(Membership::is_raft)
     }
@@ -100,14 +111,13 @@ impl<'a> Planner<'a> {
     /// have.
     pub(super) fn views(&self) -> Vec<View<'a>> {
         let desired = self.desired;
-        let is_visible = |channel: &&'a Channel| {
-            desired.agent().is_none()
-                || desired
-                    .members(channel)
-                    .any(|node| desired.manages(&node.org))
-        };
-        let channels = desired.channels.iter().filter(is_visible);
-        let mut views: Vec<_> = channels.map(|channel| self.view(channel)).collect();
+        let mut views = Vec::new();
+        for channel in &desired.channels {
+            let mut members = desired.members(channel);
+            if desired.agent().is_none() || members.any(|node| desired.manages(&node.org)) {
+                views.push(self.view(channel));
+            }
+        }
         views.sort_by_key(|view| view.desired.beginning != Beginning::SystemBlock);
         views
     }
@@ -117,7 +127,7 @@ impl<'a> Planner<'a> {
         let members = self.desired.members(desired);
         let (orderers, peers): (Vec<_>, Vec<_>) =
             members.partition(|node| node.role == Role::Orderer);
-        let all = || peers.iter().chain(&orderers).copied();
+        let nodes = peers.iter().chain(&orderers).copied();
         let found = self.observed.channels.get(name);
         let recorded = self.observed.inventory.records.get(name);
         // Peers join only after the record lists an orderer, so they need not answer before.
@@ -126,48 +136,35 @@ impl<'a> Planner<'a> {
             && recorded.is_some_and(|record| record.orderers.is_empty());
         // If a partner's nodes have the channel, its record says so.
         let is_unused = recorded.is_none_or(|record| record.orderers.is_empty());
-        let is_empty = |node: &Node| match self.presence(node, name) {
+        let are_empty = nodes.clone().all(|node| match self.presence(node, name) {
             Presence::Lacks | Presence::New => true,
             Presence::Unknown => is_unused && self.desired.is_partner(&node.key.namespace),
             Presence::Has(_) => false,
-        };
-        let is_new = found.is_none() && (is_founding || all().all(is_empty));
+        });
+        let is_new = found.is_none() && (is_founding || are_empty);
 
-        let genesis = desired
-            .genesis
-            .as_ref()
-            .filter(|_| is_new && desired.others.is_empty());
         let comparison = match found {
-            Some(found) => {
-                (found.comparison.iter().flatten().next()).map(|compared| &compared.comparison)
-            }
-            // With consenters elsewhere, the channel may have run for years.
-            None => genesis
-                .and_then(|genesis| genesis.comparison.as_ref())
-                .filter(|comparison| {
-                    let is_own = |key| {
-                        orderers
-                            .iter()
-                            .any(|orderer| orderer.tls_key.as_ref() == Some(key))
-                    };
-                    comparison.membership.consenters.iter().all(is_own)
-                }),
+            Some(found) => found
+                .comparison
+                .iter()
+                .flatten()
+                .next()
+                .map(|compared| &compared.comparison),
+            None if is_new && desired.others.is_empty() => genesis_comparison(desired, &orderers),
+            None => None,
         };
         let membership = comparison.map(|comparison| &comparison.membership);
         // Followers do not deliver blocks.
-        let height_of = |node: &Node| {
-            let ledger = self.observed.ledger(node, name);
-            ledger
-                .filter(|ledger| !ledger.is_passive && !self.is_damaged(node))
-                .map(|ledger| ledger.height)
-        };
+        let source = nodes
+            .filter_map(|node| Some((node, self.observed.ledger(node, name)?)))
+            .filter(|(node, ledger)| !ledger.is_passive && !self.is_damaged(node))
+            .max_by_key(|(_, ledger)| ledger.height)
+            .map(|(node, _)| node);
         View {
             desired,
             found,
             height: found.map_or(0, |found| found.height),
-            source: all()
-                .filter(|node| height_of(node).is_some())
-                .max_by_key(|node| height_of(node)),
+            source,
             is_new,
             comparison,
             recorded,
@@ -201,4 +198,14 @@ impl<'a> Planner<'a> {
             .map(|node| &node.msp_id);
         own.chain(&view.desired.others).cloned().collect()
     }
+}
+
+/// The configuration of a channel that none of its `orderers` has yet. It is unknown if the genesis
+/// block has other consenters too, because these may have run the channel for years.
+fn genesis_comparison<'a>(channel: &'a Channel, orderers: &[&Node]) -> Option<&'a Comparison> {
+    let comparison = channel.genesis.as_ref()?.comparison.as_ref()?;
+    let own: Vec<_> = orderers.iter().flat_map(|node| &node.tls_key).collect();
+    let consenters = &comparison.membership.consenters;
+    let are_own = consenters.iter().all(|key| own.contains(&key));
+    are_own.then_some(comparison)
 }

@@ -7,12 +7,12 @@ use fabkube_model::network::names;
 
 impl<'a> Diagnosis<'a> {
     pub(super) fn activity(&mut self) {
-        let (desired, activity) = (self.desired, &self.observed.activity);
+        let desired = self.desired;
+        let activity = &self.observed.activity;
         for (namespace, holder) in &activity.holders {
             let message = format!("another run of fabkube ({holder}) is changing the network");
             let help = "wait until it has ended; until then, other problems may be temporary";
-            self.findings
-                .add(namespace, Cause::Changing.finding(message, help));
+            self.report(namespace, Cause::Changing.finding(message, help));
         }
 
         for namespace in desired.operated_namespaces() {
@@ -26,7 +26,7 @@ impl<'a> Diagnosis<'a> {
                     .kubectl(&pod.namespace, &format!("delete pod {pod}"));
                 let message =
                     "this pod has the network's labels, but belongs to none of its workloads";
-                self.findings.add(
+                self.report(
                     pod,
                     Cause::NotInFiles.finding(message, format!("remove it with {delete}")),
                 );
@@ -34,11 +34,8 @@ impl<'a> Diagnosis<'a> {
             };
             let key = Key::new(&pod.namespace, workload);
             // A node that the files lack has a finding of its own.
-            let is_node = self
-                .observed
-                .workloads
-                .get(&key)
-                .is_some_and(|found| found.is_node);
+            let found = self.observed.workloads.get(&key);
+            let is_node = found.is_some_and(|found| found.is_node);
             if !is_node && desired.workloads.iter().all(|workload| workload.key != key) {
                 let message =
                     "runs, but is not in your files; it may be an old version of a chaincode";
@@ -46,8 +43,7 @@ impl<'a> Diagnosis<'a> {
                     "update your files, or remove it with {}",
                     self.commands.deploy()
                 );
-                self.findings
-                    .add(&key, Cause::NotInFiles.finding(message, help));
+                self.report(&key, Cause::NotInFiles.finding(message, help));
             }
         }
     }
@@ -90,17 +86,12 @@ impl<'a> Diagnosis<'a> {
             .flat_map(|reason| reason.lines())
             .map(str::to_owned)
             .collect();
-        let finding = finding.with_details(&lines);
+        let mut finding = finding.with_details(&lines);
         // Once it is ready, the network has equalled the files, and other findings say whether it
         // works.
-        let is_ready = self.observed.workloads[&key].is_ready();
-        self.findings.add(
-            &key,
-            if is_ready {
-                finding.into_warning()
-            } else {
-                finding
-            },
-        );
+        if self.observed.workloads[&key].is_ready() {
+            finding = finding.into_warning();
+        }
+        self.report(&key, finding);
     }
 }

@@ -22,18 +22,15 @@ impl Diagnosis<'_> {
         for org in self.desired.orgs.iter().filter(|org| org.is_replacing_ca()) {
             let help = format!("run {}", self.commands.deploy());
             let finding = Cause::OldKeys.finding("the old CA is still trusted", help);
-            self.findings.add(&org.msp_id, finding);
+            self.report(&org.msp_id, finding);
         }
 
         let mut rows = BTreeSet::new();
         let limit = now + Duration::days(NOTICE_DAYS);
-        for certificate in self
-            .desired
-            .local
-            .certificates
-            .iter()
-            .filter(|certificate| certificate.expires < limit)
-        {
+        for certificate in &self.desired.local.certificates {
+            if certificate.expires >= limit {
+                continue;
+            }
             let (what, help) = match certificate.role {
                 EntryRole::Ca => (
                     "CA certificate",
@@ -52,7 +49,7 @@ impl Diagnosis<'_> {
                 _ => expired,
             };
 
-            self.findings.add(&certificate.holder, finding);
+            self.report(&certificate.holder, finding);
             rows.insert(CertificateStatus {
                 expires: date.to_string(),
                 holder: certificate.holder.clone(),

@@ -1,8 +1,8 @@
 //! The definition, the approvals, the packages and the endorsers of a chaincode.
 
 use super::{Cause, Diagnosis};
-use crate::reconcile::observed::{self, Definition, PackageUse, Runnable, Workload};
-use fabkube_generate::desired::{Chaincode, Channel, Node};
+use crate::reconcile::observed::{self, Definition, Runnable, Workload};
+use fabkube_generate::desired::{Chaincode, Channel};
 use fabkube_model::diag::first;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -41,26 +41,22 @@ impl Diagnosis<'_> {
             None => observed::Chaincode::default(),
         };
 
-        let is_ready = |key| {
-            self.observed
-                .workloads
-                .get(key)
-                .is_some_and(Workload::is_ready)
-        };
-        let servers = chaincode.servers.iter();
-        let servers = servers.filter_map(|key| self.observed.workloads.get(key));
-        let pods = servers.flat_map(|server| &server.pods);
+        let mut servers = BTreeMap::new();
+        let mut restarts = 0;
+        for key in &chaincode.servers {
+            let server = self.observed.workloads.get(key);
+            servers.insert(key.name.clone(), server.is_some_and(Workload::is_ready));
+            for pod in server.iter().flat_map(|server| &server.pods) {
+                restarts += pod.restarts;
+            }
+        }
         ChaincodeStatus {
-            restarts: pods.map(|pod| pod.restarts).sum(),
             name: chaincode.name.clone(),
             channel: channel.name.clone(),
             committed: found.committed,
             pending: found.pending,
-            servers: chaincode
-                .servers
-                .iter()
-                .map(|key| (key.name.clone(), is_ready(key)))
-                .collect(),
+            servers,
+            restarts,
         }
     }
 
@@ -78,15 +74,13 @@ impl Diagnosis<'_> {
             self.packages_of_other(channel, chaincode, other);
         }
         // After the commit, only orgs that run the chaincode need their approval.
-        let matters = |org: &&String| committed.is_none() || chaincode.orgs.contains(org);
-        let approvals = committed
+        let missing: Vec<_> = committed
             .or(found.pending.as_ref())
             .into_iter()
-            .flat_map(|definition| &definition.approvals);
-        let missing: Vec<_> = approvals
+            .flat_map(|definition| &definition.approvals)
             .filter(|(_, has_approved)| !**has_approved)
             .map(|(org, _)| org)
-            .filter(matters)
+            .filter(|org| committed.is_none() || chaincode.orgs.contains(org))
             .collect();
         let what = format!(
             "version {} in `{}`",
@@ -95,17 +89,13 @@ impl Diagnosis<'_> {
 
         if !missing.is_empty() {
             let message = format!("{what} lacks the approval of {}", first(5, missing.iter()));
-            let help = match self
-                .desired
-                .nodes
-                .iter()
-                .any(|node| missing.contains(&&node.msp_id))
-            {
-                true => self.run_apply(),
-                false => "ask these companies to approve the same definition".to_owned(),
+            let nodes = &self.desired.nodes;
+            let help = if nodes.iter().any(|node| missing.contains(&&node.msp_id)) {
+                self.run_apply()
+            } else {
+                "ask these companies to approve the same definition".to_owned()
             };
-            self.findings
-                .add(&chaincode.name, Cause::NotApproved.finding(message, help));
+            self.report(&chaincode.name, Cause::NotApproved.finding(message, help));
         } else if committed.is_some() {
             self.peers(channel, chaincode);
         } else if !chaincode
@@ -126,31 +116,29 @@ impl Diagnosis<'_> {
                     .help
                     .insert_str(0, "if your files are the newer ones, ");
             }
-            self.findings.add(&chaincode.name, finding);
+            self.report(&chaincode.name, finding);
         }
     }
 
     /// Until the definition in the files is committed, clients need the `other` one.
     fn packages_of_other(&mut self, channel: &Channel, chaincode: &Chaincode, other: &Definition) {
-        let is_it =
-            |used: &PackageUse| used.channel == channel.name && used.chaincode == chaincode.name;
-        let runs = |node: &&Node| {
-            chaincode.orgs.contains(&node.msp_id)
+        for node in self.desired.members(channel) {
+            let should_run = chaincode.orgs.contains(&node.msp_id)
                 && other.approvals.get(&node.msp_id) == Some(&true)
-                && self.observed.ledger(node, &channel.name).is_some()
-        };
-        for node in self.desired.members(channel).filter(runs) {
-            if let Some(Ok(packages)) = &self.observed.nodes[&node.key].packages
-                && !packages.values().flatten().any(is_it)
+                && self.observed.ledger(node, &channel.name).is_some();
+            if should_run
+                && let Some(Ok(packages)) = &self.observed.nodes[&node.key].packages
+                && !packages
+                    .values()
+                    .flatten()
+                    .any(|used| used.channel == channel.name && used.chaincode == chaincode.name)
             {
                 let message = format!(
                     "the package of `{}` {}, which `{}` runs, is not installed",
                     chaincode.name, other.version, channel.name
                 );
-                self.findings.add(
-                    &node.key,
-                    Cause::NoPackage.finding(message, self.run_apply()),
-                );
+                let finding = Cause::NoPackage.finding(message, self.run_apply());
+                self.report(&node.key, finding);
             }
         }
     }
@@ -169,10 +157,8 @@ impl Diagnosis<'_> {
                         "the package of the chaincode `{}` is not installed",
                         chaincode.name
                     );
-                    self.findings.add(
-                        &node.key,
-                        Cause::NoPackage.finding(message, self.run_apply()),
-                    );
+                    let finding = Cause::NoPackage.finding(message, self.run_apply());
+                    self.report(&node.key, finding);
                 }
                 Some(Err(error)) => self.failure(node, error),
             }
@@ -187,8 +173,7 @@ impl Diagnosis<'_> {
             let help = "peers need half a minute to find each other; after that, check that the \
                         anchor peers run, and that each organization in the endorsement policy \
                         has a peer with the chaincode";
-            self.findings
-                .add(&chaincode.name, Cause::NoEndorsers.finding(message, help));
+            self.report(&chaincode.name, Cause::NoEndorsers.finding(message, help));
         }
     }
 }

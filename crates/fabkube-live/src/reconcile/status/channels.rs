@@ -1,7 +1,6 @@
 //! The quorum, the leader, the heights and the anchor peers of a channel.
 
 use super::{Cause, Diagnosis};
-use crate::reconcile::observed::Ledger;
 use crate::reconcile::quorum::{self, Vote};
 use fabkube_generate::channel::Membership;
 use fabkube_generate::desired::{Channel, Node};
@@ -45,23 +44,17 @@ pub struct LedgerStatus {
 
 impl Diagnosis<'_> {
     pub(super) fn channel(&mut self, channel: &Channel) -> ChannelStatus {
-        let (desired, observed) = (self.desired, self.observed);
+        let desired = self.desired;
+        let observed = self.observed;
         let found = observed.channels.get(&channel.name);
-        let config = match found.and_then(|found| found.config.as_ref()) {
-            Some(Err(error)) => {
-                self.unreadable(&channel.name, "the channel's configuration", error);
-                None
-            }
-            config => config.and_then(|answer| answer.as_ref().ok()),
-        };
+        if let Some(Err(error)) = found.and_then(|found| found.config.as_ref()) {
+            self.unreadable(&channel.name, "the channel's configuration", error);
+        }
 
-        let leads = |node: &&Node| {
-            observed
-                .ledger(node, &channel.name)
-                .and_then(|ledger| ledger.is_leader)
-                == Some(true)
-        };
-        let leader = desired.members(channel).find(leads);
+        let config = observed.membership(&channel.name);
+        let leader = desired
+            .members(channel)
+            .find(|node| observed.leads(node, &channel.name));
         let quorum = config.and_then(|config| self.quorum(channel, config));
         if let Some(config) = config {
             self.anchor_peers(channel, config);
@@ -88,8 +81,7 @@ impl Diagnosis<'_> {
             "try again; if access is denied, add administrators to `Readers` and `Writers` in \
              configtx.yaml",
         );
-        self.findings
-            .add(subject, finding.with_details(&[error.to_string()]));
+        self.report(subject, finding.with_details(&[error.to_string()]));
     }
 
     fn ledger(&mut self, node: &Node, channel: &str) -> LedgerStatus {
@@ -98,26 +90,23 @@ impl Diagnosis<'_> {
         let lag = both.map(|(ledger, channel)| channel.height.saturating_sub(ledger.height));
 
         // Orderers that are not consenters fetch blocks only now and then.
-        let config = both.and_then(|(_, found)| found.config.as_ref()?.as_ref().ok());
+        let config = self.observed.membership(channel);
         let tolerated = config.map_or(0, |config| config.tolerated_lag(node.role));
-        if let Some(lag) =
-            lag.filter(|lag| *lag > tolerated && ledger.is_some_and(|ledger| !ledger.is_passive))
+        if let Some(lag) = lag
+            && lag > tolerated
+            && !self.observed.is_passive(node, channel)
         {
-            let logs = self
-                .commands
-                .kubectl(&node.key.namespace, &format!("logs {}-0", node.key));
+            let logs = self.kubectl("logs", node);
+            let blocks = count(usize::try_from(lag).unwrap_or(usize::MAX), "block");
             let finding = Cause::Lagging.finding(
-                format!(
-                    "lags {} behind in `{channel}`",
-                    count(lag as usize, "block")
-                ),
+                format!("lags {blocks} behind in `{channel}`"),
                 format!(
                     "wait if the lag shrinks; otherwise the node cannot fetch or store blocks: \
                      see {logs}"
                 ),
             );
             let details = &self.observed.nodes[&node.key].details;
-            self.findings.add(&node.key, finding.with_details(details));
+            self.report(&node.key, finding.with_details(details));
         }
         LedgerStatus {
             name: node.key.name.clone(),
@@ -126,9 +115,8 @@ impl Diagnosis<'_> {
         }
     }
 
-    fn quorum(&mut self, channel: &Channel, config: &Membership) -> Option<Quorum> {
-        let needed = config.quorum()?;
-        let quorum = quorum::Quorum::new(self.desired, self.observed, channel, Some(config));
+    /// Reports orderers that should be consenters and are not, and consenters that do not order.
+    fn consenters(&mut self, channel: &Channel, quorum: &quorum::Quorum<'_>) {
         for node in self
             .desired
             .members(channel)
@@ -140,47 +128,45 @@ impl Diagnosis<'_> {
                     channel.name
                 );
                 let help = format!("run {}", self.commands.deploy());
-                self.findings
-                    .add(&node.key, Cause::NotConsenter.finding(message, help));
+                self.report(&node.key, Cause::NotConsenter.finding(message, help));
             }
         }
 
         for node in &quorum.own {
-            if self
-                .observed
-                .ledger(node, &channel.name)
-                .is_some_and(|ledger| ledger.is_passive)
-            {
-                let logs = self
-                    .commands
-                    .kubectl(&node.key.namespace, &format!("logs {}-0", node.key));
+            if self.observed.is_passive(node, &channel.name) {
+                let logs = self.kubectl("logs", node);
                 let message = format!(
                     "a consenter of `{}` that does not order its blocks",
                     channel.name
                 );
                 let help = format!("wait until it has caught up, or see {logs}");
-                self.findings
-                    .add(&node.key, Cause::Lagging.finding(message, help));
+                self.report(&node.key, Cause::Lagging.finding(message, help));
             }
         }
+    }
+
+    fn quorum(&mut self, channel: &Channel, config: &Membership) -> Option<Quorum> {
+        let needed = config.quorum()?;
+        let quorum = quorum::Quorum::new(self.desired, self.observed, channel, Some(config));
+        self.consenters(channel, &quorum);
 
         let consenters = quorum.size;
         let down: Vec<_> = quorum
             .with(Vote::Missing)
             .map(|node| &node.key.name)
             .collect();
-        let up: Vec<_> = (quorum
+        let up: Vec<_> = quorum
             .with(Vote::Reliable)
-            .chain(quorum.with(Vote::Doubtful)))
-        .filter_map(|node| self.observed.ledger(node, &channel.name))
-        .collect();
+            .chain(quorum.with(Vote::Doubtful))
+            .filter_map(|node| self.observed.ledger(node, &channel.name))
+            .collect();
         let unknown = consenters.saturating_sub(up.len() + down.len());
 
-        let knows_no_leader = |ledger: &&Ledger| match ledger.is_leader {
+        let has_no_leader = up.iter().all(|ledger| match ledger.is_leader {
             Some(true) => false,
             Some(false) if unknown == 0 => true,
             _ => ledger.has_leader == Some(false),
-        };
+        });
         if quorum.is_lost() {
             let message = format!(
                 "no quorum, so no transaction commits: {needed} of {consenters} consenters are \
@@ -188,18 +174,12 @@ impl Diagnosis<'_> {
                 down.len()
             );
             let help = format!("correct the problems of {}", first(5, down.iter()));
-            self.findings
-                .add(&channel.name, Cause::NoQuorum.finding(message, help));
-        } else if config.is_raft() && !up.is_empty() && up.iter().all(knows_no_leader) {
+            self.report(&channel.name, Cause::NoQuorum.finding(message, help));
+        } else if config.is_raft() && !up.is_empty() && has_no_leader {
+            let message = "the orderers have no leader, so no transaction commits";
             let help = "an election takes some seconds; if it takes longer, the orderers' logs \
                         say which consenters they cannot reach";
-            self.findings.add(
-                &channel.name,
-                Cause::NoLeader.finding(
-                    "the orderers have no leader, so no transaction commits",
-                    help,
-                ),
-            );
+            self.report(&channel.name, Cause::NoLeader.finding(message, help));
         }
         Some(Quorum {
             consenters,
@@ -217,8 +197,7 @@ impl Diagnosis<'_> {
                 let certificates = count(missing, "revoked certificate");
                 let message = format!("still accepts {certificates} of {}", org.msp_id);
                 let help = format!("run {}", self.commands.deploy());
-                self.findings
-                    .add(&channel.name, Cause::OldKeys.finding(message, help));
+                self.report(&channel.name, Cause::OldKeys.finding(message, help));
             }
         }
     }
@@ -247,6 +226,6 @@ impl Diagnosis<'_> {
             );
             Cause::NoAnchorPeers.finding(message, help).into_warning()
         };
-        self.findings.add(&channel.name, finding);
+        self.report(&channel.name, finding);
     }
 }

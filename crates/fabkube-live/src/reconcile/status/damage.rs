@@ -2,19 +2,19 @@
 
 use super::{Cause, Diagnosis, Finding, Severity};
 use crate::reconcile::damage::{self, Damage};
-use fabkube_model::network::Role;
 
 impl Diagnosis<'_> {
     /// Comes first, because it explains what else is wrong with these nodes and channels.
     pub(super) fn damage(&mut self) {
-        let (desired, observed) = (self.desired, self.observed);
+        let desired = self.desired;
+        let observed = self.observed;
         let all = damage::diagnose(desired, observed);
         for damage in &all {
             let mut finding = Cause::Damaged.finding(damage.message(), damage.help(self.commands));
             if let Damage::Node { details, .. } = damage {
                 finding = finding.with_details(details);
             }
-            self.findings.add(damage.subject(), finding);
+            self.report(damage.subject(), finding);
         }
         self.findings
             .damaged
@@ -22,9 +22,7 @@ impl Diagnosis<'_> {
 
         for channel in &desired.channels {
             if all.iter().any(|damage| damage.stops(&channel.name)) {
-                let orderers = desired
-                    .members(channel)
-                    .filter(|node| node.role == Role::Orderer);
+                let orderers = desired.orderers_of(channel);
                 let running = orderers.filter(|node| observed.nodes.contains_key(&node.key));
                 self.findings
                     .damaged
@@ -42,7 +40,7 @@ impl Diagnosis<'_> {
                     severity: Severity::Unknown,
                     ..Cause::Damaged.finding(message, help)
                 };
-                self.findings.add(&channel.name, finding);
+                self.report(&channel.name, finding);
             }
         }
     }

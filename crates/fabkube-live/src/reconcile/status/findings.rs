@@ -119,14 +119,14 @@ impl Findings {
         if finding.severity == Severity::Error && self.damaged.contains(&subject) {
             return;
         }
-        let is_same = |other: &&mut Finding| {
+        let same = self.all.iter_mut().find(|other| {
             // The remedy for damage deletes the data of one node.
             let has_other_remedy = other.cause == Cause::Damaged && other.help != finding.help;
             other.message == finding.message
                 && other.severity == finding.severity
                 && !has_other_remedy
-        };
-        match self.all.iter_mut().find(is_same) {
+        });
+        match same {
             Some(known) if known.subjects.contains(&subject) => {}
             Some(known) => known.subjects.push(subject),
             None => self.all.push(Finding {

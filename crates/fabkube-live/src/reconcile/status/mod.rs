@@ -19,7 +19,7 @@ pub use findings::{Cause, Commands, Finding, Severity};
 pub use nodes::NodeStatus;
 
 use super::Observed;
-use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::{Desired, Node};
 use findings::Findings;
 use serde::Serialize;
 use time::OffsetDateTime;
@@ -56,6 +56,18 @@ struct Diagnosis<'a> {
     observed: &'a Observed,
     commands: &'a Commands,
     findings: Findings,
+}
+
+impl Diagnosis<'_> {
+    fn report(&mut self, subject: &impl ToString, finding: Finding) {
+        self.findings.add(subject, finding);
+    }
+
+    /// A command of kubectl for the pod of a node.
+    fn kubectl(&self, verb: &str, node: &Node) -> String {
+        let arguments = format!("{verb} {}", node.pod());
+        self.commands.kubectl(&node.key.namespace, &arguments)
+    }
 }
 
 impl Status {

@@ -73,7 +73,7 @@ impl Diagnosis<'_> {
             if ledgers.is_empty() {
                 finding.message += ": the volume is new or empty";
             }
-            self.findings.add(&node.key, finding);
+            self.report(&node.key, finding);
         }
 
         for channel in ledgers.keys().filter(|name| !node.channels.contains(name)) {
@@ -82,8 +82,7 @@ impl Diagnosis<'_> {
                 "add the channel to network.yaml, or leave it with {}",
                 self.commands.deploy()
             );
-            self.findings
-                .add(&node.key, Cause::NotInFiles.finding(message, help));
+            self.report(&node.key, Cause::NotInFiles.finding(message, help));
         }
     }
 
@@ -99,31 +98,28 @@ impl Diagnosis<'_> {
             .nodes
             .last()
             .map_or("", |node| &node.key.namespace);
+        let deploy = self.commands.deploy();
         let operated = self.desired.operated_namespaces();
         let mut entries = operated
             .iter()
             .filter_map(|namespace| self.operator_entry(namespace));
         if entries.any(|entry| entry.outcome == Outcome::Blocked) {
-            return format!("unblock the operator, or run {}", self.commands.deploy());
+            return format!("unblock the operator, or run {deploy}");
         }
         if !operated.is_empty() {
             let logs = self.commands.logs("operator");
-            return format!(
-                "wait for the operator ({logs}), or run {}",
-                self.commands.deploy()
-            );
+            return format!("wait for the operator ({logs}), or run {deploy}");
         }
         let jobs = self.commands.kubectl(namespace, "get pods -l job-name");
-        let deploy = self.commands.deploy();
         format!("run {deploy}; right after `render --populate`, Jobs do this: see {jobs}")
     }
 
     /// Reports a question that a node did not answer.
     pub(super) fn failure(&mut self, node: &Node, error: &Error) {
-        let kubectl = |verb: &str| {
-            self.commands
-                .kubectl(&node.key.namespace, &format!("{verb} {}-0", node.key))
-        };
+        let logs = self.kubectl("logs", node);
+        let deploy = self.commands.deploy();
+        let has_error =
+            self.findings.has_error(&node.key.name) || self.findings.has_error(&node.common_name);
         let details = [error.to_string()];
         let is_starting = self
             .observed
@@ -146,26 +142,20 @@ impl Diagnosis<'_> {
                      `crypto-config`",
                 )
                 .with_details(std::slice::from_ref(reason)),
-            _ if [&node.key.name, &node.common_name]
-                .into_iter()
-                .any(|name| self.findings.has_error(name)) =>
-            {
-                return;
-            }
+            _ if has_error => return,
             Error::CertificateExpired => Cause::CertificateExpired.finding(
                 "the pod still uses an expired TLS certificate",
-                format!("run {}", self.commands.deploy()),
+                format!("run {deploy}"),
             ),
             Error::Timeout(_) if node.role == Role::Peer && is_starting => Cause::NoAnswer.finding(
                 "the peer does not answer yet, and may be rebuilding its databases",
-                format!("wait, or see {}", kubectl("logs")),
+                format!("wait, or see {logs}"),
             ),
             Error::Timeout(_) => Cause::NoAnswer.finding(
                 error.to_string(),
                 format!(
-                    "the node is frozen or overloaded: see {}, or restart it with {}",
-                    kubectl("logs"),
-                    kubectl("delete pod")
+                    "the node is frozen or overloaded: see {logs}, or restart it with {}",
+                    self.kubectl("delete pod", node)
                 ),
             ),
             Error::Denied(_) => Cause::NoAnswer
@@ -173,20 +163,15 @@ impl Diagnosis<'_> {
                     "the node does not accept the administrator of its organization",
                     format!(
                         "if somebody else has replaced its key, get the current `crypto-config`; \
-                         if the organization is new or has new certificates, run {}; {} shows the \
-                         reason",
-                        self.commands.deploy(),
-                        kubectl("logs")
+                         if the organization is new or has new certificates, run {deploy}; {logs} \
+                         shows the reason"
                     ),
                 )
                 .with_details(&details),
             _ => Cause::NoAnswer
-                .finding(
-                    "the node gives no valid answer",
-                    format!("see {}", kubectl("logs")),
-                )
+                .finding("the node gives no valid answer", format!("see {logs}"))
                 .with_details(&details),
         };
-        self.findings.add(&node.key, finding);
+        self.report(&node.key, finding);
     }
 }

@@ -5,9 +5,11 @@ use crate::reconcile::observed::{self, Definition, Ledger, Pod, PodState, Runnab
 use fabkube_generate::channel::Membership;
 use fabkube_generate::crypto::EntryRole;
 use fabkube_generate::desired::{self, Key};
+use fabkube_model::diag::Place;
 use fabkube_model::network::{Beginning, FabricVersion, JoinBy, Lifecycle, Role};
 use fabric_client::Error;
 use fabric_proto::rpc::lifecycle;
+use std::collections::{BTreeMap, BTreeSet};
 
 const NOW: OffsetDateTime = OffsetDateTime::UNIX_EPOCH;
 const ORDERERS: [&str; 3] = ["o0", "o1", "o2"];
@@ -53,7 +55,7 @@ fn desired() -> Desired {
         join_by: JoinBy::Genesis,
         host: String::new(),
         ports: Vec::new(),
-        secrets: Default::default(),
+        secrets: BTreeMap::new(),
         packages: Vec::new(),
     };
     let chaincode = desired::Chaincode {
@@ -64,8 +66,8 @@ fn desired() -> Desired {
         init_arguments: Vec::new(),
         orgs: PEERS.map(String::from).into(),
         servers: [key("server")].into(),
-        packages: Default::default(),
-        place: Default::default(),
+        packages: BTreeMap::new(),
+        place: Place::default(),
     };
     let nodes = || ORDERERS.into_iter().chain(PEERS);
     let workload = |name| desired::Workload {
@@ -89,22 +91,23 @@ fn desired() -> Desired {
             is_bft: false,
             has_other_consenters: false,
             genesis: None,
-            others: Default::default(),
+            others: BTreeSet::new(),
             without_anchors: Vec::new(),
-            place: Default::default(),
+            place: Place::default(),
         }],
-        local: Default::default(),
+        local: desired::Local::default(),
         version: FabricVersion::new(2, 5, 16),
-        other_namespaces: Default::default(),
+        other_namespaces: BTreeSet::new(),
         former_system_channel: None,
         cluster_domain: String::new(),
-        allowed: Default::default(),
-        scope: Default::default(),
+        allowed: BTreeSet::new(),
+        scope: desired::Scope::default(),
     }
 }
 
 fn healthy() -> Case {
-    let (desired, mut observed) = (desired(), Observed::default());
+    let desired = desired();
+    let mut observed = Observed::default();
     for workload in &desired.workloads {
         let found = observed::Workload {
             replicas: 1,
@@ -120,15 +123,7 @@ fn healthy() -> Case {
             ..Ledger::default()
         };
         let ledgers = Ok([("trade".into(), Ok(ledger))].into());
-        let found = observed::Node {
-            version: None,
-            ledgers,
-            packages: None,
-            anonymous: None,
-            unloaded: Default::default(),
-            admin_error: None,
-            details: Vec::new(),
-        };
+        let found = observed::Node::new(ledgers);
         observed.nodes.insert(node.key.clone(), found);
     }
 
@@ -387,7 +382,7 @@ fn a_consenter_with_another_key_is_reported() {
 fn a_changed_collection_is_not_committed() {
     let mut case = healthy();
     let config = vec![lifecycle::CollectionConfig {
-        static_collection_config: Some(Default::default()),
+        static_collection_config: Some(lifecycle::StaticCollectionConfig::default()),
     }];
     case.desired.channels[0].chaincodes[0]
         .definition

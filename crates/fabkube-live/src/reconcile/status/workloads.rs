@@ -1,11 +1,11 @@
 //! Problems that Kubernetes shows: other networks, missing workloads, and pods that do not run.
 
 use super::{Cause, Diagnosis, Finding};
-use crate::reconcile::observed::{Pod, PodState};
+use crate::reconcile::observed::{Pod, PodState, Workload};
 use fabkube_generate::desired::{self, Key};
 use fabkube_model::network::ChaincodeServer;
 use fabric_client::Error;
-use std::collections::BTreeSet;
+use std::slice;
 
 /// Overlays and admission webhooks can change the registry of an image, and add a digest.
 fn is_same_image(found: &str, desired: &str) -> bool {
@@ -16,33 +16,25 @@ fn is_same_image(found: &str, desired: &str) -> bool {
 impl Diagnosis<'_> {
     /// Whether the cluster has this project's network. If not, nothing else is worth reporting.
     pub(super) fn is_deployed(&mut self) -> bool {
-        let Self {
-            desired,
-            observed,
-            commands,
-            findings,
-        } = self;
+        let desired = self.desired;
+        let observed = self.observed;
         for (namespace, reason) in &observed.hidden {
             let help =
                 "ask the cluster's administrator for the rights in `fabkube explain troubleshoot`";
             let finding = Cause::NoAccess.finding("cannot read this namespace", help);
-            findings.add(
-                namespace,
-                finding.with_details(std::slice::from_ref(reason)),
-            );
+            self.report(namespace, finding.with_details(slice::from_ref(reason)));
         }
 
         let orgs = desired.orgs.iter().filter(|org| observed.is_foreign(org));
-        let nodes = observed
-            .nodes
-            .iter()
-            .filter(|(_, node)| matches!(node.ledgers, Err(Error::UnknownAuthority)));
+        let mut foreign: Vec<_> = orgs.map(|org| &org.secret).collect();
         // The Secrets are better evidence: a single pod may only have missed a change of CAs.
-        let nodes = nodes.filter(|_| observed.authorities.is_empty());
-        let foreign: Vec<_> = orgs
-            .map(|org| &org.secret)
-            .chain(nodes.map(|(key, _)| key))
-            .collect();
+        if observed.authorities.is_empty() {
+            for (key, node) in &observed.nodes {
+                if matches!(node.ledgers, Err(Error::UnknownAuthority)) {
+                    foreign.push(key);
+                }
+            }
+        }
         for key in &foreign {
             let finding = Cause::OtherNetwork.finding(
                 "this namespace contains another project's network: its CAs are not in your \
@@ -51,7 +43,7 @@ impl Diagnosis<'_> {
                  `--context`; applying these files here would replace the keys of the running \
                  network",
             );
-            findings.add(&key.namespace, finding);
+            self.report(&key.namespace, finding);
         }
         if !foreign.is_empty() {
             return false;
@@ -64,64 +56,65 @@ impl Diagnosis<'_> {
             return true;
         }
 
-        let has_ledgers = |namespace: &str| {
-            let mut claims = observed.inventory.claims.iter();
-            claims.any(|(key, claim)| key.namespace == namespace && claim.network == desired.name)
-        };
         for namespace in desired.namespaces() {
-            let mut all = observed.workloads.iter();
-            let finding =
-                match all.find(|(key, workload)| key.namespace == namespace && workload.is_node) {
-                    Some((key, other)) => Cause::OtherNetwork.finding(
-                        format!(
-                            "this namespace has none of your nodes, but another project's network \
-                             `{}`, with nodes such as `{key}`",
-                            other.network
-                        ),
-                        "select the right project with `-C`, namespace with `-n`, or cluster with \
-                         `--context`",
-                    ),
-                    None if observed.hidden.contains_key(namespace) => continue,
-                    None if has_ledgers(namespace) => Cause::NotDeployed.finding(
-                        "the network is not deployed, but its ledgers are kept in their volumes",
-                        format!(
-                            "run {} to start it again, or {} to delete them",
-                            commands.deploy(),
-                            commands.on_cluster("destroy --delete-volumes")
-                        ),
-                    ),
-                    None => Cause::NotDeployed.finding(
-                        "the network is not deployed in this namespace",
-                        format!(
-                            "run {}, or select another namespace with `-n`",
-                            commands.deploy()
-                        ),
-                    ),
-                };
-            findings.add(&namespace, finding);
+            if let Some(finding) = self.not_deployed(namespace) {
+                self.report(&namespace, finding);
+            }
         }
         false
+    }
+
+    /// Says what a namespace has instead of the network. `None` if it cannot be read.
+    fn not_deployed(&self, namespace: &str) -> Option<Finding> {
+        let observed = self.observed;
+        let node = observed
+            .workloads
+            .iter()
+            .find(|(key, workload)| key.namespace == namespace && workload.is_node);
+        if let Some((key, other)) = node {
+            let message = format!(
+                "this namespace has none of your nodes, but another project's network `{}`, with \
+                 nodes such as `{key}`",
+                other.network
+            );
+            let help = "select the right project with `-C`, namespace with `-n`, or cluster with \
+                        `--context`";
+            return Some(Cause::OtherNetwork.finding(message, help));
+        }
+        if observed.hidden.contains_key(namespace) {
+            return None;
+        }
+
+        let deploy = self.commands.deploy();
+        let has_ledgers =
+            observed.inventory.claims.iter().any(|(key, claim)| {
+                key.namespace == namespace && claim.network == self.desired.name
+            });
+        if has_ledgers {
+            let destroy = self.commands.on_cluster("destroy --delete-volumes");
+            return Some(Cause::NotDeployed.finding(
+                "the network is not deployed, but its ledgers are kept in their volumes",
+                format!("run {deploy} to start it again, or {destroy} to delete them"),
+            ));
+        }
+        Some(Cause::NotDeployed.finding(
+            "the network is not deployed in this namespace",
+            format!("run {deploy}, or select another namespace with `-n`"),
+        ))
     }
 
     pub(super) fn workloads(&mut self) {
         for workload in &self.desired.workloads {
             for finding in self.workload(workload) {
-                self.findings.add(&workload.key, finding);
+                self.report(&workload.key, finding);
             }
         }
 
-        let known: BTreeSet<_> = self.desired.nodes.iter().map(|node| &node.key).collect();
-        for (key, found) in &self.observed.workloads {
-            if found.is_node && found.network == self.desired.name && !known.contains(key) {
-                let help = format!(
-                    "update your files, or remove the node with {}",
-                    self.commands.deploy()
-                );
-                self.findings.add(
-                    key,
-                    Cause::NotInFiles.finding("in the cluster, but not in your files", help),
-                );
-            }
+        let deploy = self.commands.deploy();
+        for key in self.observed.removed_nodes(self.desired) {
+            let message = "in the cluster, but not in your files";
+            let help = format!("update your files, or remove the node with {deploy}");
+            self.report(key, Cause::NotInFiles.finding(message, help));
         }
     }
 
@@ -155,9 +148,13 @@ impl Diagnosis<'_> {
             return vec![finding.with_details(found.failure.as_slice())];
         }
 
-        let is_replaced = |pod: &Pod| pod.state == PodState::Stopping && found.is_ready();
-        let pods = found.pods.iter().filter(|pod| !is_replaced(pod));
-        let mut findings: Vec<_> = pods.filter_map(|pod| self.pod(key, pod)).collect();
+        // A stopping pod is no problem if its replacement is ready.
+        let mut findings: Vec<_> = found
+            .pods
+            .iter()
+            .filter(|pod| pod.state != PodState::Stopping || !found.is_ready())
+            .filter_map(|pod| self.pod(key, pod))
+            .collect();
         if found.package.is_some() && found.image.ends_with(ChaincodeServer::RELAY_IMAGE) {
             let message = "`fabkube connect --debug` sends its calls to a developer's machine";
             let help = format!(
@@ -236,7 +233,7 @@ impl Diagnosis<'_> {
             } => {
                 let logs = kubectl(&format!("logs -c {container}"));
                 let mut help = format!("correct what its log reports ({logs}), and run {deploy}");
-                if self.desired.nodes.iter().any(|node| node.key == *key) {
+                if self.desired.node(key).is_some() {
                     let repair = self.commands.on_cluster(&format!("repair {key}"));
                     help += &format!("; if its data is damaged, run {repair}");
                 }
@@ -258,13 +255,8 @@ impl Diagnosis<'_> {
     /// Reports running pods that are not ready, unless another finding says why.
     pub(super) fn unexplained_pods(&mut self) {
         for desired::Workload { key, .. } in &self.desired.workloads {
-            let mut pods = self
-                .observed
-                .workloads
-                .get(key)
-                .into_iter()
-                .flat_map(|workload| &workload.pods);
-            if let Some(pod) = pods.find(|pod| pod.state == PodState::NotReady)
+            if let Some(Workload { pods, .. }) = self.observed.workloads.get(key)
+                && let Some(pod) = pods.iter().find(|pod| pod.state == PodState::NotReady)
                 && !self.findings.has_error(&key.name)
             {
                 let logs = self
@@ -278,7 +270,7 @@ impl Diagnosis<'_> {
                     "the pod runs, but is not ready",
                     format!("wait, or see {logs}"),
                 );
-                self.findings.add(key, finding.with_details(details));
+                self.report(key, finding.with_details(details));
             }
         }
     }

@@ -195,7 +195,8 @@ fn only_raft_waits_for_all_consenters_before_an_empty_one_joins() {
 fn one_of_two_consenters_rejoins_if_the_other_has_all_blocks_and_does_not_lead() {
     let lost = || emptied(2, &["o1"], |_| {});
     assert_eq!(lost().ready(), ["join `one`: o1"]);
-    let (mut led, mut incomplete) = (lost(), lost());
+    let mut led = lost();
+    let mut incomplete = lost();
     led.ledger("o0").is_leader = Some(true);
     assert_eq!(led.ready(), NOTHING);
     incomplete.ledger("o0").height -= 1;
@@ -254,7 +255,7 @@ fn only_the_second_consenter_interrupts_clients() {
 /// The files keep an orderer, but not as a consenter.
 fn demoted(orderers: usize, name: &str, down: &[&str]) -> Case {
     let mut case = emptied(orderers, &[], |world| {
-        world.down.extend(down.iter().map(ToString::to_string))
+        world.down.extend(down.iter().map(ToString::to_string));
     });
     case.comparison().wanted.remove(&consenter(name));
     case
@@ -297,7 +298,7 @@ fn a_working_consenter_stays_until_its_successor_votes() {
 fn a_consenter_changes_its_address_only_while_all_work() {
     let moved = |down: &[&str]| {
         let mut case = emptied(3, &[], |world| {
-            world.down.extend(down.iter().map(ToString::to_string))
+            world.down.extend(down.iter().map(ToString::to_string));
         });
         case.comparison()
             .wanted

@@ -181,7 +181,7 @@ fn restored_peers_start_only_after_the_channel_has_the_new_keys() {
         case.observed
             .inventory
             .stopped
-            .insert(key("a0"), Default::default());
+            .insert(key("a0"), observed::Revision::default());
         case.ready().contains(&"start: a0".to_owned())
     };
     assert!(starts(|_| {}));

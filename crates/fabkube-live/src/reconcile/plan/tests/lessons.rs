@@ -15,7 +15,8 @@ impl Case {
     fn lose_leader(&mut self) {
         for orderer in ["o0", "o1", "o2"] {
             let ledger = self.ledger(orderer);
-            (ledger.has_leader, ledger.is_leader) = (Some(false), Some(false));
+            ledger.has_leader = Some(false);
+            ledger.is_leader = Some(false);
         }
     }
 

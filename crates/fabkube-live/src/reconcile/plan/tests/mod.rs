@@ -15,12 +15,12 @@ use crate::reconcile::record::Migration;
 use crate::simulation::files::{self, key};
 use crate::simulation::{Consent, World};
 use fabkube_generate::channel::{Comparison, ConsensusState, Edit, Part, SettingKey};
-use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::{Mode, ObjectKey, Volume};
+use fabkube_generate::desired::{Desired, Mode, ObjectKey, Volume};
 use fabkube_model::diag::Code;
 use fabkube_model::network::{FabricVersion, JoinBy, Storage};
 use fabric_client::Error;
 use fabric_proto::rpc::lifecycle::StaticCollectionConfig;
+use std::collections::BTreeSet;
 
 /// A running network, whose files and observation a test changes.
 pub struct Case {
@@ -271,7 +271,8 @@ fn new_roots_and_lost_revocations_need_consent() {
     };
     assert!(changed().plan().hazards().is_empty());
 
-    let (mut root, mut revocation) = (changed(), changed());
+    let mut root = changed();
+    let mut revocation = changed();
     root.comparison()
         .wanted
         .get_mut(&msp)
@@ -338,7 +339,7 @@ fn a_migration_restarts_all_orderers_in_maintenance_mode() {
     assert_eq!(case.ready(), ["restart: o0", "restart: o1", "restart: o2"]);
 
     let record = case.observed.inventory.records.get_mut("one").unwrap();
-    record.migration = Some(Migration::Restarting(Default::default()));
+    record.migration = Some(Migration::Restarting(BTreeSet::new()));
     let end = Edit::State(ConsensusState::Normal);
     assert!(matches!(&case.plan().steps[0].action, Action::Update { edit, .. } if *edit == end));
 }
@@ -346,7 +347,7 @@ fn a_migration_restarts_all_orderers_in_maintenance_mode() {
 #[test]
 fn peers_cannot_show_that_maintenance_mode_has_ended() {
     let mut case = Case::new(|world| world.down.extend(["o0", "o1", "o2"].map(Into::into)));
-    let migration = Some(Migration::Restarting(Default::default()));
+    let migration = Some(Migration::Restarting(BTreeSet::new()));
     case.observed
         .inventory
         .records

@@ -18,7 +18,7 @@ fn update() -> Plan {
 }
 
 /// The first second at which a run with this plan gives up, and how.
-fn end(plan: Plan, mut round: impl FnMut(&mut Progress, u64)) -> Option<(u64, Ending)> {
+fn end(plan: &Plan, mut round: impl FnMut(&mut Progress, u64)) -> Option<(u64, Ending)> {
     let mut progress = Progress::default();
     (0..200).find_map(|second| {
         let ending = progress.note_plan(plan.clone(), &Consent::All);
@@ -42,8 +42,8 @@ fn consent_covers_only_what_was_shown() {
 fn only_a_lasting_refusal_ends_a_run() {
     let step = &update().steps[0];
     let with = |attempt: fn(u64) -> Attempt| {
-        end(update(), |progress, second| {
-            progress.note_attempt(step, attempt(second), at(second))
+        end(&update(), |progress, second| {
+            progress.note_attempt(step, attempt(second), at(second));
         })
     };
     assert!(matches!(
@@ -71,7 +71,7 @@ fn a_record_can_be_written_again_and_again() {
     let plan = plan(&case.desired, &case.observed);
     let record = plan.ready().next().unwrap().clone();
     assert!(
-        end(plan, |progress, second| progress.note_attempt(
+        end(&plan, |progress, second| progress.note_attempt(
             &record,
             Attempt::Succeeded,
             at(second)
@@ -82,8 +82,9 @@ fn a_record_can_be_written_again_and_again() {
 
 #[test]
 fn the_success_of_another_step_gives_a_refused_one_more_time() {
-    let (step, other) = (&update().steps[0], &Case::new(outdate).first());
-    let ended = end(update(), |progress, second| {
+    let step = &update().steps[0];
+    let other = &Case::new(outdate).first();
+    let ended = end(&update(), |progress, second| {
         progress.note_attempt(step, Attempt::Refused(String::new()), at(second));
         if second == 10 {
             progress.note_attempt(other, Attempt::Succeeded, at(second));
@@ -102,7 +103,7 @@ fn other_companies_and_obstacles_end_a_run_when_nothing_else_can_happen() {
     let with = |steps: &[Step], obstacles: usize| {
         let obstacles = vec![Problem::new(Code::FK0926, ""); obstacles];
         end(
-            Plan {
+            &Plan {
                 steps: steps.to_vec(),
                 obstacles,
                 ..Plan::default()
@@ -111,11 +112,9 @@ fn other_companies_and_obstacles_end_a_run_when_nothing_else_can_happen() {
         )
     };
     let network = || Wait::Network(String::new());
-    let (signature, gossip, pod) = (
-        step(Wait::Others, &["x"]),
-        step(network(), &["x"]),
-        step(network(), &[]),
-    );
+    let signature = step(Wait::Others, &["x"]);
+    let gossip = step(network(), &["x"]);
+    let pod = step(network(), &[]);
 
     assert!(with(&[signature.clone(), pod.clone()], 0).is_none());
     assert!(with(&[step(Wait::Earlier, &[])], 0).is_none());
@@ -138,7 +137,7 @@ fn with_pod(mut case: Case, state: PodState) -> (Vec<u64>, Option<u64>) {
         OffsetDateTime::UNIX_EPOCH,
     );
     let mut reports = Vec::new();
-    let ended = end(case.plan(), |progress, second| {
+    let ended = end(&case.plan(), |progress, second| {
         let new = progress.note_pods(&case.desired, status.problems.clone(), at(second));
         reports.extend(new.iter().map(|_| second));
     });
