@@ -1,6 +1,7 @@
 //! Finds out whether a cluster would refuse the pods of a workload. A dry run of the workload
 //! itself does not show that.
 
+use super::labels::items;
 use super::manifests::collection;
 use super::{Cluster, Error};
 use fabkube_generate::desired::ObjectKey;
@@ -66,8 +67,7 @@ fn pod(name: &str, workload: &Value) -> Value {
     let template = &workload["template"];
     let mut spec = template["spec"].as_object().cloned().unwrap_or_default();
     spec.remove("serviceAccountName");
-    let items = |list: &Value| list.as_array().cloned().unwrap_or_default();
-    let mut volumes = items(&template["spec"]["volumes"]);
+    let mut volumes: Vec<_> = items(&template["spec"]["volumes"]).cloned().collect();
     for claim in items(&workload["volumeClaimTemplates"]) {
         volumes.push(json!({"name": claim["metadata"]["name"], "emptyDir": {}}));
     }

@@ -24,10 +24,8 @@ impl Cluster {
         let mut text = String::new();
         for number in 0.. {
             let name = names::bundle_part(&bundle.name, number);
-            let part: objects::Data = match self.send(maps.get(&name, &GetParams::default())).await
-            {
-                Err(Error::NotFound(_)) => break,
-                part => part?,
+            let Some(part) = self.find::<objects::Data>(&maps, &name).await? else {
+                break;
             };
             text.extend(part.data.into_values());
             // Parts of a larger, older bundle may follow.

@@ -23,41 +23,27 @@ impl Cluster {
             .map(|volume| (volume.workload.claim(volume.name), &volume.storage.size))
             .collect();
         let mut claims = BTreeMap::new();
-        for mut found in self
-            .list::<objects::Claim>(path, &ListParams::default())
-            .await?
-        {
-            let key = Key {
-                namespace: namespace.to_owned(),
-                name: found.metadata.name,
+        let listed = self.list(path, &ListParams::default()).await?;
+        for objects::Claim { metadata, spec, .. } in listed {
+            let key = Key::new(namespace, &metadata.name);
+            let size = spec.resources.requests.get("storage");
+            let mut claim = Claim {
+                size: size.cloned().unwrap_or_default(),
+                class: spec.storage_class_name,
+                app: metadata.label("app").to_owned(),
+                network: metadata.label(FORMER_OWNER).to_owned(),
+                refusal: None,
             };
-            let size = found
-                .spec
-                .resources
-                .requests
-                .remove("storage")
-                .unwrap_or_default();
-            let refusal = match sizes
-                .get(&key)
-                .filter(|wanted| quantity(wanted) > quantity(&size))
+            if let Some(wanted) = sizes.get(&key)
+                && quantity(wanted) > quantity(&claim.size)
             {
-                Some(wanted) => match self.grow(&key, wanted, Mode::DryRun).await {
-                    Err(Error::Forbidden(reason) | Error::Rejected(reason)) => Some(reason),
-                    tried => tried.map(|()| None)?,
-                },
-                None => None,
-            };
-            let claim = Claim {
-                size,
-                class: found.spec.storage_class_name,
-                app: found.metadata.labels.remove("app").unwrap_or_default(),
-                network: found
-                    .metadata
-                    .labels
-                    .remove(FORMER_OWNER)
-                    .unwrap_or_default(),
-                refusal,
-            };
+                match self.grow(&key, wanted, Mode::DryRun).await {
+                    Err(Error::Forbidden(reason) | Error::Rejected(reason)) => {
+                        claim.refusal = Some(reason);
+                    }
+                    tried => tried?,
+                }
+            }
             claims.insert(key, claim);
         }
         Ok(claims)

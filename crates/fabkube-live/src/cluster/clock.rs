@@ -33,21 +33,16 @@ impl Cluster {
 
     /// The error, if the clocks differ too much.
     pub fn wrong_clock(&self) -> Option<Problem> {
-        let (lead, rounded) = (
-            self.clock_lead,
-            self.clock_lead.abs() + Duration::seconds(30),
-        );
-        let message = format!(
-            "this machine's clock is {} {} the cluster's",
-            count(usize::try_from(rounded.whole_minutes()).ok()?, "minute"),
-            if lead.is_positive() {
-                "ahead of"
-            } else {
-                "behind"
-            }
-        );
+        if self.clock_lead.abs() <= TOLERANCE {
+            return None;
+        }
+        let rounded = self.clock_lead.abs() + Duration::seconds(30);
+        let minutes = count(usize::try_from(rounded.whole_minutes()).ok()?, "minute");
+        let is_ahead = self.clock_lead.is_positive();
+        let relation = if is_ahead { "ahead of" } else { "behind" };
+        let message = format!("this machine's clock is {minutes} {relation} the cluster's");
         let help = "correct this machine's clock; if it is right, correct the cluster's, or \
                     restart the virtual machine of a local cluster";
-        (lead.abs() > TOLERANCE).then(|| Problem::new(Code::FK0933, message).help(help))
+        Some(Problem::new(Code::FK0933, message).help(help))
     }
 }

@@ -36,17 +36,21 @@ impl Field<'_> {
             && !["env", "args", "command", "data", "annotations"]
                 .iter()
                 .any(|private| path.split(['.', '[']).any(|part| part == *private));
-        let text = |value: &Value| match value {
-            Value::Array(_) | Value::Object(_) => None,
-            Value::String(text) => Some(text.clone()).filter(|text| text.len() <= LONGEST_VALUE),
-            other => Some(other.to_string()),
-        };
         match (text(self.old), text(self.new)) {
             _ if self.old.is_null() => format!("{path} (added)"),
             _ if self.new.is_null() => format!("{path} (removed)"),
             (Some(old), Some(new)) if is_public => format!("{path}: {old} → {new}"),
             _ => path.clone(),
         }
+    }
+}
+
+/// A value as text, unless it is too long or has parts.
+fn text(value: &Value) -> Option<String> {
+    match value {
+        Value::Array(_) | Value::Object(_) => None,
+        Value::String(text) => Some(text.clone()).filter(|text| text.len() <= LONGEST_VALUE),
+        other => Some(other.to_string()),
     }
 }
 
@@ -68,16 +72,6 @@ fn compare<'a>(path: &mut String, old: &'a Value, new: &'a Value, found: &mut Ve
         path.extend(part.into_iter().skip(usize::from(length == 0)));
         compare(path, old, new, found);
         path.truncate(length);
-    };
-    let names = |list: &'a [Value]| {
-        list.iter()
-            .map(|item| item["name"].as_str())
-            .collect::<Option<BTreeSet<_>>>()
-    };
-    let named = |list: &'a [Value], name| {
-        list.iter()
-            .find(|item| item["name"] == name)
-            .unwrap_or(&Value::Null)
     };
     match (old, new) {
         _ if is_annotations || old.is_object() && new.is_object() => {
@@ -108,6 +102,16 @@ fn compare<'a>(path: &mut String, old: &'a Value, new: &'a Value, found: &mut Ve
     }
 }
 
+/// The names of a list's elements, if each has one.
+fn names(list: &[Value]) -> Option<BTreeSet<&str>> {
+    list.iter().map(|item| item["name"].as_str()).collect()
+}
+
+fn named<'a>(list: &'a [Value], name: &str) -> &'a Value {
+    let item = list.iter().find(|item| item["name"] == name);
+    item.unwrap_or(&Value::Null)
+}
+
 fn is_empty(value: &Value) -> bool {
     match value {
         Value::Null => true,
@@ -123,8 +127,8 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn lines(kind: &str, old: Value, new: Value) -> Vec<String> {
-        fields(&old, &new)
+    fn lines(kind: &str, old: &Value, new: &Value) -> Vec<String> {
+        fields(old, new)
             .iter()
             .map(|field| field.describe(kind))
             .collect()
@@ -135,7 +139,7 @@ mod tests {
         let old = json!({"containers": [{"name": "a", "image": "x"}, {"name": "b"}], "status": 1});
         let new = json!({"containers": [{"name": "c"}, {"name": "a", "image": "y", "ports": []}]});
         assert_eq!(
-            lines("Pod", old, new),
+            lines("Pod", &old, &new),
             [
                 "containers[a].image: x → y",
                 "containers[b] (removed)",
@@ -148,10 +152,10 @@ mod tests {
     fn secret_and_variable_values_are_hidden() {
         let secret = |key| json!({"stringData": {"key": key}});
         assert_eq!(
-            lines("Secret", secret("a"), secret("b")),
+            lines("Secret", &secret("a"), &secret("b")),
             ["stringData.key"]
         );
         let pod = |value| json!({"env": [{"name": "PIN", "value": value}]});
-        assert_eq!(lines("Pod", pod("1"), pod("2")), ["env[PIN].value"]);
+        assert_eq!(lines("Pod", &pod("1"), &pod("2")), ["env[PIN].value"]);
     }
 }

@@ -44,7 +44,7 @@ impl<T: AsyncRead + Unpin> Stream<'_, T> {
         let broken = async {
             // After a regular end, the pipe still has its last bytes.
             if self.ended.clone().await.is_some() {
-                std::future::pending().await
+                std::future::pending::<()>().await;
             }
         };
         tokio::select! {
@@ -94,11 +94,8 @@ impl<'a, T> Stream<'a, T> {
 
         let mut reason = String::new();
         if let Some(stderr) = self.process.stderr() {
-            let _ = timeout(
-                REQUEST_DEADLINE,
-                stderr.take(500).read_to_string(&mut reason),
-            )
-            .await;
+            let mut stderr = stderr.take(500);
+            let _ = timeout(REQUEST_DEADLINE, stderr.read_to_string(&mut reason)).await;
         }
         Err(Error::Rejected(format!(
             "a command in `{pod}` failed: {}",
@@ -155,19 +152,19 @@ impl Cluster {
         let run = async {
             let mut stream = self.output_of(script).await?;
             let output = stream.read(BUFFER).await?;
-            stream
-                .finish()
-                .await
-                .map(|()| String::from_utf8_lossy(&output).into_owned())
+            stream.finish().await?;
+            Ok(String::from_utf8_lossy(&output).into_owned())
         };
-        let late = |_| self.unreachable(format!("no answer from `{}`", script.pod));
-        timeout(REQUEST_DEADLINE * 3, run).await.map_err(late)?
+        timeout(REQUEST_DEADLINE * 3, run)
+            .await
+            .map_err(|_| self.unreachable(format!("no answer from `{}`", script.pod)))?
     }
 
     /// Passes the output of one script to another. It has no deadline, because its data has no
     /// limit.
     pub async fn pipe(&self, from: Script<'_>, to: Script<'_>) -> Result<(), Error> {
-        let (mut sender, mut receiver) = (self.output_of(from).await?, self.input_of(to).await?);
+        let mut sender = self.output_of(from).await?;
+        let mut receiver = self.input_of(to).await?;
         loop {
             let bytes = sender.read(BUFFER).await?;
             if bytes.is_empty() {

@@ -34,24 +34,17 @@ impl Cluster {
 impl Dialer for Forward {
     fn dial(&self) -> BoxFuture<'_, fabric_client::Result<Box<dyn Connection>>> {
         Box::pin(async move {
-            let (what, ports) = (
-                format!("forwarding {}:{}", self.pod, self.port),
-                [self.port],
-            );
-            let opening = self
-                .cluster
-                .in_time(&what, self.pods.portforward(&self.pod, &ports));
-            let late = || {
-                self.cluster
-                    .unreachable("a port-forward gets no answer".to_owned())
+            let what = format!("forwarding {}:{}", self.pod, self.port);
+            let ports = [self.port];
+            let request = self.pods.portforward(&self.pod, &ports);
+            let opening = self.cluster.in_time(&what, request);
+            let Ok(opened) = tokio::time::timeout(DIAL_DEADLINE, opening).await else {
+                let reason = "a port-forward gets no answer".to_owned();
+                return Err(self.error(self.cluster.unreachable(reason)));
             };
-            let opened = tokio::time::timeout(DIAL_DEADLINE, opening)
-                .await
-                .unwrap_or_else(|_| Err(late()));
             let stream = opened
                 .map_err(|error| self.error(error))?
-                .take_stream(self.port);
-            let stream = stream
+                .take_stream(self.port)
                 .ok_or_else(|| Error::NoRoute("the port-forward has no stream".to_owned()))?;
             Ok(Box::new(stream) as _)
         })
@@ -60,11 +53,8 @@ impl Dialer for Forward {
 
 impl Forward {
     fn error(&self, error: super::Error) -> Error {
-        let pod = format!(
-            "`{}/{}`",
-            self.pods.namespace().unwrap_or_default(),
-            self.pod
-        );
+        let namespace = self.pods.namespace().unwrap_or_default();
+        let pod = format!("`{namespace}/{}`", self.pod);
         Error::NoRoute(match error {
             super::Error::Forbidden(_) => {
                 format!("no permission to `get` and `create` `pods/portforward` for {pod}")

@@ -7,7 +7,7 @@ use super::{Cluster, Error, objects, unexpected};
 use crate::reconcile::history::{Entry, Outcome};
 use fabkube_generate::desired::Key;
 use fabkube_model::network::names;
-use kube::api::{GetParams, Patch, PatchParams};
+use kube::api::{Patch, PatchParams};
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
@@ -20,11 +20,9 @@ const MOST_ENTRIES: usize = 30;
 impl Cluster {
     /// The oldest first. Entries that cannot be read are left out: no decision depends on them.
     pub async fn history(&self, network: &str, namespace: &str) -> Result<Vec<Entry>, Error> {
-        let texts = self
-            .history_texts(network, namespace)
-            .await?
-            .unwrap_or_default();
+        let texts = self.history_texts(network, namespace).await?;
         Ok(texts
+            .unwrap_or_default()
             .values()
             .filter_map(|text| serde_json::from_str(text).ok())
             .collect())
@@ -46,21 +44,18 @@ impl Cluster {
         let file = format!("{PREFIX}{:020}", entry.time.unix_timestamp_nanos());
         let known = known.get_or_insert_default();
         known.remove(&file);
-        // The operator has such an entry after each start and each wait. They must not displace
-        // others.
-        let is_empty = |text: &String| {
+        // The operator writes an entry without changes after each start and each wait. Those must
+        // not displace the others.
+        let (empty, others): (Vec<_>, Vec<_>) = known.iter().partition(|(_, text)| {
             serde_json::from_str(text)
                 .is_ok_and(|old: Entry| old.outcome == Outcome::Done && old.changes.is_empty())
-        };
-        let (empty, others): (Vec<_>, Vec<_>) = known.iter().partition(|(_, text)| is_empty(text));
+        });
         let dropped = others.into_iter().rev().skip(MOST_ENTRIES - 1).chain(empty);
         let mut data: Map<_, _> = dropped
             .map(|(file, _)| (file.clone(), Value::Null))
             .collect();
-        data.insert(
-            file,
-            serde_json::to_string(entry).map_err(unexpected)?.into(),
-        );
+        let text = serde_json::to_string(entry).map_err(unexpected)?;
+        data.insert(file, text.into());
 
         let options = PatchParams {
             field_manager: Some(MANAGER.to_owned()),
@@ -78,12 +73,11 @@ impl Cluster {
         namespace: &str,
     ) -> Result<Option<BTreeMap<String, String>>, Error> {
         let maps = collection("v1", "ConfigMap", namespace);
-        let request = maps.get(&names::history(network), &GetParams::default());
-        let mut texts = match self.send::<objects::Data>(request).await {
-            Err(Error::NotFound(_)) => return Ok(None),
-            found => found?.data,
+        let found = self.find(&maps, &names::history(network)).await?;
+        let Some(objects::Data { mut data, .. }) = found else {
+            return Ok(None);
         };
-        texts.retain(|file, _| file.starts_with(PREFIX));
-        Ok(Some(texts))
+        data.retain(|file, _| file.starts_with(PREFIX));
+        Ok(Some(data))
     }
 }

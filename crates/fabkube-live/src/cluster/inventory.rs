@@ -1,17 +1,19 @@
 //! Compares the objects in the cluster with their manifests.
 
 use super::admission::{Existence, POD_SECURITY};
-use super::diff::{self, Field};
-use super::labels::{MANAGED_BY, MANAGER, NETWORK, NOTE, PART_OF, is_kubectl, label, selector};
+use super::diff::{self};
+use super::labels::{
+    MANAGED_BY, MANAGER, NETWORK, NOTE, PART_OF, is_kubectl, label, managers, name_of, selector,
+};
 use super::manifests::{ESSENTIAL, EXTERNAL_SECRET, Manifests, PRUNED, collection};
 use super::tools::{self, Applied, HELM};
 use super::write::Mode;
 use super::{Cluster, Error, concurrently, objects};
 use crate::reconcile::observed::{Changed, Object};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_generate::desired::{Key, ObjectKey};
+use fabkube_generate::desired::ObjectKey;
 use fabkube_model::network::{names, quantity};
-use kube::api::{GetParams, ListParams, PostParams};
+use kube::api::{ListParams, PostParams};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -49,21 +51,21 @@ fn owner<'a>(live: &'a Value, manifest: &Value, network: &str) -> Owner<'a> {
     let whole = label(live, PART_OF);
     let is_of_fabkube =
         !instance.is_empty() && (label(live, MANAGED_BY) == MANAGER || whole == instance);
-    let mut managers = live["metadata"]["managedFields"]
-        .as_array()
-        .into_iter()
-        .flatten();
     let is_other = is_of_fabkube
         && ![instance, whole].contains(&network)
         && label(manifest, NETWORK) == network;
-    match manifest["kind"] == "Namespace" {
-        true if is_other => Owner::Shared,
+    if manifest["kind"] == "Namespace" {
         // The files name it, and its administrator often creates it.
-        true => Owner::This,
-        false if is_other => Owner::Network(instance),
-        // Objects of the user's own templates may have no labels.
-        false if is_of_fabkube || managers.any(|entry| entry["manager"] == MANAGER) => Owner::This,
-        false => Owner::Unknown,
+        return if is_other { Owner::Shared } else { Owner::This };
+    }
+    // Objects of the user's own templates may have no labels.
+    let is_applied_by_fabkube = managers(live).any(|entry| entry["manager"] == MANAGER);
+    if is_other {
+        Owner::Network(instance)
+    } else if is_of_fabkube || is_applied_by_fabkube {
+        Owner::This
+    } else {
+        Owner::Unknown
     }
 }
 
@@ -88,42 +90,14 @@ impl Cluster {
             .keys()
             .partition(|object| object.kind == "Namespace");
         for stage in [outer, inner] {
-            let checks = stage.into_iter().map(|object| {
-                let namespace = ObjectKey {
-                    kind: "Namespace".to_owned(),
-                    key: Key {
-                        namespace: String::new(),
-                        name: object.key.namespace.clone(),
-                    },
-                };
-                let is_new = objects.get(&namespace) == Some(&Object::Missing);
-                // Its new labels may admit other pods.
-                let is_changing = matches!(objects.get(&namespace), Some(Object::Changed(_)));
+            let checks = stage.iter().map(|&object| {
+                let namespace = ObjectKey::new("Namespace", "", &object.key.namespace);
                 let listed = found.remove(object);
-                async move {
-                    let state = match is_new {
-                        true => Object::Missing,
-                        false => self.compare(network, manifests, object, listed).await?,
-                    };
-                    let existence = match state {
-                        _ if is_new || !object.is_workload() => None,
-                        Object::Missing => Some(Existence::New),
-                        Object::Changed(_) => Some(Existence::Existing),
-                        _ => None,
-                    };
-                    let Some(existence) = existence else {
-                        return Ok((object.clone(), state));
-                    };
-                    let refusal = self.refusal_of_pod(object, &manifests.all[object], existence);
-                    let refusal = refusal
-                        .await?
-                        .filter(|reason| !(is_changing && reason.contains(POD_SECURITY)));
-                    Ok((object.clone(), refusal.map_or(state, Object::PodRefused)))
-                }
+                self.check(network, manifests, object, listed, objects.get(&namespace))
             });
-            let checks: Vec<_> = checks.collect();
-            for checked in concurrently(checks.into_iter()).await {
-                objects.extend([checked?]);
+            let states = concurrently(checks).await;
+            for (object, state) in stage.into_iter().zip(states) {
+                objects.insert(object.clone(), state?);
             }
         }
 
@@ -143,6 +117,36 @@ impl Cluster {
         Ok(objects)
     }
 
+    /// The state of one object, with a dry run of its pods. `listed` is the object if a list has
+    /// returned it, and `namespace` is the state of its namespace.
+    async fn check(
+        &self,
+        network: &str,
+        manifests: &Manifests,
+        object: &ObjectKey,
+        listed: Option<Value>,
+        namespace: Option<&Object>,
+    ) -> Result<Object, Error> {
+        if namespace == Some(&Object::Missing) {
+            return Ok(Object::Missing);
+        }
+        let state = self.compare(network, manifests, object, listed).await?;
+        let existence = match state {
+            Object::Missing if object.is_workload() => Existence::New,
+            Object::Changed(_) if object.is_workload() => Existence::Existing,
+            _ => return Ok(state),
+        };
+
+        // The namespace's new labels may admit other pods.
+        let is_changing = matches!(namespace, Some(Object::Changed(_)));
+        let manifest = &manifests.all[object];
+        match self.refusal_of_pod(object, manifest, existence).await? {
+            Some(reason) if is_changing && reason.contains(POD_SECURITY) => Ok(state),
+            Some(reason) => Ok(Object::PodRefused(reason)),
+            None => Ok(state),
+        }
+    }
+
     /// The objects with a network's labels, including those of flows, but without its notes. Each
     /// has its label `component`.
     pub async fn all_objects(
@@ -150,18 +154,15 @@ impl Cluster {
         network: &str,
         namespaces: &Searched<'_>,
     ) -> Result<Found<String>, Error> {
-        let Found {
-            objects,
-            hidden_kinds,
-        } = self.labelled(network, namespaces).await?;
-        let own = objects.into_iter().filter_map(|(key, object)| {
+        let found = self.labelled(network, namespaces).await?;
+        let own = found.objects.into_iter().filter_map(|(key, object)| {
             let component = label(&object, names::COMPONENT);
             (component != NOTE && object["metadata"]["ownerReferences"].is_null())
                 .then(|| (key, component.to_owned()))
         });
         Ok(Found {
             objects: own.collect(),
-            hidden_kinds,
+            hidden_kinds: found.hidden_kinds,
         })
     }
 
@@ -194,21 +195,11 @@ impl Cluster {
                 }
                 items => items?,
             };
-            for item in items
-                .into_iter()
-                .filter(|item| tools::is_deletable(item, network))
-            {
-                let key = Key::new(
-                    namespace,
-                    item["metadata"]["name"].as_str().unwrap_or_default(),
-                );
-                found.objects.insert(
-                    ObjectKey {
-                        kind: kind.to_owned(),
-                        key,
-                    },
-                    item,
-                );
+            for item in items {
+                if tools::is_deletable(&item, network) {
+                    let key = ObjectKey::new(kind, namespace, name_of(&item));
+                    found.objects.insert(key, item);
+                }
             }
         }
         Ok(found)
@@ -223,10 +214,9 @@ impl Cluster {
         let path = collection("v1", "Secret", namespace).url_path;
         let selection = ListParams::default().labels(&selector(network));
         let secrets: Vec<objects::Data> = self.list(path, &selection).await?;
-        let values = secrets
+        Ok(secrets
             .into_iter()
-            .flat_map(|secret| secret.data.into_values());
-        Ok(values
+            .flat_map(|secret| secret.data.into_values())
             .filter_map(|text| BASE64_STANDARD.decode(text).ok())
             .collect())
     }
@@ -237,13 +227,8 @@ impl Cluster {
         manifests: &Manifests,
         object: &ObjectKey,
     ) -> Result<Option<Value>, Error> {
-        let request = manifests
-            .collection(object)
-            .get(&object.key.name, &GetParams::default());
-        match self.send(request).await {
-            Err(Error::NotFound(_)) => Ok(None),
-            found => found.map(Some),
-        }
+        let collection = manifests.collection(object);
+        self.find(&collection, &object.key.name).await
     }
 
     async fn compare(
@@ -293,18 +278,17 @@ impl Cluster {
         }
 
         let applier = tools::applier(&live);
-        Ok(
-            match self.difference(manifests, object, manifest, &live).await? {
-                // That would undo an overlay, and Helm refuses to change a field that others have set.
-                Object::Changed(changed) => Object::Changed(Changed {
-                    is_unowned: owner == Owner::Unknown || applier.is_some(),
-                    applier,
-                    ..changed
-                }),
-                Object::Rejected { reason, .. } => Object::Rejected { reason, applier },
-                state => state,
-            },
-        )
+        let state = self.difference(manifests, object, manifest, &live).await?;
+        Ok(match state {
+            // Applying it would undo an overlay, and Helm refuses to change fields of others.
+            Object::Changed(changed) => Object::Changed(Changed {
+                is_unowned: owner == Owner::Unknown || applier.is_some(),
+                applier,
+                ..changed
+            }),
+            Object::Rejected { reason, .. } => Object::Rejected { reason, applier },
+            state => state,
+        })
     }
 
     /// What it would change to apply a manifest to an existing object.
@@ -315,20 +299,18 @@ impl Cluster {
         manifest: &Value,
         live: &Value,
     ) -> Result<Object, Error> {
-        let (manifest, last) = (
-            &*tools::autoscaled(manifest, live),
-            tools::last_applied(live),
-        );
+        let manifest = &*tools::autoscaled(manifest, live);
+        let last = tools::last_applied(live);
         let mut removed = diff::fields(&last, manifest);
         removed.retain(|field| field.new.is_null());
         // Kubernetes adds defaults, but no data.
         let mut differing = diff::fields(live, manifest);
         differing.retain(|field| !field.new.is_null() || field.path.starts_with("data."));
-        let managers = live["metadata"]["managedFields"].as_array();
-        let has_kubectl = managers.is_some_and(|all| all.iter().any(is_kubectl));
-        let same = match last.is_null() && has_kubectl && object.kind != "Secret" {
-            true => Object::Unadopted,
-            false => Object::Same,
+        let has_kubectl = managers(live).any(is_kubectl);
+        let same = if last.is_null() && has_kubectl && object.kind != "Secret" {
+            Object::Unadopted
+        } else {
+            Object::Same
         };
         if differing.is_empty() && removed.is_empty() {
             return Ok(same);
@@ -344,10 +326,8 @@ impl Cluster {
                     field_manager: None,
                 };
                 let body = trial.to_string().into_bytes();
-                let request =
-                    manifests
-                        .collection(object)
-                        .replace(&object.key.name, &options, body);
+                let collection = manifests.collection(object);
+                let request = collection.replace(&object.key.name, &options, body);
                 self.send::<Value>(request).await.map(|_| None)
             }
             result => result.map(Some),
@@ -361,16 +341,19 @@ impl Cluster {
             differing.extend(diff::fields(live, result));
         }
 
-        let describe = |field: &Field<'_>| field.describe(&object.kind);
-        let fields: BTreeSet<_> = differing.iter().chain(&removed).map(describe).collect();
-        Ok(match fields.is_empty() {
-            true => same,
-            false => Object::Changed(Changed {
-                fields: fields.into_iter().collect(),
-                claims,
-                ..Changed::default()
-            }),
-        })
+        let fields: BTreeSet<_> = differing
+            .iter()
+            .chain(&removed)
+            .map(|field| field.describe(&object.kind))
+            .collect();
+        if fields.is_empty() {
+            return Ok(same);
+        }
+        Ok(Object::Changed(Changed {
+            fields: fields.into_iter().collect(),
+            claims,
+            ..Changed::default()
+        }))
     }
 }
 
@@ -379,41 +362,34 @@ impl Cluster {
 fn without_new_templates(live: &Value, manifest: &Value) -> (Option<Vec<String>>, Value) {
     let mut trial = manifest.clone();
     let [old, new] = [live, manifest].map(|set| set["spec"][TEMPLATES].as_array());
-    let summary = |templates: &Vec<Value>| {
-        templates
-            .iter()
-            .map(|template| {
-                let size = template["spec"]["resources"]["requests"]["storage"]
-                    .as_str()
-                    .and_then(quantity);
-                (
-                    template["metadata"]["name"].clone(),
-                    size,
-                    template["spec"]["storageClassName"].clone(),
-                )
-            })
-            .collect::<Vec<_>>()
-    };
-    let Some((old, new)) = old
-        .zip(new)
-        .filter(|(old, new)| summary(old) != summary(new))
-    else {
+    let (Some(old), Some(new)) = (old, new) else {
         return (None, trial);
     };
+    if old.len() == new.len()
+        && old
+            .iter()
+            .zip(new)
+            .all(|(old, new)| is_same_claim(old, new))
+    {
+        return (None, trial);
+    }
 
-    // The new pod template may mount volumes that the old templates lack.
-    let name = |template: &Value| {
-        template["metadata"]["name"]
-            .as_str()
-            .unwrap_or_default()
-            .to_owned()
-    };
-    let names: Vec<_> = old.iter().map(name).collect();
     trial["spec"][TEMPLATES] = old.clone().into();
-    if names != new.iter().map(name).collect::<Vec<_>>() {
+    // The new pod template may mount volumes that the old templates lack.
+    if old.iter().map(name_of).ne(new.iter().map(name_of)) {
         trial["spec"]["template"] = live["spec"]["template"].clone();
     }
-    (Some(names), trial)
+    let names = old.iter().map(|template| name_of(template).to_owned());
+    (Some(names.collect()), trial)
+}
+
+/// Whether two claim templates have the same name, size and class.
+fn is_same_claim(old: &Value, new: &Value) -> bool {
+    let [old_size, new_size] = [old, new]
+        .map(|claim| quantity(claim["spec"]["resources"]["requests"]["storage"].as_str()?));
+    name_of(old) == name_of(new)
+        && old_size == new_size
+        && old["spec"]["storageClassName"] == new["spec"]["storageClassName"]
 }
 
 /// Turns the failure of a dry run into the state of its object.

@@ -31,6 +31,21 @@ pub fn label<'a>(object: &'a Value, name: &str) -> &'a str {
         .unwrap_or_default()
 }
 
+/// The elements of a list; none if it is missing.
+pub fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+/// The entries of an object's `managedFields`.
+pub fn managers(object: &Value) -> impl Iterator<Item = &Value> {
+    items(&object["metadata"]["managedFields"])
+}
+
+/// Empty if the object has none.
+pub fn name_of(object: &Value) -> &str {
+    object["metadata"]["name"].as_str().unwrap_or_default()
+}
+
 /// Whether an entry of `managedFields` comes from `kubectl apply`.
 pub fn is_kubectl(entry: &Value) -> bool {
     let manager = entry["manager"].as_str().unwrap_or_default();

@@ -4,7 +4,7 @@ use super::manifests::collection;
 use super::{Backoff, Cluster, Error};
 use fabkube_model::network::names::LEASE as NAME;
 use futures_util::future::{join_all, try_join_all};
-use kube::api::{DeleteParams, GetParams, PostParams, Preconditions};
+use kube::api::{DeleteParams, PostParams, Preconditions};
 use kube::core::Request;
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
@@ -79,22 +79,23 @@ impl Cluster {
     /// Gives up those Leases of these namespaces that this process holds. After a failure, they
     /// expire.
     pub async fn release(&self, namespaces: &BTreeSet<&str>) {
-        let release = async |namespace: &str| {
-            // A renewal that was under way can change it once more.
-            while let Ok(lease) = self.own_lease(namespace).await {
-                let options = DeleteParams::default().preconditions(Preconditions {
-                    resource_version: lease.version().map(str::to_owned),
-                    uid: None,
-                });
-                let deleted =
-                    self.send_conditional::<IgnoredAny>(leases(namespace).delete(NAME, &options));
-                if !matches!(deleted.await, Err(Error::Conflict(_))) {
-                    return;
-                }
+        let all = namespaces.iter().map(|name| self.release_one(name));
+        let _ = timeout(ATTEMPT_DEADLINE, join_all(all)).await;
+    }
+
+    async fn release_one(&self, namespace: &str) {
+        // A renewal that was under way can change it once more.
+        while let Ok(lease) = self.own_lease(namespace).await {
+            let options = DeleteParams::default().preconditions(Preconditions {
+                resource_version: lease.version().map(str::to_owned),
+                uid: None,
+            });
+            let deleted =
+                self.send_conditional::<IgnoredAny>(leases(namespace).delete(NAME, &options));
+            if !matches!(deleted.await, Err(Error::Conflict(_))) {
+                return;
             }
-        };
-        let all = join_all(namespaces.iter().map(|namespace| release(namespace)));
-        let _ = timeout(ATTEMPT_DEADLINE, all).await;
+        }
     }
 
     /// The run that changes a namespace now. This goes by the clocks of two machines, so it is
@@ -128,11 +129,9 @@ impl Cluster {
                 }
             } else if unchanged.is_none() {
                 if seen.is_none() {
-                    debug!(
-                        "waiting for the Lease of `{namespace}`, which {} holds",
-                        lease.holder()
-                    );
-                    on_wait(lease.holder());
+                    let holder = lease.holder();
+                    debug!("waiting for the Lease of `{namespace}`, which {holder} holds");
+                    on_wait(holder);
                 }
                 seen = Some((lease, Instant::now()));
             }
@@ -153,7 +152,8 @@ impl Cluster {
             let attempts = async {
                 let backoff = Backoff::new(TIME_TO_RENEW);
                 loop {
-                    let (begun, held) = (Instant::now(), held.borrow().clone());
+                    let begun = Instant::now();
+                    let held = held.borrow().clone();
                     let all = try_join_all(held.into_iter().map(|namespace| async move {
                         self.write_lease(namespace, &self.own_lease(namespace).await?)
                             .await
@@ -179,28 +179,24 @@ impl Cluster {
 
     async fn own_lease(&self, namespace: &str) -> Result<Lease, Error> {
         let lease = self.lease(namespace).await?;
-        match lease.holder() == self.holder {
-            true => Ok(lease),
-            false => Err(Error::Lease(format!(
+        if lease.holder() != self.holder {
+            return Err(Error::Lease(format!(
                 "another run of fabkube has taken over `{namespace}`"
-            ))),
+            )));
         }
+        Ok(lease)
     }
 
     async fn lease(&self, namespace: &str) -> Result<Lease, Error> {
-        match self
-            .send(leases(namespace).get(NAME, &GetParams::default()))
-            .await
-        {
-            Err(Error::NotFound(_)) => Ok(Lease(Value::Null)),
-            found => found.map(Lease),
-        }
+        let found = self.find(&leases(namespace), NAME).await?;
+        Ok(Lease(found.unwrap_or_default()))
     }
 
     /// Fails with [`Error::Conflict`] unless the Lease is still as it was `found`.
     async fn write_lease(&self, namespace: &str, found: &Lease) -> Result<(), Error> {
         let now = OffsetDateTime::now_utc();
-        let ((hour, minute, second), date) = (now.to_hms(), now.date());
+        let (hour, minute, second) = now.to_hms();
+        let date = now.date();
         let lease = json!({
             "apiVersion": "coordination.k8s.io/v1",
             "kind": "Lease",
@@ -211,7 +207,8 @@ impl Cluster {
                 "renewTime": format!("{date}T{hour:02}:{minute:02}:{second:02}.{:06}Z", now.microsecond()),
             },
         });
-        let (options, body) = (PostParams::default(), lease.to_string().into_bytes());
+        let options = PostParams::default();
+        let body = lease.to_string().into_bytes();
         let request = match found.version() {
             None => leases(namespace).create(&options, body),
             Some(_) => leases(namespace).replace(NAME, &options, body),

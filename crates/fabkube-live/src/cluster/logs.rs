@@ -7,7 +7,6 @@ use fabkube_model::network::Labels;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{AsyncBufReadExt, StreamExt};
 use kube::api::{ListParams, LogParams};
-use kube::core::Request;
 use std::collections::BTreeSet;
 use std::io;
 use std::time::Duration;
@@ -46,6 +45,30 @@ struct Process {
 }
 
 impl Process {
+    /// `None` if the container has no log yet.
+    fn of(namespace: &str, pod: &objects::Pod) -> Option<Self> {
+        // As for kubectl: service meshes set this when they put their container first.
+        let annotations = &pod.metadata.annotations;
+        let named = annotations.get("kubectl.kubernetes.io/default-container");
+        let container = named.unwrap_or(&pod.spec.containers.first()?.name);
+        let statuses = &pod.status.container_statuses;
+        let status = statuses.iter().find(|status| status.name == *container)?;
+        let last_end = status.last_state.terminated.as_ref();
+        if status.state.waiting.is_some() && last_end.is_none() {
+            return None;
+        }
+        Some(Self {
+            namespace: namespace.to_owned(),
+            pod: pod.metadata.name.clone(),
+            uid: pod.metadata.uid.clone(),
+            container: container.clone(),
+            restarts: status.restart_count,
+            crash: last_end
+                .filter(|end| end.exit_code != 0 && status.state.running.is_some())
+                .map(|end| end.finished_at.clone().unwrap_or_default()),
+        })
+    }
+
     fn without_crash(self) -> Self {
         Self {
             crash: None,
@@ -105,42 +128,19 @@ impl Cluster {
     /// Those that have started.
     async fn processes(&self, wanted: &BTreeSet<Pods<'_>>) -> Result<BTreeSet<Process>, Error> {
         let mut all = BTreeSet::new();
-        for namespace in wanted
-            .iter()
-            .map(|pods| pods.namespace)
-            .collect::<BTreeSet<_>>()
-        {
+        let namespaces: BTreeSet<_> = wanted.iter().map(|pods| pods.namespace).collect();
+        for namespace in namespaces {
             // Not only fabkube's own pods, because peers can start chaincodes.
             let selection = ListParams::default().labels("app.kubernetes.io/component");
             let path = collection("v1", "Pod", namespace).url_path;
-            let pods: Vec<objects::Pod> = self.list(path, &selection).await?;
-            let is_wanted = |pod: &&objects::Pod| {
-                wanted
+            for pod in self.list::<objects::Pod>(path, &selection).await? {
+                if wanted
                     .iter()
                     .any(|pods| pods.namespace == namespace && pod.has_labels(&pods.selector))
-            };
-            all.extend(pods.iter().filter(is_wanted).filter_map(|pod| {
-                // As for kubectl: service meshes set this when they put their container first.
-                let named = pod
-                    .metadata
-                    .annotations
-                    .get("kubectl.kubernetes.io/default-container");
-                let container = named.unwrap_or(&pod.spec.containers.first()?.name);
-                let mut all = pod.status.container_statuses.iter();
-                let status = all.find(|status| status.name == *container)?;
-                let has_log =
-                    status.state.waiting.is_none() || status.last_state.terminated.is_some();
-                has_log.then(|| Process {
-                    namespace: namespace.to_owned(),
-                    pod: pod.metadata.name.clone(),
-                    uid: pod.metadata.uid.clone(),
-                    container: container.clone(),
-                    restarts: status.restart_count,
-                    crash: (status.last_state.terminated.as_ref())
-                        .filter(|end| end.exit_code != 0 && status.state.running.is_some())
-                        .map(|end| end.finished_at.clone().unwrap_or_default()),
-                })
-            }));
+                {
+                    all.extend(Process::of(namespace, &pod));
+                }
+            }
         }
         Ok(all)
     }
@@ -177,10 +177,8 @@ impl Cluster {
         let stream = self
             .client
             .request_stream(request.map_err(super::unexpected)?);
-        let (mut stream, mut line) = (
-            std::pin::pin!(self.in_time("reading a log", stream).await?),
-            Vec::new(),
-        );
+        let mut stream = std::pin::pin!(self.in_time("reading a log", stream).await?);
+        let mut line = Vec::new();
         while stream
             .read_until(b'\n', &mut line)
             .await
@@ -207,28 +205,16 @@ const TRACE_LINES: i64 = 1000;
 
 impl Cluster {
     /// The last warning or error of a peer or an orderer.
-    pub async fn last_warning(
-        &self,
-        namespace: &str,
-        pod: &str,
-        container: &str,
-    ) -> Option<String> {
-        let lines = self.log(namespace, pod, container, LAST_LINES).await;
-        lines.into_iter().rfind(|line| {
-            [" WARN ", " ERRO "]
-                .iter()
-                .any(|level| line.contains(level))
-        })
+    pub async fn last_warning(&self, pod: &Key, container: &str) -> Option<String> {
+        let lines = self.log(pod, container, LAST_LINES).await;
+        lines
+            .into_iter()
+            .rfind(|line| line.contains(" WARN ") || line.contains(" ERRO "))
     }
 
     /// The first line of a Go panic, or else the last lines.
-    pub(super) async fn last_words(
-        &self,
-        namespace: &str,
-        pod: &str,
-        container: &str,
-    ) -> Vec<String> {
-        let mut lines = self.log(namespace, pod, container, LAST_LINES).await;
+    pub(super) async fn last_words(&self, pod: &Key, container: &str) -> Vec<String> {
+        let mut lines = self.log(pod, container, LAST_LINES).await;
         match lines.iter().find(|line| line.starts_with("panic: ")) {
             Some(panic) => vec![panic.clone()],
             None => lines.split_off(lines.len().saturating_sub(3)),
@@ -245,12 +231,10 @@ impl Cluster {
         let previous = all.first().map(|process| (process, Run::Previous));
         for (process, run) in current.chain(previous) {
             let mut lines = self.log_of(process, run, Some(TRACE_LINES)).await;
-            let is_start = |line: &String| {
-                ["panic: ", "fatal error: "]
-                    .iter()
-                    .any(|start| line.starts_with(start))
-            };
-            if let Some(start) = lines.iter().rposition(is_start) {
+            let start = lines
+                .iter()
+                .rposition(|line| line.starts_with("panic: ") || line.starts_with("fatal error: "));
+            if let Some(start) = start {
                 return lines.split_off(start);
             }
         }
@@ -270,29 +254,21 @@ impl Cluster {
 
     /// What a container has written at its start.
     pub async fn first_lines(&self, pod: &Key, container: &str) -> Vec<String> {
-        self.log(&pod.namespace, &pod.name, container, None).await
+        self.log(pod, container, None).await
     }
 
-    async fn log(
-        &self,
-        namespace: &str,
-        pod: &str,
-        container: &str,
-        tail_lines: Option<i64>,
-    ) -> Vec<String> {
+    async fn log(&self, pod: &Key, container: &str, tail_lines: Option<i64>) -> Vec<String> {
         let selection = LogParams {
             container: Some(container.to_owned()),
             tail_lines,
             limit_bytes: Some(1 << 20),
             ..LogParams::default()
         };
-        self.lines(namespace, pod, &selection).await
+        self.lines(&pod.namespace, &pod.name, &selection).await
     }
 
     async fn lines(&self, namespace: &str, pod: &str, selection: &LogParams) -> Vec<String> {
-        let Ok(request) =
-            Request::new(format!("/api/v1/namespaces/{namespace}/pods")).logs(pod, selection)
-        else {
+        let Ok(request) = collection("v1", "Pod", namespace).logs(pod, selection) else {
             return Vec::new();
         };
         let Ok(Ok(text)) =
@@ -300,8 +276,8 @@ impl Cluster {
         else {
             return Vec::new();
         };
-        let lines = text.lines().filter(|line| !line.trim().is_empty());
-        lines
+        text.lines()
+            .filter(|line| !line.trim().is_empty())
             .map(|line| anstream::adapter::strip_str(line).to_string())
             .collect()
     }

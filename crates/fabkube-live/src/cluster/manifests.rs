@@ -105,8 +105,10 @@ impl Manifests {
     /// Gives an orderer keys that it had before. Its pod template changes too, so that a plan
     /// replaces them like any old keys.
     pub fn use_former_keys(&mut self, orderer: &Node, keys: &FormerKeys) {
-        let is_own = |object: &ObjectKey| object.key.namespace == orderer.key.namespace;
-        for (object, manifest) in self.all.iter_mut().filter(|(object, _)| is_own(object)) {
+        for (object, manifest) in &mut self.all {
+            if object.key.namespace != orderer.key.namespace {
+                continue;
+            }
             if object.kind == "Secret" && orderer.secrets.contains_key(&object.key.name) {
                 for (file, content) in keys.files() {
                     if let Some(value) = manifest["data"].get_mut(file) {
@@ -117,18 +119,8 @@ impl Manifests {
                 let template = &mut manifest["spec"]["template"];
                 template["metadata"]["annotations"]["checksum/material"] = "restored".into();
                 // An orderer does not start with a certificate that its own MSP revokes.
-                let volumes = template["spec"]["volumes"]
-                    .as_array_mut()
-                    .into_iter()
-                    .flatten();
-                let lists = volumes
-                    .filter_map(|volume| volume.pointer_mut("/secret/items")?.as_array_mut());
-                for items in lists.filter(|_| keys.has_identity()) {
-                    items.retain(|item| {
-                        !item["path"]
-                            .as_str()
-                            .is_some_and(|path| path.starts_with("crls/"))
-                    });
+                if keys.has_identity() {
+                    unmount_crls(&mut template["spec"]["volumes"]);
                 }
             }
         }
@@ -144,11 +136,17 @@ impl Manifests {
             .iter()
             .find(|(kind, _)| *kind == object.kind)
             .map(|(_, version)| *version);
-        collection(
-            own.or(known).unwrap_or("v1"),
-            &object.kind,
-            &object.key.namespace,
-        )
+        let version = own.or(known).unwrap_or("v1");
+        collection(version, &object.kind, &object.key.namespace)
+    }
+}
+
+/// Removes the revocation lists from the volumes of a pod.
+fn unmount_crls(volumes: &mut Value) {
+    for volume in volumes.as_array_mut().into_iter().flatten() {
+        if let Some(Value::Array(items)) = volume.pointer_mut("/secret/items") {
+            items.retain(|item| !item["path"].as_str().unwrap_or("").starts_with("crls/"));
+        }
     }
 }
 
@@ -165,7 +163,8 @@ pub(super) fn collection(api_version: &str, kind: &str, namespace: &str) -> Requ
 
 /// A manifest with the copy of itself. Secrets get none, because tools show annotations.
 pub(super) fn annotated(manifest: &Value) -> Value {
-    let (mut manifest, copy) = (manifest.clone(), manifest.to_string());
+    let copy = manifest.to_string();
+    let mut manifest = manifest.clone();
     let annotations = &manifest["metadata"]["annotations"];
     if manifest["kind"] != "Secret"
         && copy.len() < LARGEST_COPY

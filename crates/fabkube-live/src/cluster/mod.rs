@@ -180,7 +180,8 @@ pub struct Cluster {
 impl Cluster {
     /// Reads the kubeconfig, or uses the pod's own account if there is none. Does not connect yet.
     pub async fn new(context: Option<&str>) -> Result<Self, Error> {
-        let (file, selected) = (kubeconfig().map_err(no_config)?, context.map(str::to_owned));
+        let file = kubeconfig().map_err(no_config)?;
+        let selected = context.map(str::to_owned);
         let (context, mut config) = match selected.clone().or(file.current_context.clone()) {
             Some(context) if !context.is_empty() => {
                 let options = KubeConfigOptions {
@@ -195,12 +196,9 @@ impl Cluster {
                 (context, config)
             }
             _ => {
-                let missing =
-                    Error::NoConfig("no kubeconfig with a current context was found".to_owned());
-                (
-                    IN_CLUSTER.to_owned(),
-                    Config::incluster().map_err(|_| missing)?,
-                )
+                let reason = "no kubeconfig with a current context was found";
+                let config = Config::incluster().map_err(|_| Error::NoConfig(reason.to_owned()))?;
+                (IN_CLUSTER.to_owned(), config)
             }
         };
         config.default_retry = false;
@@ -250,6 +248,18 @@ impl Cluster {
             .collect())
     }
 
+    /// The object with this name; `None` if it does not exist.
+    async fn find<T: DeserializeOwned>(
+        &self,
+        collection: &Request,
+        name: &str,
+    ) -> Result<Option<T>, Error> {
+        match self.send(collection.get(name, &GetParams::default())).await {
+            Err(Error::NotFound(_)) => Ok(None),
+            found => found.map(Some),
+        }
+    }
+
     async fn list<T: DeserializeOwned>(
         &self,
         path: String,
@@ -278,13 +288,14 @@ impl Cluster {
     ) -> Result<String, Error> {
         let request = request.map_err(unexpected)?;
         let what = format!("{} {}", request.method(), request.uri());
-        let (backoff, mut is_first) = (Backoff::new(RETRY_LIMIT), true);
+        let backoff = Backoff::new(RETRY_LIMIT);
+        let mut is_first = true;
         loop {
             let answer = self
                 .in_time(&what, Box::pin(self.client.request_text(request.clone())))
                 .await;
-            let is_worth_it = is_first || self.has_answered.load(Ordering::Relaxed);
-            if !answer.as_ref().is_err_and(is_passing) || !is_worth_it || !backoff.pause().await {
+            let may_repeat = is_first || self.has_answered.load(Ordering::Relaxed);
+            if !answer.as_ref().is_err_and(is_passing) || !may_repeat || !backoff.pause().await {
                 return answer;
             }
             is_first = false;
@@ -338,11 +349,11 @@ impl Cluster {
             kube::Error::Service(error) if error.is::<AuthError>() => login_error(&*error),
             kube::Error::Auth(error) => login_error(&error),
             error => {
-                let causes =
-                    std::iter::successors(Some(&error as &dyn std::error::Error), |cause| {
-                        cause.source()
-                    });
-                self.unreachable(causes.last().unwrap_or(&error).to_string())
+                let mut cause: &dyn std::error::Error = &error;
+                while let Some(source) = cause.source() {
+                    cause = source;
+                }
+                self.unreachable(cause.to_string())
             }
         }
     }
@@ -375,12 +386,8 @@ fn without_user(url: &http::Uri) -> String {
 
 /// Runs the exec plug-in, if there is one. In a terminal, it may wait for the user.
 async fn log_in(config: Config) -> Result<Client, Error> {
-    let limit = REQUEST_DEADLINE
-        * if std::io::stdin().is_terminal() {
-            30
-        } else {
-            2
-        };
+    let is_interactive = std::io::stdin().is_terminal();
+    let limit = REQUEST_DEADLINE * if is_interactive { 30 } else { 2 };
     let client = tokio::task::spawn_blocking(|| {
         Client::try_from(config).map_err(|error| match &error {
             kube::Error::Auth(error) => login_error(error),
@@ -438,6 +445,6 @@ fn parse<T: DeserializeOwned>(text: &str) -> Result<T, Error> {
     serde_json::from_str(text).map_err(unexpected)
 }
 
-fn unexpected(reason: impl ToString) -> Error {
+fn unexpected(reason: impl std::fmt::Display) -> Error {
     Error::Unexpected(reason.to_string())
 }

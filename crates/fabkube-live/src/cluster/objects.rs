@@ -23,6 +23,13 @@ pub struct Metadata {
     pub owner_references: Vec<Owner>,
 }
 
+impl Metadata {
+    /// Empty if the object does not have it.
+    pub fn label(&self, name: &str) -> &str {
+        self.labels.get(name).map_or("", String::as_str)
+    }
+}
+
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub struct Owner {
@@ -114,24 +121,30 @@ pub struct Pod {
 
 impl Pod {
     pub fn has_labels(&self, labels: &Labels) -> bool {
-        (labels.iter()).all(|(key, value)| self.metadata.labels.get(key) == Some(value))
+        labels
+            .iter()
+            .all(|(key, value)| self.metadata.labels.get(key) == Some(value))
     }
 
     /// Of a container's image. Admission webhooks can change the registry, and add a digest.
     pub fn tag(&self, container: &str) -> Option<&str> {
-        let mut all = self.spec.containers.iter();
-        let name = all
-            .find(|one| one.name == container)?
-            .image
-            .split('@')
-            .next()?;
+        let containers = &self.spec.containers;
+        let image = &containers.iter().find(|one| one.name == container)?.image;
+        let name = image.split('@').next()?;
         Some(name.rsplit('/').next()?.split_once(':')?.1)
     }
 
     /// Stays true while it is being deleted, until its container has stopped.
     pub fn is_ready(&self) -> bool {
-        let mut conditions = self.status.conditions.iter();
-        conditions.any(|condition| condition.r#type == "Ready" && condition.status == "True")
+        self.status.condition("Ready", "True").is_some()
+    }
+
+    /// The names of the claims that it mounts.
+    pub fn claims(&self) -> impl Iterator<Item = &str> {
+        self.spec
+            .volumes
+            .iter()
+            .filter_map(|volume| Some(&*volume.persistent_volume_claim.as_ref()?.claim_name))
     }
 }
 
@@ -176,6 +189,21 @@ pub struct PodStatus {
     pub conditions: Vec<Condition>,
     pub init_container_statuses: Vec<ContainerStatus>,
     pub container_statuses: Vec<ContainerStatus>,
+}
+
+impl PodStatus {
+    /// Init containers come first.
+    pub fn containers(&self) -> impl Iterator<Item = &ContainerStatus> {
+        self.init_container_statuses
+            .iter()
+            .chain(&self.container_statuses)
+    }
+
+    pub fn condition(&self, name: &str, status: &str) -> Option<&Condition> {
+        self.conditions
+            .iter()
+            .find(|condition| condition.r#type == name && condition.status == status)
+    }
 }
 
 #[derive(Default, Deserialize)]

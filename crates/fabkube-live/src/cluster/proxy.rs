@@ -27,25 +27,23 @@ pub(super) fn choose(
         let values = [variable(name), variable(&name.to_lowercase())];
         values.into_iter().flatten().find(|value| !value.is_empty())
     };
-    let of_environment = || match server.scheme_str() {
+    let address = match server.scheme_str() {
+        _ if configured.is_some() => configured,
         _ if is_exempt(server, &read("NO_PROXY").unwrap_or_default()) => None,
         Some("http") => read("HTTP_PROXY"),
         _ => read("HTTPS_PROXY"),
     };
-    let Some(address) = configured.or_else(of_environment) else {
+    let Some(mut address) = address else {
         return Ok(None);
     };
-    let scheme = if address.contains("://") {
-        ""
-    } else {
-        "http://"
-    };
-    // The address can contain a password.
-    let invalid = |_| Error::NoConfig("the address of its proxy is invalid".to_owned());
-    format!("{scheme}{address}")
+    if !address.contains("://") {
+        address.insert_str(0, "http://");
+    }
+    // The error must not quote the address, which can contain a password.
+    address
         .parse()
         .map(Some)
-        .map_err(invalid)
+        .map_err(|_| Error::NoConfig("the address of its proxy is invalid".to_owned()))
 }
 
 fn is_exempt(server: &Uri, no_proxy: &str) -> bool {
@@ -61,8 +59,10 @@ fn is_exempt(server: &Uri, no_proxy: &str) -> bool {
 
     // Unlike Go, the matcher knows neither ports nor `*.example.com`.
     let port = format!(":{}", server.port_u16().unwrap_or(443));
-    let entries = entries.map(|entry| entry.strip_suffix(&port).unwrap_or(entry));
-    let entries: Vec<_> = entries.map(|entry| entry.trim_start_matches('*')).collect();
+    let entries: Vec<_> = entries
+        .map(|entry| entry.strip_suffix(&port).unwrap_or(entry))
+        .map(|entry| entry.trim_start_matches('*'))
+        .collect();
     let matcher = Matcher::builder().all("proxy").no(entries.join(","));
     matcher.build().intercept(server).is_none()
 }

@@ -8,7 +8,7 @@ use crate::reconcile::observed::Revision;
 use crate::reconcile::record::{Record, Signature};
 use fabkube_generate::desired::Key;
 use fabkube_model::network::{check_channel_name, names};
-use kube::api::{DeleteParams, GetParams, ListParams, Patch, PatchParams};
+use kube::api::{DeleteParams, ListParams, Patch, PatchParams};
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::json;
@@ -43,11 +43,10 @@ pub struct Notes {
 
 /// The content of a ConfigMap's file; `None` if it is damaged, or from a newer fabkube.
 fn parse<T: DeserializeOwned>(found: &objects::Data, file: &str) -> Option<T> {
-    let is_known = found
-        .data
-        .get("format")
-        .is_none_or(|format| format == FORMAT);
-    serde_json::from_str(found.data.get(file).filter(|_| is_known)?).ok()
+    match found.data.get("format") {
+        Some(format) if format != FORMAT => None,
+        _ => serde_json::from_str(found.data.get(file)?).ok(),
+    }
 }
 
 impl Cluster {
@@ -60,25 +59,19 @@ impl Cluster {
 
         let mut notes = Notes::default();
         for found in self.list::<objects::Data>(path, &selection).await? {
-            let network = found
-                .metadata
-                .labels
-                .get(NETWORK)
-                .cloned()
-                .unwrap_or_default();
+            let network = found.metadata.label(NETWORK).to_owned();
             notes.networks.insert(network.clone());
             if found.data.contains_key(SIGNATURES) {
-                // Its agent signs again.
+                // If they cannot be read, their agent signs again.
                 let signatures = parse(&found, SIGNATURES).unwrap_or_default();
                 notes.signatures.push((network, signatures));
             } else if found.data.contains_key(STOPPED) {
                 // Without it, the nodes only stay stopped until `apply` starts them.
                 let stopped: BTreeMap<String, Revision> =
                     parse(&found, STOPPED).unwrap_or_default();
-                let stopped = stopped
-                    .into_iter()
-                    .map(|(name, revision)| (Key::new(namespace, &name), revision));
-                notes.stopped.extend(stopped);
+                for (name, revision) in stopped {
+                    notes.stopped.insert(Key::new(namespace, &name), revision);
+                }
             } else if found.data.contains_key(RECORD) {
                 // The channel becomes part of the name of a ConfigMap that fabkube deletes.
                 let record = parse::<Record>(&found, RECORD)
@@ -159,7 +152,7 @@ impl Cluster {
         sets: &BTreeMap<&str, Revision>,
     ) -> Result<(), Error> {
         let key = Key::new(namespace, &names::stop_marker(network));
-        // Those of a dead backup of other nodes stay.
+        // Other nodes that a killed backup has stopped keep their entries.
         let known = self.notes(namespace).await?.stopped;
         let mut all: BTreeMap<_, _> = known
             .iter()
@@ -194,7 +187,7 @@ impl Cluster {
                 Some(restore) => self.write_note(network, &key, RESTORE, restore).await?,
                 None => {
                     self.remove(&maps, &key.name, DeleteParams::default())
-                        .await?
+                        .await?;
                 }
             }
         }
@@ -209,13 +202,9 @@ impl Cluster {
     ) -> Result<Option<Restore>, Error> {
         for namespace in namespaces {
             let maps = collection("v1", "ConfigMap", namespace);
-            let request = maps.get(&names::restore_marker(network), &GetParams::default());
-            match self.send::<objects::Data>(request).await {
-                Err(Error::NotFound(_)) => {}
-                found => {
-                    let key = Key::new(namespace, &names::restore_marker(network));
-                    return parse(&found?, RESTORE).map(Some).ok_or(Error::Record(key));
-                }
+            let key = Key::new(namespace, &names::restore_marker(network));
+            if let Some(found) = self.find(&maps, &key.name).await? {
+                return parse(&found, RESTORE).map(Some).ok_or(Error::Record(key));
             }
         }
         Ok(None)

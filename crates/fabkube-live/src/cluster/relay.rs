@@ -59,11 +59,12 @@ impl Cluster {
         // With an open input, the image's shell keeps running.
         let mut new = json!({"name": CONTAINER, "image": relay.image, "stdin": true});
         for probe in PROBES {
-            (old[probe], new[probe]) = (container[probe].clone(), Value::Null);
+            old[probe] = container[probe].clone();
+            new[probe] = Value::Null;
         }
-        self.patch_server(&relay.server, &spec(new, &json!(1)))
+        self.patch_server(&relay.server, &spec(&new, &json!(1)))
             .await?;
-        let old = Replaced(spec(old, &deployment["spec"]["replicas"]));
+        let old = Replaced(spec(&old, &deployment["spec"]["replicas"]));
         Ok((container["image"] != relay.image).then_some(old))
     }
 
@@ -84,16 +85,18 @@ impl Cluster {
                 let found = self.workloads(&relay.server.namespace).await;
                 match found.as_ref().map(|workloads| workloads.get(&relay.server)) {
                     Ok(Some(found)) if found.image == relay.image => {
-                        let ready = found
-                            .pods
-                            .first()
-                            .filter(|_| found.is_ready() && !found.is_changing);
-                        let ready = ready.map(|pod| pod.name.clone());
+                        let ready = match found.pods.first() {
+                            Some(pod) if found.is_ready() && !found.is_changing => {
+                                Some(pod.name.clone())
+                            }
+                            _ => None,
+                        };
                         if *pods.borrow() != ready {
                             pods.send_replace(ready);
                         }
-                        let details = found.pods.iter().flat_map(|pod| &pod.details);
-                        details.for_each(|detail| report(RelayEvent::Stuck(detail.clone())));
+                        for detail in found.pods.iter().flat_map(|pod| &pod.details) {
+                            report(RelayEvent::Stuck(detail.clone()));
+                        }
                     }
                     Ok(_) => return,
                     Err(_) => {}
@@ -151,12 +154,11 @@ impl Cluster {
             };
             let options = AttachParams::default().stdin(true);
             let mut process = self.start(script, options).await.ok()?;
-            let (mut output, mut first) = (Box::new(process.stdout()?), Vec::new());
-            output
-                .read_buf(&mut first)
-                .await
-                .ok()
-                .filter(|length| *length > 0)?;
+            let mut output = Box::new(process.stdout()?);
+            let mut first = Vec::new();
+            if output.read_buf(&mut first).await.ok()? == 0 {
+                return None;
+            }
             Some(Call {
                 process,
                 output,
@@ -212,6 +214,6 @@ impl Call {
     }
 }
 
-fn spec(container: Value, replicas: &Value) -> Value {
+fn spec(container: &Value, replicas: &Value) -> Value {
     json!({"spec": {"replicas": replicas, "template": {"spec": {"containers": [container]}}}})
 }

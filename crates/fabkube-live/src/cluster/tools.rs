@@ -1,6 +1,6 @@
 //! Recognizes changes by Helm, overlays and autoscalers, so that plans do not report them.
 
-use super::labels::{MANAGED_BY, MANAGER, NETWORK, PART_OF, label};
+use super::labels::{MANAGED_BY, MANAGER, NETWORK, PART_OF, label, managers};
 use super::manifests::LAST_APPLIED;
 use fabkube_model::network::names;
 use serde_json::Value;
@@ -55,29 +55,30 @@ pub(super) fn applied(manifest: &Value, live: &Value, digest: &str) -> Option<Ap
         labels.insert(MANAGED_BY.to_owned(), HELM.into());
         return Some(Applied::Known(manifest));
     }
-    let is_current = |object: &Value| label(object, names::RENDERED) == digest;
-    let last = Some(last_applied(live)).filter(is_current);
     // The digest does not cover Secrets.
-    (is_current(live) && manifest["kind"] != "Secret")
-        .then(|| last.map_or(Applied::Unrecorded, Applied::Known))
+    if label(live, names::RENDERED) != digest || manifest["kind"] == "Secret" {
+        return None;
+    }
+    let last = last_applied(live);
+    if label(&last, names::RENDERED) == digest {
+        Some(Applied::Known(last))
+    } else {
+        Some(Applied::Unrecorded)
+    }
 }
 
 /// The manifest of a Deployment, with the number of pods that an autoscaler has chosen.
 pub(super) fn autoscaled<'a>(manifest: &'a Value, live: &Value) -> Cow<'a, Value> {
-    let mut entries = live["metadata"]["managedFields"]
-        .as_array()
-        .into_iter()
-        .flatten();
-    let is_autoscaler = |entry: &Value| {
+    let has_autoscaler = managers(live).any(|entry| {
         let manager = entry["manager"].as_str().unwrap_or_default();
         entry["subresource"] == "scale" && manager != MANAGER && !manager.starts_with("kubectl")
-    };
-    let (mut manifest, replicas) = (Cow::Borrowed(manifest), &live["spec"]["replicas"]);
+    });
+    let mut manifest = Cow::Borrowed(manifest);
+    let replicas = &live["spec"]["replicas"];
     if manifest["kind"] == "Deployment"
-        && [replicas, &manifest["spec"]["replicas"]]
-            .iter()
-            .all(|count| count.as_u64() > Some(0))
-        && entries.any(is_autoscaler)
+        && has_autoscaler
+        && replicas.as_u64() > Some(0)
+        && manifest["spec"]["replicas"].as_u64() > Some(0)
     {
         manifest.to_mut()["spec"]["replicas"] = replicas.clone();
     }

@@ -46,27 +46,20 @@ impl Cluster {
             return Ok(());
         }
         let host = host.ok().flatten().unwrap_or_default();
-        let is_named = |upstream: &Upstream| {
-            upstream
-                .hosts
-                .iter()
-                .any(|name| name.eq_ignore_ascii_case(&host))
-        };
-        let candidates = match tunnel.named.iter().find(|upstream| is_named(upstream)) {
+        let named = tunnel.named.iter().find(|upstream| {
+            let hosts = &upstream.hosts;
+            hosts.iter().any(|name| name.eq_ignore_ascii_case(&host))
+        });
+        let candidates = match named {
             Some(named) => std::slice::from_ref(*named),
             None => tunnel.usual,
         };
-        let Some(Upstream {
-            namespace,
-            pod,
-            port,
-            ..
-        }) = self.first_ready(candidates).await
-        else {
+        let Some(upstream) = self.first_ready(candidates).await else {
             return Ok(());
         };
 
-        let dialer = self.forward(namespace, pod.clone(), *port);
+        let pod = &upstream.pod;
+        let dialer = self.forward(&upstream.namespace, pod.clone(), upstream.port);
         let dialled = tokio::time::timeout(REQUEST_DEADLINE, dialer.dial()).await;
         let mut server = dialled
             .map_err(|_| format!("no answer from the pod `{pod}`"))?
@@ -79,7 +72,10 @@ impl Cluster {
 
     /// If none is ready, the first: a peer without a chaincode is not ready, but answers.
     async fn first_ready<'a>(&self, candidates: &'a [Upstream]) -> Option<&'a Upstream> {
-        for candidate in candidates.iter().filter(|_| candidates.len() > 1) {
+        if let [only] = candidates {
+            return Some(only);
+        }
+        for candidate in candidates {
             let pods = collection("v1", "Pod", &candidate.namespace);
             let request = pods.get(&candidate.pod, &GetParams::default());
             let pod = self.send::<objects::Pod>(request).await;
@@ -96,11 +92,9 @@ async fn server_name(client: &mut TcpStream, read: &mut Vec<u8>) -> Option<Strin
     let mut acceptor = rustls::server::Acceptor::default();
     loop {
         let known = read.len();
-        client
-            .read_buf(read)
-            .await
-            .ok()
-            .filter(|length| *length > 0)?;
+        if client.read_buf(read).await.ok()? == 0 {
+            return None;
+        }
         let mut new = &read[known..];
         while !new.is_empty() {
             acceptor.read_tls(&mut new).ok()?;

@@ -1,7 +1,7 @@
 //! Stops StatefulSets, and mounts their volumes in helper pods. A helper has the image, the user
 //! and the placement of the container that owns the volume, so it needs no other image.
 
-use super::labels::{NETWORK, selector};
+use super::labels::{NETWORK, items, name_of, selector};
 use super::manifests::collection;
 use super::{Backoff, Cluster, Error, objects};
 use crate::reconcile::observed::Revision;
@@ -19,16 +19,12 @@ use std::time::Duration;
 pub const HELPER: &str = "volume";
 
 /// Ends after `$0` seconds without another process, so that a killed run does not hold a volume.
-const IDLE: &str = r#"trap exit TERM; n=0; while [ $n -lt $0 ]; do sleep 1; set -- /proc/[0-9]*; n=$(($# > 1 ? 0 : n + 1)); done"#;
+const IDLE: &str = r"trap exit TERM; n=0; while [ $n -lt $0 ]; do sleep 1; set -- /proc/[0-9]*; n=$(($# > 1 ? 0 : n + 1)); done";
 
 /// A StatefulSet as the cluster has it.
 pub struct StatefulSet {
     pub key: Key,
     found: Value,
-}
-
-fn items(list: &Value) -> impl Iterator<Item = &Value> {
-    list.as_array().into_iter().flatten()
 }
 
 fn stateful_sets(namespace: &str) -> Request {
@@ -52,24 +48,25 @@ impl StatefulSet {
 
     /// The names of its claim templates, without that of Docker, which only caches images.
     pub fn volumes(&self) -> impl Iterator<Item = &str> {
-        let templates = items(&self.found["spec"]["volumeClaimTemplates"]);
-        let names = templates.filter_map(|template| template["metadata"]["name"].as_str());
-        names.filter(|name| ["data", "couchdb"].contains(name))
+        items(&self.found["spec"]["volumeClaimTemplates"])
+            .map(name_of)
+            .filter(|name| ["data", "couchdb"].contains(name))
     }
 
     /// The claim of one of its pods.
     pub fn claim(&self, volume: &str, ordinal: usize) -> Key {
-        Key::new(
-            &self.key.namespace,
-            &format!("{volume}-{}-{ordinal}", self.key),
-        )
+        let name = format!("{volume}-{}-{ordinal}", self.key);
+        Key::new(&self.key.namespace, &name)
+    }
+
+    /// All its claims, if it has this many pods.
+    pub fn claims(&self, pods: usize) -> impl Iterator<Item = Key> {
+        (0..pods).flat_map(move |pod| self.volumes().map(move |volume| self.claim(volume, pod)))
     }
 
     fn helper(&self, name: &str, volume: &str, claim: &str, idle: Duration) -> Value {
-        let (metadata, template) = (
-            &self.found["metadata"],
-            &self.found["spec"]["template"]["spec"],
-        );
+        let metadata = &self.found["metadata"];
+        let template = &self.found["spec"]["template"]["spec"];
         let mut containers =
             items(&template["containers"]).chain(items(&template["initContainers"]));
         let owner = containers.find(|container| {
@@ -141,25 +138,16 @@ impl Cluster {
         limit: Duration,
         is_done: impl Fn(Option<&objects::Pod>) -> bool,
     ) -> Result<(), Error> {
-        let (pods, backoff) = (collection("v1", "Pod", &pod.namespace), Backoff::new(limit));
+        let pods = collection("v1", "Pod", &pod.namespace);
+        let backoff = Backoff::new(limit);
         loop {
-            let found = match self
-                .send::<objects::Pod>(pods.get(&pod.name, &GetParams::default()))
-                .await
-            {
-                Err(Error::NotFound(_)) => None,
-                found => Some(found?),
-            };
+            let found = self.find(&pods, &pod.name).await?;
             if is_done(found.as_ref()) {
                 return Ok(());
             }
             if !backoff.pause().await {
-                let event = self
-                    .last_event(&pod.namespace, &pod.name, ",type=Warning")
-                    .await;
-                let reason = event
-                    .map(|event| format!(": {}", event.message))
-                    .unwrap_or_default();
+                let warning = self.warning_event(&pod.namespace, &pod.name).await;
+                let reason = warning.map(|text| format!(": {text}")).unwrap_or_default();
                 return Err(Error::Conflict(format!(
                     "the pod `{pod}` has not started or stopped within {limit:?}{reason}"
                 )));
@@ -196,10 +184,10 @@ impl Cluster {
             Ok(_) | Err(Error::Conflict(_)) => {}
             Err(error) => return Err(error),
         }
-        let has_started = |found: Option<&objects::Pod>| {
+        let started = self.wait_for_pod(&pod, limit, |found| {
             found.is_none_or(|found| found.status.phase != "Pending")
-        };
-        if let Err(error) = self.wait_for_pod(&pod, limit, has_started).await {
+        });
+        if let Err(error) = started.await {
             let _ = self.unmount(&pod, Duration::ZERO).await;
             return Err(error);
         }
@@ -223,24 +211,15 @@ impl Cluster {
         limit: Duration,
     ) -> Result<(), Error> {
         let labels = format!("{},{}={HELPER}", selector(network), names::COMPONENT);
-        for namespace in claims
-            .iter()
-            .map(|claim| &claim.namespace)
-            .collect::<BTreeSet<_>>()
-        {
+        let selection = ListParams::default().labels(&labels);
+        let namespaces: BTreeSet<_> = claims.iter().map(|claim| &claim.namespace).collect();
+        for namespace in namespaces {
             let path = collection("v1", "Pod", namespace).url_path;
-            for pod in self
-                .list::<objects::Pod>(path, &ListParams::default().labels(&labels))
-                .await?
-            {
-                let mut mounted = pod
-                    .spec
-                    .volumes
-                    .iter()
-                    .flat_map(|volume| &volume.persistent_volume_claim);
-                if mounted.any(|source| claims.contains(&Key::new(namespace, &source.claim_name))) {
-                    self.unmount(&Key::new(namespace, &pod.metadata.name), limit)
-                        .await?;
+            for pod in self.list::<objects::Pod>(path, &selection).await? {
+                let mut mounted = pod.claims().map(|name| Key::new(namespace, name));
+                if mounted.any(|claim| claims.contains(&claim)) {
+                    let helper = Key::new(namespace, &pod.metadata.name);
+                    self.unmount(&helper, limit).await?;
                 }
             }
         }

@@ -27,23 +27,17 @@ impl Cluster {
     /// The StatefulSets and Deployments that fabkube has rendered, with their pods.
     pub async fn workloads(&self, namespace: &str) -> Result<BTreeMap<Key, Workload>, Error> {
         let selection = ListParams::default().labels(SELECTOR);
-        let apps = |kind| {
-            self.list::<objects::Workload>(
-                format!("/apis/apps/v1/namespaces/{namespace}/{kind}"),
-                &selection,
-            )
-        };
-        let pods = self.list(format!("/api/v1/namespaces/{namespace}/pods"), &selection);
-        let (pods, sets, deployments) =
-            tokio::join!(pods, apps("statefulsets"), apps("deployments"));
+        let apps = format!("/apis/apps/v1/namespaces/{namespace}");
+        let (pods, sets, deployments) = tokio::join!(
+            self.list(format!("/api/v1/namespaces/{namespace}/pods"), &selection),
+            self.list::<objects::Workload>(format!("{apps}/statefulsets"), &selection),
+            self.list::<objects::Workload>(format!("{apps}/deployments"), &selection),
+        );
         let pods = &pods?;
 
         let listed = sets?.into_iter().chain(deployments?);
         let all = stream::iter(listed.filter(is_of_fabkube)).map(|found| async move {
-            let key = Key {
-                namespace: namespace.to_owned(),
-                name: found.metadata.name.clone(),
-            };
+            let key = Key::new(namespace, &found.metadata.name);
             (key, self.workload(namespace, &found, pods).await)
         });
         Ok(all.buffer_unordered(CONCURRENCY).collect().await)
@@ -59,16 +53,10 @@ impl Cluster {
         let selection = ListParams::default().labels(&selector(network));
         let path = format!("/api/v1/namespaces/{namespace}/pods");
         let mut pods = BTreeMap::new();
-        for objects::Pod {
-            metadata, status, ..
-        } in self.list(path, &selection).await?
-        {
-            let is_helper = metadata
-                .labels
-                .get(names::COMPONENT)
-                .is_some_and(|label| label == HELPER);
+        for pod in self.list::<objects::Pod>(path, &selection).await? {
+            let metadata = &pod.metadata;
             let workload = match metadata.owner_references.first() {
-                _ if is_helper => continue,
+                _ if metadata.label(names::COMPONENT) == HELPER => continue,
                 None => None,
                 Some(owner) if owner.kind == "StatefulSet" => Some(&*owner.name),
                 Some(owner) if owner.kind == "ReplicaSet" => {
@@ -77,12 +65,10 @@ impl Cluster {
                 Some(_) => continue,
             };
             if metadata.deletion_timestamp.is_none()
-                && matches!(&*status.phase, "Pending" | "Running")
+                && matches!(&*pod.status.phase, "Pending" | "Running")
             {
-                pods.insert(
-                    Key::new(namespace, &metadata.name),
-                    workload.map(str::to_owned),
-                );
+                let key = Key::new(namespace, &metadata.name);
+                pods.insert(key, workload.map(str::to_owned));
             }
         }
         Ok(pods)
@@ -94,17 +80,18 @@ impl Cluster {
         found: &objects::Workload,
         all: &[objects::Pod],
     ) -> Workload {
-        let is_selected = |pod: &&objects::Pod| {
-            pod.has_labels(&found.spec.selector.match_labels)
-                // Evicted pods of a Deployment stay after they are replaced.
-                && !matches!(&*pod.status.phase, "Failed" | "Succeeded")
-        };
         let revision = found.status.update_revision.as_ref();
         // Admission webhooks can put their own containers first in a pod.
         let main = found.spec.template.spec.containers.first();
         let name = main.map_or("", |container| &container.name);
-        let (mut pods, mut has_old_image) = (Vec::new(), false);
-        for selected in all.iter().filter(is_selected) {
+        let mut pods = Vec::new();
+        let mut has_old_image = false;
+        for selected in all {
+            // Evicted pods of a Deployment stay after they are replaced.
+            let has_ended = matches!(&*selected.status.phase, "Failed" | "Succeeded");
+            if has_ended || !selected.has_labels(&found.spec.selector.match_labels) {
+                continue;
+            }
             let mut pod = read_pod(selected, name, revision);
             let tags = selected.tag(name).zip(found.spec.template.tag(name));
             // A Deployment is replacing this pod. It only matters while it answers.
@@ -118,82 +105,42 @@ impl Cluster {
             pods.push(pod);
         }
 
-        let mut failure = None;
-        if pods.is_empty() {
-            // Deployments have a condition for this, and StatefulSets an event.
-            failure = match found
-                .status
-                .conditions
-                .iter()
-                .find(|condition| condition.r#type == "ReplicaFailure")
-            {
-                Some(condition) => Some(condition.message.clone()),
-                None => self
-                    .last_event(namespace, &found.metadata.name, ",type=Warning")
-                    .await
-                    .map(|event| event.message),
-            };
+        let mut workload = read_workload(found, pods);
+        workload.is_changing |= has_old_image;
+        if workload.pods.is_empty() {
+            workload.failure = self.creation_failure(namespace, found).await;
         }
+        workload
+    }
 
-        let label = |name: &str| found.metadata.labels.get(name).map_or("", String::as_str);
-        // Argo CD can replace this label, except in the pod template.
-        let network = found.spec.template.metadata.labels.get(NETWORK);
-        let package = main.and_then(|container| {
-            container
-                .env
-                .iter()
-                .find(|variable| variable.name == "CHAINCODE_ID")
-        });
-        let status = &found.status;
-        // Only StatefulSets have a revision. Their pods say themselves whether they are outdated.
-        let is_replacing = status.update_revision.is_none()
-            && (status.replicas, status.updated_replicas)
-                != (found.spec.replicas, found.spec.replicas);
-        Workload {
-            settings: found.settings(),
-            package: package.map(|variable| variable.value.clone()),
-            is_changing: status.observed_generation < found.metadata.generation
-                || is_replacing
-                || has_old_image,
-            network: network.map_or(label(NETWORK), String::as_str).to_owned(),
-            is_of_helm: label(MANAGED_BY) == HELM,
-            is_node: matches!(label("app.kubernetes.io/component"), "peer" | "orderer"),
-            image: main
-                .map(|container| container.image.clone())
-                .unwrap_or_default(),
-            replicas: found.spec.replicas,
-            revision: Revision {
-                uid: found.metadata.uid.clone(),
-                generation: found.metadata.generation,
-            },
-            pods,
-            failure,
+    /// Why Kubernetes cannot create pods. Deployments have a condition for this, and StatefulSets
+    /// an event.
+    async fn creation_failure(&self, namespace: &str, found: &objects::Workload) -> Option<String> {
+        for condition in &found.status.conditions {
+            if condition.r#type == "ReplicaFailure" {
+                return Some(condition.message.clone());
+            }
         }
+        self.warning_event(namespace, &found.metadata.name).await
     }
 
     /// Adds what the pod's own status does not say. A failure here only costs details.
     async fn explain(&self, namespace: &str, found: &objects::Pod, pod: &mut Pod) {
         if let PodState::Crashing { container, .. } = &pod.state {
-            pod.details
-                .extend(self.last_words(namespace, &pod.name, container).await);
+            let key = Key::new(namespace, &pod.name);
+            pod.details.extend(self.last_words(&key, container).await);
         }
         if matches!(pod.state, PodState::Starting | PodState::NotReady) && pod.details.is_empty() {
-            let event = self.last_event(namespace, &pod.name, ",type=Warning").await;
-            pod.details.extend(event.map(|event| event.message));
+            let warning = self.warning_event(namespace, &pod.name).await;
+            pod.details.extend(warning);
         }
         if !matches!(pod.state, PodState::Unschedulable | PodState::Starting) {
             return;
         }
 
-        for source in found
-            .spec
-            .volumes
-            .iter()
-            .flat_map(|volume| &volume.persistent_volume_claim)
-        {
+        for name in found.claims() {
             let path = format!("/api/v1/namespaces/{namespace}/persistentvolumeclaims");
-            let selection =
-                ListParams::default().fields(&format!("metadata.name={}", source.claim_name));
+            let selection = ListParams::default().fields(&format!("metadata.name={name}"));
             let claims: Vec<Claim> = self.list(path, &selection).await.unwrap_or_default();
             let Some(claim) = claims
                 .into_iter()
@@ -220,60 +167,80 @@ impl Cluster {
             .iter()
             .any(|detail| detail.contains("unbound immediate PersistentVolumeClaims"))
         {
-            (pod.state, pod.details) = (PodState::Starting, Vec::new());
+            pod.state = PodState::Starting;
+            pod.details = Vec::new();
         }
     }
 
+    /// The message of the last warning about an object.
+    pub(super) async fn warning_event(&self, namespace: &str, name: &str) -> Option<String> {
+        let event = self.last_event(namespace, name, ",type=Warning").await?;
+        Some(event.message)
+    }
+
     /// `filter` continues the field selector.
-    pub(super) async fn last_event(
-        &self,
-        namespace: &str,
-        name: &str,
-        filter: &str,
-    ) -> Option<Event> {
+    async fn last_event(&self, namespace: &str, name: &str, filter: &str) -> Option<Event> {
         let selection =
             ListParams::default().fields(&format!("involvedObject.name={name}{filter}"));
-        let events = self
-            .list(format!("/api/v1/namespaces/{namespace}/events"), &selection)
-            .await;
+        let path = format!("/api/v1/namespaces/{namespace}/events");
+        let events = self.list(path, &selection).await.ok()?;
         events
-            .ok()?
             .into_iter()
             .max_by_key(|event: &Event| event.last_timestamp.clone())
     }
 }
 
 fn is_of_fabkube(workload: &objects::Workload) -> bool {
-    let all = [&workload.metadata, &workload.spec.template.metadata];
-    let mut managers = all
-        .iter()
-        .filter_map(|metadata| metadata.labels.get(MANAGED_BY));
-    managers.any(|manager| manager == MANAGER)
+    workload.metadata.label(MANAGED_BY) == MANAGER
+        || workload.spec.template.metadata.label(MANAGED_BY) == MANAGER
+}
+
+fn read_workload(found: &objects::Workload, pods: Vec<Pod>) -> Workload {
+    let objects::Workload {
+        metadata,
+        spec,
+        status,
+    } = found;
+    let main = spec.template.spec.containers.first();
+    let package = main.and_then(|main| main.env.iter().find(|env| env.name == "CHAINCODE_ID"));
+    // Argo CD can replace this label, except in the pod template.
+    let network = spec.template.metadata.labels.get(NETWORK);
+    // Only StatefulSets have a revision. Their pods say themselves whether they are outdated.
+    let is_replacing = status.update_revision.is_none()
+        && (status.replicas != spec.replicas || status.updated_replicas != spec.replicas);
+    Workload {
+        settings: found.settings(),
+        package: package.map(|variable| variable.value.clone()),
+        is_changing: status.observed_generation < metadata.generation || is_replacing,
+        network: network
+            .map_or(metadata.label(NETWORK), String::as_str)
+            .to_owned(),
+        is_of_helm: metadata.label(MANAGED_BY) == HELM,
+        is_node: matches!(metadata.label(names::COMPONENT), "peer" | "orderer"),
+        image: main.map(|main| main.image.clone()).unwrap_or_default(),
+        replicas: spec.replicas,
+        revision: Revision {
+            uid: metadata.uid.clone(),
+            generation: metadata.generation,
+        },
+        pods,
+        failure: None,
+    }
 }
 
 /// `main` is the name of its main container, and `revision` the newest one of its StatefulSet.
 fn read_pod(pod: &objects::Pod, main: &str, revision: Option<&String>) -> Pod {
     let status = &pod.status;
-    let containers = || {
-        status
-            .init_container_statuses
-            .iter()
-            .chain(&status.container_statuses)
-    };
-    let condition = |name: &str, value: &str| {
-        status
-            .conditions
-            .iter()
-            .find(|condition| condition.r#type == name && condition.status == value)
-    };
-    let is_running =
-        containers().any(|container| container.name == main && container.state.running.is_some());
+    let unscheduled = status.condition("PodScheduled", "False");
+    let is_running = status
+        .containers()
+        .any(|container| container.name == main && container.state.running.is_some());
 
     let state = if pod.metadata.deletion_timestamp.is_some() {
         PodState::Stopping
-    } else if let Some(failure) = containers().find_map(failure) {
+    } else if let Some(failure) = status.containers().find_map(failure) {
         failure
-    } else if condition("PodScheduled", "False").is_some() {
+    } else if unscheduled.is_some() {
         PodState::Unschedulable
     } else if !is_running {
         PodState::Starting
@@ -283,21 +250,24 @@ fn read_pod(pod: &objects::Pod, main: &str, revision: Option<&String>) -> Pod {
         PodState::NotReady
     };
 
-    let of_containers = containers().filter_map(|container| match &container.state.waiting {
-        Some(waiting) if waiting.reason == "CrashLoopBackOff" => {
-            container.last_state.terminated.as_ref()
-        }
-        waiting => waiting.as_ref().or(container.state.terminated.as_ref()),
-    });
+    let of_containers =
+        status
+            .containers()
+            .filter_map(|container| match &container.state.waiting {
+                Some(waiting) if waiting.reason == "CrashLoopBackOff" => {
+                    container.last_state.terminated.as_ref()
+                }
+                waiting => waiting.as_ref().or(container.state.terminated.as_ref()),
+            });
     let messages = of_containers
         .map(|state| &state.message)
-        .chain(condition("PodScheduled", "False").map(|condition| &condition.message));
+        .chain(unscheduled.map(|condition| &condition.message));
     Pod {
         name: pod.metadata.name.clone(),
         uid: pod.metadata.uid.clone(),
         state,
         is_running,
-        restarts: containers().fold(0, |sum, container| {
+        restarts: status.containers().fold(0, |sum, container| {
             container.restart_count.saturating_add(sum)
         }),
         is_outdated: revision.is_some()
@@ -311,12 +281,8 @@ fn read_pod(pod: &objects::Pod, main: &str, revision: Option<&String>) -> Pod {
 }
 
 fn failure(status: &ContainerStatus) -> Option<PodState> {
-    let ended = match status
-        .state
-        .waiting
-        .as_ref()
-        .map(|waiting| waiting.reason.as_str())
-    {
+    let waiting = status.state.waiting.as_ref();
+    let ended = match waiting.map(|waiting| waiting.reason.as_str()) {
         Some(reason) if IMAGE_ERRORS.contains(&reason) => {
             return Some(PodState::NoImage {
                 image: status.image.clone(),
@@ -346,7 +312,7 @@ mod tests {
     use super::*;
     use serde_json::{Value, json};
 
-    fn state(sidecar: Value) -> PodState {
+    fn state(sidecar: &Value) -> PodState {
         let pod = json!({
             "spec": {"containers": [{"name": "peer"}]},
             "status": {
@@ -362,7 +328,7 @@ mod tests {
         let pulling =
             json!({"image": "db:0", "state": {"waiting": {"reason": "ImagePullBackOff"}}});
         assert_eq!(
-            state(pulling),
+            state(&pulling),
             PodState::NoImage {
                 image: "db:0".into()
             }
@@ -374,7 +340,7 @@ mod tests {
             "lastState": {"terminated": {"reason": "OOMKilled", "exitCode": 137}},
         });
         assert_eq!(
-            state(killed),
+            state(&killed),
             PodState::OutOfMemory {
                 container: "db".into()
             }
@@ -394,7 +360,7 @@ mod tests {
     #[test]
     fn a_finished_init_container_is_not_a_crash() {
         assert_eq!(
-            state(json!({"state": {"terminated": {"exitCode": 0}}})),
+            state(&json!({"state": {"terminated": {"exitCode": 0}}})),
             PodState::Starting
         );
     }

@@ -30,8 +30,7 @@ impl Cluster {
             let version = &live["metadata"]["resourceVersion"];
             let patch =
                 json!({"metadata": {"managedFields": managers, "resourceVersion": version}});
-            let request = manifests.collection(object);
-            let request = request.patch(
+            let request = manifests.collection(object).patch(
                 &object.key.name,
                 &PatchParams::default(),
                 &Patch::Merge(patch),
@@ -73,22 +72,16 @@ impl Cluster {
         let mut options = PatchParams::apply(MANAGER).force();
         options.dry_run = mode == Mode::DryRun;
         let patch = Patch::Apply(annotated(manifest));
-        self.send(
-            manifests
-                .collection(object)
-                .patch(&object.key.name, &options, &patch),
-        )
-        .await
+        let collection = manifests.collection(object);
+        let request = collection.patch(&object.key.name, &options, &patch);
+        self.send(request).await
     }
 
     /// Deletes a StatefulSet without its pod, and creates it again.
     pub async fn recreate(&self, manifests: &Manifests, object: &ObjectKey) -> Result<(), Error> {
-        self.remove(
-            &manifests.collection(object),
-            &object.key.name,
-            DeleteParams::orphan(),
-        )
-        .await?;
+        let collection = manifests.collection(object);
+        self.remove(&collection, &object.key.name, DeleteParams::orphan())
+            .await?;
         let backoff = Backoff::new(REQUEST_DEADLINE);
         while self.get(manifests, object).await?.is_some() {
             if !backoff.pause().await {
@@ -123,10 +116,8 @@ impl Cluster {
         let patch = json!({"metadata": {"labels": {FORMER_OWNER: label(&live, NETWORK)}}});
         let claims = collection("v1", "PersistentVolumeClaim", &set.key.namespace);
         let selection = ListParams::default().labels(&format!("app={}", set.key));
-        for claim in self
-            .list::<objects::Claim>(claims.url_path.clone(), &selection)
-            .await?
-        {
+        let listed: Vec<objects::Claim> = self.list(claims.url_path.clone(), &selection).await?;
+        for claim in listed {
             let name = &claim.metadata.name;
             if set.key.is_owner_of(name) {
                 let request = claims.patch(name, &PatchParams::default(), &Patch::Merge(&patch));
@@ -158,9 +149,8 @@ impl Cluster {
         };
         let patch = Patch::Merge(json!({"spec": {"resources": {"requests": {"storage": size}}}}));
         let claims = collection("v1", "PersistentVolumeClaim", &claim.namespace);
-        self.send::<IgnoredAny>(claims.patch(&claim.name, &options, &patch))
-            .await
-            .map(drop)
+        let request = claims.patch(&claim.name, &options, &patch);
+        self.send::<IgnoredAny>(request).await.map(drop)
     }
 
     /// Deletes a network's Jobs and Workflows.
@@ -189,7 +179,8 @@ impl Cluster {
         namespace: &str,
         limit: Duration,
     ) -> Result<(), Error> {
-        let (pods, backoff) = (collection("v1", "Pod", namespace), Backoff::new(limit));
+        let pods = collection("v1", "Pod", namespace);
+        let backoff = Backoff::new(limit);
         let selection = ListParams::default().labels(&selector(network));
         loop {
             let left: Vec<objects::Data> = self.list(pods.url_path.clone(), &selection).await?;
@@ -223,10 +214,8 @@ impl Cluster {
         name: &str,
         options: DeleteParams,
     ) -> Result<(), Error> {
-        match self
-            .send::<IgnoredAny>(collection.delete(name, &options))
-            .await
-        {
+        let request = collection.delete(name, &options);
+        match self.send::<IgnoredAny>(request).await {
             Err(Error::NotFound(_)) => Ok(()),
             deleted => deleted.map(drop),
         }
@@ -245,14 +234,16 @@ fn adopted(live: &Value) -> Option<Vec<Value>> {
     }
 
     let entries = live["metadata"]["managedFields"].as_array()?;
-    entries.iter().find(|entry| is_kubectl(entry))?;
-    let is_own = |entry: &Value| {
+    if !entries.iter().any(is_kubectl) {
+        return None;
+    }
+    let (own, mut others): (Vec<_>, Vec<_>) = entries.iter().cloned().partition(|entry| {
         is_kubectl(entry) || entry["manager"] == MANAGER && entry["operation"] == "Apply"
-    };
-    let (own, mut others): (Vec<_>, Vec<_>) = entries.iter().cloned().partition(is_own);
+    });
     let mut fields = json!({});
-    own.iter()
-        .for_each(|entry| unite(&mut fields, &entry["fieldsV1"]));
+    for entry in &own {
+        unite(&mut fields, &entry["fieldsV1"]);
+    }
     others.push(json!({
         "manager": MANAGER,
         "operation": "Apply",

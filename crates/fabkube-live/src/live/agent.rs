@@ -9,8 +9,7 @@ use crate::reconcile::history::{Command, Outcome};
 use crate::reconcile::progress::{Consent, Ending, Progress};
 use crate::reconcile::status::Commands;
 use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
-use fabkube_generate::desired::Bundle;
-use fabkube_generate::desired::{Key, Mode, Scope, digest};
+use fabkube_generate::desired::{Bundle, Key, Mode, Org, Scope, digest};
 use fabkube_model::diag::{Problems, first};
 use fabkube_model::fs::Dir;
 use fabkube_model::network::agent::KEYS;
@@ -101,15 +100,15 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
     let text = cluster
         .bundle(bundle, checksum)
         .await
-        .map_err(|error| error.to_string())?;
-    let text =
-        text.ok_or_else(|| format!("the ConfigMaps of `{bundle}` were rendered from other files"))?;
+        .map_err(|error| error.to_string())?
+        .ok_or_else(|| format!("the ConfigMaps of `{bundle}` were rendered from other files"))?;
     let Bundle { desired, payload } = Bundle::from_text(&text).ok_or(
         "another version of fabkube has rendered the manifests: set `fabkube.image` to an image \
          of that version",
     )?;
 
-    let (mut wallets, mut administrators) = (Vec::new(), Vec::new());
+    let mut wallets = Vec::new();
+    let mut administrators = Vec::new();
     for org in &desired.orgs {
         let mut wallet = Wallet {
             authorities: org.authorities.clone(),
@@ -118,22 +117,10 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
         };
         let dir = Path::new(KEYS).join(&org.admin);
         if org.secret.namespace == bundle.namespace && dir.is_dir() {
-            let wrong = || {
-                format!(
-                    "the Secrets of `{}` have other keys than the files",
-                    org.admin
-                )
-            };
-            let msp = Dir::named(&dir.join("msp")).map_err(|_| wrong())?;
-            let identities = SigningIdentity::read(&msp, &org.msp_id, &mut Problems::new());
-            let identities = identities.map_err(|_| wrong())?;
-            let newest = identities
-                .last()
-                .filter(|identity| digest(&identity.certificate().pem) == org.admin_certificate);
-            let admin = Credentials::mounted(newest.ok_or_else(wrong)?, &dir.join("tls"));
-            wallet
-                .users
-                .insert(org.admin.clone(), admin.map_err(|_| wrong())?.into());
+            let name = &org.admin;
+            let (admin, identities) = mounted_admin(org, &dir)
+                .ok_or_else(|| format!("the Secrets of `{name}` have other keys than the files"))?;
+            wallet.users.insert(name.clone(), admin.into());
             administrators.extend(identities);
         }
         wallets.push(wallet);
@@ -159,6 +146,18 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
             authorities: BTreeSet::new(),
         },
     })
+}
+
+/// The credentials of an org's administrator in a folder, and all identities by which channels may
+/// know that administrator. `None` unless the newest one is that of the files.
+fn mounted_admin(org: &Org, dir: &Path) -> Option<(Credentials, Vec<SigningIdentity>)> {
+    let msp = Dir::named(&dir.join("msp")).ok()?;
+    let identities = SigningIdentity::read(&msp, &org.msp_id, &mut Problems::new()).ok()?;
+    let newest = identities
+        .last()
+        .filter(|identity| digest(&identity.certificate().pem) == org.admin_certificate)?;
+    let admin = Credentials::mounted(newest, &dir.join("tls")).ok()?;
+    Some((admin, identities))
 }
 
 /// The operator or a flow. See [`Loaded::for_agent`].
@@ -323,13 +322,11 @@ impl Agent {
                         };
                         self.said.borrow_mut().clear();
                         self.set_state(Outcome::Unfinished, None);
-                        self.say(
-                            reason,
-                            match &*step.reason {
-                                "" => step.label(),
-                                why => format!("{} ({why})", step.label()),
-                            },
-                        );
+                        let message = match &*step.reason {
+                            "" => step.label(),
+                            why => format!("{} ({why})", step.label()),
+                        };
+                        self.say(reason, message);
                     }
                 }
             }
@@ -342,10 +339,8 @@ impl Agent {
             }
             Event::Fault(finding) => {
                 let subjects = first(3, finding.subjects.iter());
-                self.say(
-                    Reason::PodFailure,
-                    format!("{subjects}: {}; {}", finding.message, finding.help),
-                );
+                let message = format!("{subjects}: {}; {}", finding.message, finding.help);
+                self.say(Reason::PodFailure, message);
             }
             Event::Locked(_) | Event::Waiting(_) => {}
         }
@@ -365,16 +360,13 @@ impl Agent {
             return;
         }
 
-        let reason = |step: &Step| match step.wait.as_ref()? {
-            Wait::Network(reason) => Some(reason.clone()),
-            Wait::Others => Some(format!(
-                "{}: needs {}",
-                step.label(),
-                first(5, step.others.iter())
-            )),
-            Wait::Earlier => None,
-        };
-        let mut reasons: BTreeSet<_> = plan.steps.iter().filter_map(reason).collect();
+        let mut reasons: BTreeSet<_> = plan.waits().map(|(_, reason)| reason.to_owned()).collect();
+        for step in &plan.steps {
+            if step.wait == Some(Wait::Others) {
+                let others = first(5, step.others.iter());
+                reasons.insert(format!("{}: needs {others}", step.label()));
+            }
+        }
         if reasons.is_empty() {
             reasons.extend(plan.changes().map(Step::label));
         }
@@ -383,6 +375,7 @@ impl Agent {
         }
     }
 
+    /// Whether nothing has succeeded for so long that a problem is worth reporting.
     fn is_lasting(&self) -> bool {
         self.last_progress.get().elapsed() > TIME_TO_SETTLE
     }
@@ -395,9 +388,9 @@ impl Agent {
                 Outcome::Waiting
             };
             self.set_state(outcome, Some(messages.join("\n")));
-            messages
-                .into_iter()
-                .for_each(|message| self.say(reason, message));
+            for message in messages {
+                self.say(reason, message);
+            }
         }
     }
 
@@ -408,7 +401,8 @@ impl Agent {
 
     /// Logs a line, unless it repeats one since the last progress.
     fn say(&self, reason: Reason, message: String) {
-        let (line, mut said) = (Line { reason, message }, self.said.borrow_mut());
+        let line = Line { reason, message };
+        let mut said = self.said.borrow_mut();
         if said.contains(&line) {
             return;
         }

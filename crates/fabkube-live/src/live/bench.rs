@@ -1,5 +1,6 @@
 //! Puts a load on a chaincode, with the same requests as an application on Fabric's gateway SDKs.
 
+use super::is_unanswered;
 use super::ledger::{Caller, POLL_PERIOD, at};
 use super::transactions::{TIME_TO_DISCOVER, is_refusal};
 use crate::bench::{Argument, Evidence, Kind, Load, Pace, PeerMetrics, Report, Tally, Times};
@@ -57,7 +58,8 @@ impl<'a> Bench<'a> {
         arguments: &'a [Argument],
     ) -> Result<Self, Failure> {
         let first = caller.gateway(load.timeout).await?;
-        let (mut function, now) = (invocation.clone(), Instant::now());
+        let mut function = invocation.clone();
+        let now = Instant::now();
         function.arguments.truncate(1);
         let bench = Self {
             caller,
@@ -80,7 +82,7 @@ impl<'a> Bench<'a> {
             match bench.endorse(&first.peer, number).await {
                 Err(Error::Chaincode(_)) if number + 1 < TRIAL_CALLS => number += 1,
                 Err(Error::NoEndorsers(_)) if now.elapsed() < TIME_TO_DISCOVER => {
-                    sleep(POLL_PERIOD).await
+                    sleep(POLL_PERIOD).await;
                 }
                 tried => return tried.map(|_| bench).map_err(at(first.node)),
             }
@@ -146,7 +148,8 @@ impl<'a> Bench<'a> {
 
     /// Latencies count from the time at which a call was due, so a delay cannot hide slow calls.
     async fn at_rate(&self, interval: Duration) {
-        let (mut calls, mut due) = (FuturesUnordered::new(), self.start.get());
+        let mut calls = FuturesUnordered::new();
+        let mut due = self.start.get();
         while due < self.end.get() {
             tokio::select! {
                 () = sleep_until(due) => {
@@ -174,7 +177,8 @@ impl<'a> Bench<'a> {
     async fn send(&self, gateway: &Gateway, number: u64, due: Instant) -> Result<(), Error> {
         let transaction = self.endorse(&gateway.peer, number).await?;
         let endorsed = due.elapsed();
-        let (mut submitted, mut commit) = (endorsed, None);
+        let mut submitted = endorsed;
+        let mut commit = None;
         if let Some(transaction) = transaction {
             let sent = match gateway.peer.submit(&transaction).await {
                 Err(error) if is_refusal(&error) || error.exceeded_limit().is_some() => {
@@ -267,10 +271,7 @@ impl<'a> Bench<'a> {
     }
 
     async fn recover(&self, gateway: &Gateway, error: &Error) {
-        if matches!(
-            error,
-            Error::NoRoute(_) | Error::Connection(_) | Error::Timeout(_)
-        ) {
+        if is_unanswered(error) {
             self.replace(gateway).await;
         }
     }

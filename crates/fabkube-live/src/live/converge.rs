@@ -74,9 +74,10 @@ impl<O: Outside> Run<'_, O> {
         if let Some(ending) = self.create_namespaces(&progress.plan).await {
             return Ok(ending);
         }
-        let mut next = match !self.is_agent() && progress.plan.ready().next().is_some() {
-            true => Next::TakeLease,
-            false => self.rounds_in_time(progress, Lease::NotHeld).await?,
+        let mut next = if !self.is_agent() && progress.plan.ready().next().is_some() {
+            Next::TakeLease
+        } else {
+            self.rounds_in_time(progress, Lease::NotHeld).await?
         };
         loop {
             next = match next {
@@ -104,8 +105,10 @@ impl<O: Outside> Run<'_, O> {
         for step in plan.ready().filter(|step| step.effect == Effect::Add) {
             if matches!(&step.action, Action::Apply(object) if object.kind == "Namespace") {
                 if let Err(error) = self.outside.execute(step, &Observed::default()).await {
-                    let (step, reason) = (step.clone().into(), error.to_string());
-                    return Some(Ending::Failed { step, reason });
+                    return Some(Ending::Failed {
+                        step: step.clone().into(),
+                        reason: error.to_string(),
+                    });
                 }
                 (self.report)(Event::Done(&[step]));
             }
@@ -125,7 +128,8 @@ impl<O: Outside> Run<'_, O> {
     /// Steps that still run when it returns are dropped, as if the process had been killed. The
     /// next observation shows how far they have come.
     async fn rounds(&self, progress: &mut Progress, lease: Lease) -> Result<Next, cluster::Error> {
-        let (desired, mut running) = (self.outside.desired(), Running::new(self.outside));
+        let desired = self.outside.desired();
+        let mut running = Running::new(self.outside);
         let mut objects = None;
         loop {
             let is_fresh = objects.is_none() && running.is_empty();
@@ -143,7 +147,7 @@ impl<O: Outside> Run<'_, O> {
                     return Ok(Next::End(Ending::Done));
                 }
                 // Only a complete observation, after all steps, can show that nothing is left.
-                self.note_attempts(running.settle().await, progress);
+                self.note_attempts(&running.settle().await, progress);
                 continue;
             }
 
@@ -156,8 +160,8 @@ impl<O: Outside> Run<'_, O> {
             }
 
             objects = reusable_objects(&observed, &progress.plan);
-            running.start(progress.plan.ready(), Rc::new(observed));
-            let has_succeeded = self.note_attempts(running.settle().await, progress);
+            running.start(progress.plan.ready(), &Rc::new(observed));
+            let has_succeeded = self.note_attempts(&running.settle().await, progress);
             if has_succeeded || !running.is_empty() {
                 continue;
             }
@@ -179,9 +183,9 @@ impl<O: Outside> Run<'_, O> {
     }
 
     /// Returns whether one of them has succeeded.
-    fn note_attempts(&self, ended: Vec<Ended>, progress: &mut Progress) -> bool {
+    fn note_attempts(&self, ended: &[Ended], progress: &mut Progress) -> bool {
         let mut done = Vec::new();
-        for (step, result) in &ended {
+        for (step, result) in ended {
             let attempt = match result {
                 Ok(()) => Attempt::Succeeded,
                 Err(error) if error.is_transient() => Attempt::Missed,

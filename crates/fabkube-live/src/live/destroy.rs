@@ -2,6 +2,7 @@
 
 use super::Live;
 use crate::cluster::{Error, Found, Searched, concurrently};
+use crate::reconcile::observed::Inventory;
 use fabkube_generate::desired::{Key, ObjectKey};
 use fabkube_model::diag::{Code, Problem};
 use std::collections::BTreeSet;
@@ -49,73 +50,84 @@ impl Live {
             Ok(observed) => observed,
             Err(refusal) => return Ok(Err(refusal)),
         };
-        let mut found = observed.workloads.iter();
-        if let Some((key, _)) = found
-            .find(|(_, found)| found.is_node && found.is_of_helm && found.network == desired.name)
-        {
+        let of_helm = observed
+            .workloads
+            .iter()
+            .find(|(_, found)| found.is_node && found.is_of_helm && found.network == desired.name);
+        if let Some((key, _)) = of_helm {
             let message = format!("`{}` belongs to a release of Helm", key.qualified());
             let help = "run `helm uninstall` first, which keeps the volumes";
             return Ok(Err(Problem::new(Code::FK0934, message).help(help)));
         }
 
-        let Found {
-            objects,
-            hidden_kinds,
-        } = self.deletable().await?;
-        let objects: Vec<_> = objects.into_keys().collect();
-        // The others only get redirections.
-        let mut all = desired.named_namespaces();
-        all.retain(|namespace| desired.can_own(namespace, ""));
-        let workloads = objects
+        let found = self.deletable().await?;
+        let inventory = &observed.inventory;
+        let former = inventory.former_namespaces(desired);
+        let mut teardown = Teardown {
+            objects: found.objects.into_keys().collect(),
+            claims: Vec::new(),
+            unproven_claims: Vec::new(),
+            former_namespaces: former.into_iter().map(str::to_owned).collect(),
+            hidden_kinds: found.hidden_kinds,
+            namespaces: BTreeSet::new(),
+            records: inventory.records.keys().cloned().collect(),
+        };
+        // The namespaces of partners only get redirections.
+        let mut namespaces = desired.named_namespaces();
+        namespaces.retain(|namespace| desired.can_own(namespace, ""));
+        self.add_claims(&namespaces, inventory, &mut teardown)
+            .await?;
+
+        let used = &mut teardown.namespaces;
+        for object in teardown.objects.iter().chain(&teardown.claims) {
+            used.insert(object.key.namespace.clone());
+        }
+        // Another project with the same name may have left only its volumes and its records.
+        let records = &inventory.records;
+        if records.values().all(|record| record.is_of(desired)) {
+            used.extend(inventory.noted.iter().cloned());
+        }
+        used.retain(|namespace| namespaces.contains(&**namespace));
+        Ok(Ok(teardown))
+    }
+
+    /// Fills in [`Teardown::claims`] and [`Teardown::unproven_claims`].
+    async fn add_claims(
+        &self,
+        namespaces: &BTreeSet<&str>,
+        inventory: &Inventory,
+        teardown: &mut Teardown,
+    ) -> Result<(), Error> {
+        let workloads: BTreeSet<_> = teardown
+            .objects
             .iter()
             .filter(|object| object.is_workload())
-            .map(|object| &object.key);
-        let workloads: Vec<&Key> = workloads
-            .chain(desired.workloads.iter().map(|workload| &workload.key))
+            .map(|object| &object.key)
+            .chain(self.desired.workloads.iter().map(|workload| &workload.key))
             .collect();
-        let records = observed.inventory.records.values();
+        let records = inventory.records.values();
         let recorded: BTreeSet<_> = records.flat_map(|record| &record.nodes).collect();
 
-        let (mut claims, mut unproven_claims) = (Vec::new(), Vec::new());
-        for namespace in &all {
+        for namespace in namespaces {
             for (key, claim) in self.cluster.claims(namespace, &[]).await? {
                 let workload = Key::new(namespace, &claim.app);
                 let is_named_after_it = workload.is_owner_of(&key.name);
-                if claim.network == desired.name
-                    || is_named_after_it && workloads.contains(&&workload)
+                if claim.network == self.desired.name
+                    || is_named_after_it && workloads.contains(&workload)
                 {
                     let kind = "PersistentVolumeClaim".to_owned();
-                    claims.push(ObjectKey { kind, key });
+                    teardown.claims.push(ObjectKey { kind, key });
                 } else if is_named_after_it && recorded.contains(&claim.app) {
-                    unproven_claims.push(key);
+                    teardown.unproven_claims.push(key);
                 }
             }
         }
-        let former = observed.inventory.former_namespaces(desired);
-        // Another project with the same name may have left only its volumes and its records.
-        let own: BTreeSet<_> = desired
-            .orgs
-            .iter()
-            .flat_map(|org| &org.authorities)
-            .collect();
-        let mut records = observed.inventory.records.values();
-        let are_own = records.all(|record| record.authorities.iter().any(|key| own.contains(key)));
-        let noted = observed.inventory.noted.iter().filter(|_| are_own);
-        let used = objects
-            .iter()
-            .chain(&claims)
-            .map(|object| object.key.namespace.clone())
-            .chain(noted.cloned())
-            .filter(|namespace| all.contains(&**namespace));
-        Ok(Ok(Teardown {
-            namespaces: used.collect(),
-            records: observed.inventory.records.keys().cloned().collect(),
-            former_namespaces: former.into_iter().map(str::to_owned).collect(),
-            objects,
-            claims,
-            unproven_claims,
-            hidden_kinds,
-        }))
+        Ok(())
+    }
+
+    async fn delete_all(&self, objects: impl Iterator<Item = &ObjectKey>) -> Result<(), Error> {
+        let deletions = objects.map(|object| self.cluster.delete(object));
+        concurrently(deletions).await.into_iter().collect()
     }
 
     /// The objects of this project in the namespaces that the files name.
@@ -139,21 +151,15 @@ impl Live {
         timeout: Duration,
         on_wait: impl Fn(&str),
     ) -> Result<(), Error> {
-        let (cluster, network) = (&self.cluster, &self.desired.name);
+        let cluster = &self.cluster;
+        let network = &self.desired.name;
         let namespaces: BTreeSet<_> = teardown.namespaces.iter().map(String::as_str).collect();
-        let delete = async |objects: &[ObjectKey]| {
-            let deletions = objects.iter().map(|object| cluster.delete(object));
-            concurrently(deletions)
-                .await
-                .into_iter()
-                .collect::<Result<(), _>>()
-        };
         let work = async {
             cluster.delete_jobs(network, &namespaces).await?;
             // A run that held the Lease before may have added some.
             let mut objects: BTreeSet<_> = self.deletable().await?.objects.into_keys().collect();
             objects.extend(teardown.objects.iter().cloned());
-            delete(&objects.into_iter().collect::<Vec<_>>()).await?;
+            self.delete_all(objects.iter()).await?;
             for namespace in &namespaces {
                 cluster
                     .wait_for_no_pods(network, namespace, timeout)
@@ -161,7 +167,7 @@ impl Live {
             }
             if volumes == Volumes::Delete {
                 // The notes protect the volumes, so they go last.
-                delete(&teardown.claims).await?;
+                self.delete_all(teardown.claims.iter()).await?;
                 for namespace in &namespaces {
                     cluster.delete_notes(network, namespace).await?;
                     for channel in &teardown.records {

@@ -24,7 +24,8 @@ impl Caller {
             let first = peer.endorse(proposal.as_ref()?).await.ok()?;
             tokio::time::sleep(PAUSE).await;
             let second = peer.endorse(proposal.as_ref()?).await.ok()?;
-            let (effects, later) = (first.effects().ok()?, second.effects().ok()?);
+            let effects = first.effects().ok()?;
+            let later = second.effects().ok()?;
             // Another transaction can have changed a key meanwhile.
             let is_newer = effects.saw_other_state(&later);
             Some(Answer {
@@ -63,9 +64,12 @@ fn functions(metadata: &[u8]) -> Vec<String> {
             || contract["contractInstance"]["default"] == true;
         let functions = contract["transactions"].as_array().into_iter().flatten();
         let functions = functions.filter_map(|function| function["name"].as_str());
-        all.extend(functions.map(|function| match is_default {
-            true => function.to_owned(),
-            false => format!("{name}:{function}"),
+        all.extend(functions.map(|function| {
+            if is_default {
+                function.to_owned()
+            } else {
+                format!("{name}:{function}")
+            }
         }));
     }
     all.sort();

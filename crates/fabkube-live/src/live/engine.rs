@@ -44,9 +44,8 @@ impl Outside for Engine<'_> {
         on_wait: impl Fn(&str),
         work: impl Future<Output = Result<T, cluster::Error>>,
     ) -> Result<T, cluster::Error> {
-        let Live {
-            cluster, desired, ..
-        } = &**self.live;
+        let cluster = &self.live.cluster;
+        let desired = &self.live.desired;
         let leases = self.live.leases();
         let work = async {
             cluster.check_no_restore(&desired.name, &leases).await?;

@@ -72,20 +72,17 @@ impl Journal {
 
     /// Whether the entry has been written, and has no other outcome yet.
     pub(super) fn is_unfinished(&self) -> bool {
-        self.written
-            .borrow()
-            .as_ref()
-            .is_some_and(|entry| entry.outcome == Outcome::Unfinished)
+        self.outcome() == Some(Outcome::Unfinished)
+    }
+
+    /// Of the entry that was written last.
+    fn outcome(&self) -> Option<Outcome> {
+        self.written.borrow().as_ref().map(|entry| entry.outcome)
     }
 
     /// Writes the entry before the first change, so that even a killed run has one.
     pub(super) async fn begin(&self, live: &Live) {
-        let has_begun = self
-            .written
-            .borrow()
-            .as_ref()
-            .is_some_and(|entry| entry.outcome != Outcome::Done);
-        if !has_begun {
+        if matches!(self.outcome(), None | Some(Outcome::Done)) {
             self.write(live, Outcome::Unfinished, None).await;
         }
     }
@@ -100,13 +97,14 @@ impl Journal {
     /// Writes the entry, unless it says the same already. After [`Outcome::Done`], a new one
     /// begins. A failure is only logged: the network matters more than its history.
     pub(super) async fn write(&self, live: &Live, outcome: Outcome, reason: Option<String>) {
-        let written = self.written.borrow().clone();
-        let is_done = |entry: &Entry| entry.outcome == Outcome::Done;
-        if written.as_ref().is_some_and(is_done) && outcome == Outcome::Done {
+        if self.outcome() == Some(Outcome::Done) && outcome == Outcome::Done {
             return;
         }
 
-        let open = written.as_ref().filter(|entry| !is_done(entry));
+        let written = self.written.borrow().clone();
+        let open = written
+            .as_ref()
+            .filter(|entry| entry.outcome != Outcome::Done);
         let entry = Entry {
             time: open.map_or_else(OffsetDateTime::now_utc, |entry| entry.time),
             command: self.command,
@@ -129,9 +127,9 @@ impl Journal {
             .write_history(&live.desired.name, live.desired.home(), &entry);
         match tokio::time::timeout(WRITE_DEADLINE, write).await {
             Ok(Ok(())) => {
-                self.changes
-                    .borrow_mut()
-                    .retain(|_| outcome != Outcome::Done);
+                if outcome == Outcome::Done {
+                    self.changes.borrow_mut().clear();
+                }
                 self.written.replace(Some(entry));
             }
             Ok(Err(error)) => warn!("cannot write the history: {error}"),
@@ -152,9 +150,10 @@ impl Journal {
 }
 
 fn subject(step: &Step) -> String {
-    match step.action.kind() == Kind::Update && !step.details.is_empty() {
-        true => format!("{} ({:.300})", step.subject, first(3, step.details.iter())),
-        false => step.subject.clone(),
+    if step.action.kind() == Kind::Update && !step.details.is_empty() {
+        format!("{} ({:.300})", step.subject, first(3, step.details.iter()))
+    } else {
+        step.subject.clone()
     }
 }
 

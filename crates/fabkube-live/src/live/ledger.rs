@@ -129,7 +129,7 @@ impl Caller {
                         missing = None;
                     }
                     Err(Error::NotFound(_)) if missing.is_none() => {
-                        missing = Some(Position::Number(range.start))
+                        missing = Some(Position::Number(range.start));
                     }
                     // The channel is idle, or the node is frozen. The next round finds out.
                     Err(Error::Timeout(_)) if range.start >= source.height => {}
@@ -148,10 +148,14 @@ impl Caller {
     /// The org's node with the highest ledger, among those that answer promptly and have the
     /// `needed` block. A peer that has started from a snapshot lacks older blocks.
     pub(super) async fn source(&self, needed: Option<Position>) -> Result<Source<'_>, Failure> {
-        let answers = (self.live.desired.nodes.iter())
+        let mut answers: FuturesUnordered<_> = self
+            .live
+            .desired
+            .nodes
+            .iter()
             .filter(|node| node.org == self.org)
-            .map(|node| async move { self.ask(node, needed).await.map_err(at(node)) });
-        let mut answers: FuturesUnordered<_> = answers.collect();
+            .map(|node| async move { self.ask(node, needed).await.map_err(at(node)) })
+            .collect();
 
         let mut failure = Failure {
             node: self.org.clone(),
@@ -185,20 +189,14 @@ impl Caller {
         let (height, blocks, peer) = match node.role {
             Role::Peer => {
                 let peer = self.live.peer(node, &self.user)?;
-                (
-                    peer.height(&self.channel).await,
-                    peer.blocks(&self.channel),
-                    Some(peer),
-                )
+                let height = peer.height(&self.channel).await;
+                (height, peer.blocks(&self.channel), Some(peer))
             }
             Role::Orderer => {
                 let blocks = self.live.orderer(node, &self.user)?.blocks(&self.channel);
                 let newest = blocks.get(Position::Newest).await;
-                (
-                    newest.map(|block| block.number().saturating_add(1)),
-                    blocks,
-                    None,
-                )
+                let height = newest.map(|block| block.number().saturating_add(1));
+                (height, blocks, None)
             }
         };
         let height = height.map_err(|error| match error {

@@ -29,21 +29,12 @@ impl Metrics {
     /// Notes the newest plan.
     pub fn update(&self, desired: &Desired, observed: &Observed, plan: &Plan) {
         let mut lags = Vec::new();
-        for node in desired
-            .nodes
-            .iter()
-            .filter(|node| desired.manages(&node.org))
-        {
+        for node in desired.managed_nodes() {
             for (name, channel) in &observed.channels {
-                let lag = observed
-                    .ledger(node, name)
-                    .map(|ledger| channel.height.saturating_sub(ledger.height));
-                lags.extend(lag.map(|lag| {
-                    (
-                        format!(r#"{{channel="{name}",member="{}"}}"#, node.key),
-                        lag,
-                    )
-                }));
+                if let Some(ledger) = observed.ledger(node, name) {
+                    let labels = format!(r#"{{channel="{name}",member="{}"}}"#, node.key);
+                    lags.push((labels, channel.height.saturating_sub(ledger.height)));
+                }
             }
         }
         let pending = plan.steps.iter().filter(|step| step.effect != Effect::None);
@@ -115,8 +106,10 @@ impl Metrics {
             ("/healthz", _) => (Code::OK, String::new()),
             _ => (Code::NOT_FOUND, String::new()),
         };
-        let response = http::Response::builder().status(code);
-        let response = response.header("content-type", "text/plain; version=0.0.4");
-        response.body(text).unwrap_or_default()
+        http::Response::builder()
+            .status(code)
+            .header("content-type", "text/plain; version=0.0.4")
+            .body(text)
+            .unwrap_or_default()
     }
 }

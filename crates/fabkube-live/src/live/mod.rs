@@ -36,10 +36,10 @@ use crate::reconcile::action::Step;
 use crate::reconcile::record::Record;
 use fabkube_generate::channel::Wanted;
 use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
-use fabkube_generate::desired::{Desired, Payload};
-use fabkube_generate::desired::{Key, Node, Org, Security};
-use fabkube_model::network::{Listener, addresses};
-use fabric_client::{Endpoint, Error, Orderer, Peer, Result, Tls};
+use fabkube_generate::desired::{Desired, Key, Node, Org, Payload, Security};
+use fabkube_model::network::{Listener, Role, addresses};
+use fabric_client::{Blocks, Endpoint, Error, Orderer, Peer, Position, Result, Tls};
+use fabric_proto::configtx::Config;
 use futures_util::future::LocalBoxFuture;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, btree_map};
@@ -175,12 +175,8 @@ impl Live {
     }
 
     fn session<T>(&self, node: &Node, with: impl FnOnce(&mut Session) -> T) -> T {
-        with(
-            self.sessions
-                .borrow_mut()
-                .entry(node.key.clone())
-                .or_default(),
-        )
+        let mut sessions = self.sessions.borrow_mut();
+        with(sessions.entry(node.key.clone()).or_default())
     }
 
     /// A peer as its administrator, on one connection for all calls.
@@ -194,20 +190,34 @@ impl Live {
 
     /// The same for an orderer. An agent calls those of its partners as a member of `channel`.
     fn own_orderer(&self, node: &Node, channel: &str) -> Result<Orderer> {
-        let mut own = self
-            .desired
-            .nodes
-            .iter()
-            .filter(|other| self.desired.manages(&other.org));
         let is_partner = self.desired.is_partner(&node.key.namespace);
-        let caller =
-            own.find(|other| is_partner && other.channels.iter().any(|name| name == channel));
+        let caller = self
+            .desired
+            .managed_nodes()
+            .find(|other| is_partner && other.channels.iter().any(|name| name == channel));
         let org = &caller.unwrap_or(node).org;
         let admin = self.admin(org).map_err(Error::Credentials)?;
         self.session(node, |session| match session.orderers.entry(org.clone()) {
             btree_map::Entry::Occupied(known) => Ok(known.get().clone()),
             btree_map::Entry::Vacant(new) => Ok(new.insert(self.orderer(node, admin)?).clone()),
         })
+    }
+
+    /// A node's blocks of a channel, as an administrator reads them.
+    fn blocks(&self, node: &Node, channel: &str) -> Result<Blocks> {
+        match node.role {
+            Role::Peer => Ok(self.own_peer(node)?.blocks(channel)),
+            Role::Orderer => Ok(self.own_orderer(node, channel)?.blocks(channel)),
+        }
+    }
+
+    /// The newest configuration that a node has of a channel.
+    async fn config(&self, node: &Node, channel: &str) -> Result<Config> {
+        if node.role == Role::Peer {
+            return self.own_peer(node)?.config(channel).await;
+        }
+        let block = self.blocks(node, channel)?.get(Position::Config).await?;
+        Ok(block.config()?)
     }
 
     fn org(&self, name: &str) -> std::result::Result<(&Org, &Wallet), String> {
@@ -230,17 +240,13 @@ impl Live {
     }
 
     fn peer(&self, node: &Node, user: &Arc<Credentials>) -> Result<Peer> {
-        Ok(Peer::new(
-            self.endpoint(node, Listener::Grpc, Some(user))?,
-            user.clone(),
-        ))
+        let endpoint = self.endpoint(node, Listener::Grpc, Some(user))?;
+        Ok(Peer::new(endpoint, user.clone()))
     }
 
     fn orderer(&self, node: &Node, user: &Arc<Credentials>) -> Result<Orderer> {
-        Ok(Orderer::new(
-            self.endpoint(node, Listener::Grpc, Some(user))?,
-            user.clone(),
-        ))
+        let endpoint = self.endpoint(node, Listener::Grpc, Some(user))?;
+        Ok(Orderer::new(endpoint, user.clone()))
     }
 
     /// Fails with [`Error::Unsupported`] if the node does not have this listener.
@@ -275,4 +281,12 @@ impl Live {
             timeout: REQUEST_DEADLINE,
         })
     }
+}
+
+/// Whether a question to a node has got no answer at all.
+fn is_unanswered(error: &Error) -> bool {
+    matches!(
+        error,
+        Error::NoRoute(_) | Error::Connection(_) | Error::Timeout(_)
+    )
 }

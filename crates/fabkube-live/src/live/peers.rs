@@ -87,7 +87,8 @@ impl Source for Peers {
     }
 
     async fn block(&self, number: u64) -> Result<Option<Block>, Failure> {
-        let (channel, position) = (&self.caller.channel, Position::Number(number));
+        let channel = &self.caller.channel;
+        let position = Position::Number(number);
         self.find(number, async |peer| {
             peer.blocks(channel).get(position).await
         })

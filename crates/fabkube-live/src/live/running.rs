@@ -51,10 +51,14 @@ impl<'a, O: Outside> Running<'a, O> {
     }
 
     /// Starts the steps that do not run yet, unless they would disturb one of an earlier round.
-    pub fn start<'s>(&mut self, ready: impl Iterator<Item = &'s Step>, observed: Rc<Observed>) {
-        let is_free = |step: &&Step| !self.steps.values().any(|other| disturbs(step, other));
-        for step in ready.filter(is_free).cloned().collect::<Vec<_>>() {
-            let (id, kind) = (step.id(), step.action.kind());
+    pub fn start<'s>(&mut self, ready: impl Iterator<Item = &'s Step>, observed: &Rc<Observed>) {
+        let free: Vec<_> = ready
+            .filter(|step| !self.steps.values().any(|other| disturbs(step, other)))
+            .cloned()
+            .collect();
+        for step in free {
+            let id = step.id();
+            let kind = step.action.kind();
             if self.steps.contains_key(&id) {
                 continue;
             }
@@ -65,7 +69,9 @@ impl<'a, O: Outside> Running<'a, O> {
             } else {
                 &self.quick_slots
             };
-            let (outside, observed, slots) = (self.outside, observed.clone(), slots.clone());
+            let outside = self.outside;
+            let observed = observed.clone();
+            let slots = slots.clone();
             self.tasks.push(Box::pin(async move {
                 let _slot = slots.acquire().await;
                 let begun = Instant::now();
@@ -116,8 +122,9 @@ impl<'a, O: Outside> Running<'a, O> {
 /// Whether a step has to wait until a slow one has ended. A peer makes or imports one snapshot at a
 /// time.
 fn disturbs(step: &Step, slow: &Step) -> bool {
-    let needed = slow.action.nodes();
-    let shares_node = || step.action.nodes().iter().any(|node| needed.contains(node));
     let kind = step.action.kind();
-    (kind == Kind::Restart || kind == Kind::Snapshot && slow.action.kind() == kind) && shares_node()
+    let is_exclusive =
+        kind == Kind::Restart || kind == Kind::Snapshot && slow.action.kind() == kind;
+    let needed = slow.action.nodes();
+    is_exclusive && step.action.nodes().iter().any(|node| needed.contains(node))
 }

@@ -83,7 +83,9 @@ impl Caller {
                     error: Error::NoEndorsers(_),
                     ..
                 }) if Instant::now() < until => {
-                    waiting.take().map(note);
+                    if let Some(text) = waiting.take() {
+                        note(text);
+                    }
                     tokio::time::sleep(POLL_PERIOD).await;
                 }
                 endorsed => break endorsed?,
@@ -114,10 +116,10 @@ impl Caller {
 
     /// The org's peer with the highest ledger, on a new connection.
     pub(super) async fn gateway(&self, timeout: Duration) -> Result<Gateway<'_>, Failure> {
-        let Source {
-            node, height, peer, ..
-        } = self.source(None).await?;
-        let peer = peer
+        let source = self.source(None).await?;
+        let Source { node, height, .. } = source;
+        let peer = source
+            .peer
             .ok_or_else(|| at(node)(Error::Unsupported("orderers run no chaincodes".to_owned())))?;
         Ok(Gateway {
             node,
@@ -134,7 +136,8 @@ impl Caller {
         transaction: &Transaction,
         until: Instant,
     ) -> Result<Commit, Failure> {
-        let (first, timeout) = (gateway.height, gateway.timeout);
+        let first = gateway.height;
+        let timeout = gateway.timeout;
         loop {
             let left = until.saturating_duration_since(Instant::now());
             let peer = gateway
@@ -169,32 +172,19 @@ impl Caller {
         invocation: &Invocation,
         proposal: &Proposal,
     ) -> Result<Transaction, Failure> {
-        let layouts = gateway
-            .peer
-            .endorsers(&self.channel, &invocation.chaincode)
-            .await;
-        let mut layouts = match layouts {
+        let Gateway { node, peer, .. } = gateway;
+        let mut layouts = match peer.endorsers(&self.channel, &invocation.chaincode).await {
             Ok(layouts) => layouts,
             Err(error) => {
                 // Discovery gives the same error for an unknown chaincode; the peer knows better.
-                gateway
-                    .peer
-                    .endorse(proposal)
-                    .await
-                    .map_err(at(gateway.node))?;
-                return Err(at(gateway.node)(error));
+                peer.endorse(proposal).await.map_err(at(node))?;
+                return Err(at(node)(error));
             }
         };
         // Transient data reaches as few other orgs as possible.
-        let others = |layout: &Vec<EndorserGroup>| {
-            layout
-                .iter()
-                .filter(|group| !has_org(group, gateway.node))
-                .count()
-        };
-        layouts.sort_by_key(others);
+        layouts.sort_by_key(|layout| count_other_orgs(layout, node));
         if !invocation.transient.is_empty() {
-            if layouts.len() > 1 && others(&layouts[0]) > 0 {
+            if layouts.len() > 1 && count_other_orgs(&layouts[0], node) > 0 {
                 let reason = "the policy lets several other organizations endorse, and only the \
                               gateway of Fabric 2.4 or later knows which may see the transient \
                               data";
@@ -206,15 +196,10 @@ impl Caller {
         let mut endorsed = Ok(Vec::new());
         for layout in &layouts {
             endorsed = self.endorse_layout(gateway, layout, proposal).await;
-            if matches!(
-                endorsed,
-                Ok(_)
-                    | Err(Failure {
-                        error: Error::Chaincode(_),
-                        ..
-                    })
-            ) {
-                break;
+            // Other endorsers would get the same error from the chaincode.
+            match &endorsed {
+                Err(failure) if !matches!(failure.error, Error::Chaincode(_)) => {}
+                _ => break,
             }
         }
         proposal
@@ -239,12 +224,8 @@ impl Caller {
                           through the gateway of Fabric 2.4 or later";
             let mut failure = at(gateway.node)(Error::Unsupported(reason.to_owned()));
             loop {
-                let node = unused.remove(
-                    unused
-                        .iter()
-                        .position(|node| has_org(group, node))
-                        .ok_or(failure)?,
-                );
+                let next = unused.iter().position(|node| has_org(group, node));
+                let node = unused.remove(next.ok_or(failure)?);
                 let peer = self.live.peer(node, &self.user).map_err(at(node))?;
                 match peer.with_timeout(gateway.timeout).endorse(proposal).await {
                     Ok(answer) => break answers.push(answer),
@@ -271,7 +252,7 @@ impl Caller {
                         .map_err(at(node));
                 }
                 Ok(false) => {
-                    failure = at(node)(Error::Refused("it cannot order blocks now".to_owned()))
+                    failure = at(node)(Error::Refused("it cannot order blocks now".to_owned()));
                 }
                 Err(error) => failure = at(node)(Error::Refused(error.to_string())),
             }
@@ -281,10 +262,17 @@ impl Caller {
 
     /// The project's nodes in the channel.
     pub(super) fn nodes(&self, role: Role) -> Vec<&Node> {
-        (self.live.desired.nodes.iter())
+        self.live
+            .desired
+            .nodes
+            .iter()
             .filter(|node| node.role == role && node.channels.contains(&self.channel))
             .collect()
     }
+}
+
+fn count_other_orgs(layout: &[EndorserGroup], own: &Node) -> usize {
+    layout.iter().filter(|group| !has_org(group, own)).count()
 }
 
 fn has_org(group: &EndorserGroup, node: &Node) -> bool {

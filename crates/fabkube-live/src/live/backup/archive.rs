@@ -37,7 +37,18 @@ fn path(index: &Index, folder: &str, number: usize) -> String {
     format!("{}/{folder}/{number:06}.gz.age", index.name)
 }
 
-fn internal(error: impl ToString) -> Error {
+/// Checks, decrypts and decompresses the file of a part into `raw`. `None` if it is damaged.
+fn unpack(file: &[u8], part: &Part, key: &BackupKey, mut raw: Vec<u8>) -> Option<Vec<u8>> {
+    if hex::encode(Sha256::digest(file)) != part.sha256 {
+        return None;
+    }
+    let compressed = key.decrypt(file).ok()?;
+    let mut decoder = GzDecoder::new(compressed).take(PART as u64 + 1);
+    decoder.read_to_end(&mut raw).ok()?;
+    (raw.len() as u64 == part.size).then_some(raw)
+}
+
+fn internal(error: impl std::fmt::Display) -> Error {
     Error::Store(error.to_string())
 }
 
@@ -89,7 +100,8 @@ impl Store {
         report: Report<'_>,
     ) -> Result<Vec<Part>, Error> {
         let writes = parts.enumerate().map(|(number, raw)| async move {
-            let (raw, key) = (raw?, self.required_key()?.clone());
+            let raw = raw?;
+            let key = self.required_key()?.clone();
             let size = raw.len() as u64;
             let mut encoder = GzEncoder::new(buffer(), Compression::fast());
             let compress = move |raw: &[u8]| encoder.write_all(raw).and_then(|()| encoder.finish());
@@ -114,34 +126,28 @@ impl Store {
         index: &'a Index,
         volume: &'a Volume,
     ) -> impl Stream<Item = Result<Vec<u8>, Error>> {
-        let reads = volume
-            .parts
-            .iter()
-            .enumerate()
-            .map(move |(number, part)| async move {
-                let path = path(index, &volume.folder, number);
-                let damaged = |reason| {
-                    Index::unusable(&index.name, &format!("is damaged: `{path}` {reason}"))
-                };
-                let file = self
-                    .get(&path)
-                    .await?
-                    .ok_or_else(|| damaged("is missing"))?;
-                let part = part.clone();
-                let key = self.required_key()?.clone();
-                let mut raw = buffer();
-                let unpack = move |file: &[u8]| {
-                    (hex::encode(Sha256::digest(file)) == part.sha256).then_some(())?;
-                    GzDecoder::new(key.decrypt(file).ok()?)
-                        .take(PART as u64 + 1)
-                        .read_to_end(&mut raw)
-                        .ok()?;
-                    (raw.len() as u64 == part.size).then_some(raw)
-                };
-                let raw = in_worker(file, unpack).await?;
-                Ok(raw.ok_or_else(|| damaged("has a wrong checksum"))?)
-            });
-        stream::iter(reads).buffered(AT_ONCE)
+        stream::iter(0..volume.parts.len())
+            .map(|number| self.read_part(index, volume, number))
+            .buffered(AT_ONCE)
+    }
+
+    async fn read_part(
+        &self,
+        index: &Index,
+        volume: &Volume,
+        number: usize,
+    ) -> Result<Vec<u8>, Error> {
+        let path = path(index, &volume.folder, number);
+        let damaged =
+            |reason| Index::unusable(&index.name, &format!("is damaged: `{path}` {reason}"));
+        let Some(file) = self.get(&path).await? else {
+            return Err(damaged("is missing").into());
+        };
+        let part = volume.parts[number].clone();
+        let key = self.required_key()?.clone();
+        let output = buffer();
+        let raw = in_worker(file, move |file| unpack(file, &part, &key, output)).await?;
+        Ok(raw.ok_or_else(|| damaged("has a wrong checksum"))?)
     }
 
     /// Reads all parts of a backup.
@@ -179,20 +185,18 @@ impl Store {
     /// Deletes the backups whose names begin with `prefix`, except the newest complete ones.
     /// Returns their names. It needs the Lease, because a running backup is incomplete too.
     pub async fn prune(&self, prefix: &str, keep: usize) -> Result<Vec<String>, Error> {
-        let all = self
-            .list()
-            .await?
-            .into_iter()
-            .filter(|(name, _)| name.starts_with(prefix));
-        let (mut kept, mut deleted) = (0, Vec::new());
-        for (name, file) in all.rev() {
-            let index = file.ok();
-            let index = index.filter(|file| file.authenticate(&name, self.key.as_ref()).is_ok());
-            let path = format!("{name}/{INDEX}");
-            // Another version of fabkube may be able to read it.
-            let is_unknown = index.is_none() && self.get(&path).await?.is_some();
-            kept += usize::from(index.is_some());
-            if is_unknown || index.is_some() && kept <= keep {
+        let mut all = self.list().await?;
+        all.retain(|(name, _)| name.starts_with(prefix));
+        let mut kept = 0;
+        let mut deleted = Vec::new();
+        for (name, file) in all.into_iter().rev() {
+            if file.is_ok_and(|file| file.authenticate(&name, self.key.as_ref()).is_ok()) {
+                kept += 1;
+                if kept <= keep {
+                    continue;
+                }
+            } else if self.get(&format!("{name}/{INDEX}")).await?.is_some() {
+                // Another version of fabkube may be able to read it.
                 continue;
             }
             self.remove(&name).await?;
@@ -258,7 +262,8 @@ mod tests {
     #[tokio::test]
     async fn index_needs_the_hmac_key_and_its_own_name() {
         let dir = tempfile::tempdir().unwrap();
-        let (store, mut forger) = (store(&dir), store(&dir));
+        let mut forger = store(&dir);
+        let store = store(&dir);
         let refusal = async |name| store.index(name).await.unwrap_err().to_string();
 
         save(&forger, "other").await.unwrap();

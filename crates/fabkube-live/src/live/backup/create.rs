@@ -47,7 +47,8 @@ impl<'a> Run<'a> {
     }
 
     async fn save(&self, name: &str, run: &str) -> Result<Index, Error> {
-        let (cluster, desired) = (&self.live.cluster, &self.live.desired);
+        let cluster = &self.live.cluster;
+        let desired = &self.live.desired;
         self.live.check_no_restore().await?;
         // A killed run may have left one stopped.
         for set in desired.stateful_sets() {
@@ -61,13 +62,9 @@ impl<'a> Run<'a> {
             let problem = Problem::new(Code::FK0767, format!("the backup `{name}` already exists"));
             return Err(problem.help("use another name").into());
         }
-        // No node stops for a store that takes no files.
-        self.store
-            .put(
-                &format!("{name}/{run}/network"),
-                desired.name.clone().into_bytes(),
-            )
-            .await?;
+        // Find out whether the store accepts files before any node stops.
+        let trial = format!("{name}/{run}/network");
+        self.store.put(&trial, desired.name.clone().into()).await?;
 
         let mut index = Index::new(name, desired, OffsetDateTime::now_utc().unix_timestamp());
         index.records = self.live.inventory().await?.records.into_values().collect();
@@ -96,10 +93,12 @@ impl<'a> Run<'a> {
     }
 
     async fn wait_to_stop(&self, before: &Observed) -> Result<Observed, Error> {
-        let check = |observed: &Observed| {
-            backup::wait_to_stop(&self.live.desired, observed, before).map_or(Ok(()), Err)
-        };
-        Ok(self.wait(check).await?.1)
+        Ok(self
+            .wait(|observed: &Observed| {
+                backup::wait_to_stop(&self.live.desired, observed, before).map_or(Ok(()), Err)
+            })
+            .await?
+            .1)
     }
 
     async fn copy(&self, sets: &[&'a Workload], run: &str, index: &mut Index) -> Result<(), Error> {
@@ -143,10 +142,9 @@ impl<'a> Run<'a> {
         folder: &str,
     ) -> Result<Vec<Part>, Error> {
         let cluster = &self.live.cluster;
-        let size = cluster
-            .exec(script(pod, "du -sk /volume 2>/dev/null || true", &[]))
-            .await;
-        let size = size
+        let size = self
+            .exec(pod, "du -sk /volume 2>/dev/null || true", &[])
+            .await
             .ok()
             .and_then(|output| output.split_whitespace().next()?.parse::<u64>().ok());
         self.report.begin(
@@ -170,9 +168,9 @@ impl<'a> Run<'a> {
             .await?;
         output.finish().await?;
         // Busy machines can lose the end of a stream, and still report success.
-        match has_end.get() {
-            true => Ok(parts),
-            false => Err(cluster::Error::Disconnected(pod.clone()).into()),
+        if !has_end.get() {
+            return Err(cluster::Error::Disconnected(pod.clone()).into());
         }
+        Ok(parts)
     }
 }

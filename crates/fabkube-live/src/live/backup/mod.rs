@@ -78,21 +78,18 @@ pub struct Run<'a> {
 }
 
 async fn stateful_set(cluster: &Cluster, key: &Key) -> Result<StatefulSet, Error> {
-    cluster
-        .stateful_set(key)
-        .await
-        .map_err(|error| match error {
-            cluster::Error::NotFound(_) => {
-                let message = format!(
-                    "`{key}` is not deployed in the namespace `{}`",
-                    key.namespace
-                );
-                let help = "start the nodes first, without joining them to channels: `fabkube \
-                            render | kubectl apply -f -`, or install your chart or overlay";
-                Problem::new(Code::FK0767, message).help(help).into()
-            }
-            error => error.into(),
-        })
+    match cluster.stateful_set(key).await {
+        Err(cluster::Error::NotFound(_)) => {
+            let message = format!(
+                "`{key}` is not deployed in the namespace `{}`",
+                key.namespace
+            );
+            let help = "start the nodes first, without joining them to channels: `fabkube \
+                        render | kubectl apply -f -`, or install your chart or overlay";
+            Err(Problem::new(Code::FK0767, message).help(help).into())
+        }
+        found => Ok(found?),
+    }
 }
 
 impl<'a> Run<'a> {
@@ -112,13 +109,14 @@ impl<'a> Run<'a> {
         &self,
         work: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Error> {
-        let (live, namespaces) = (self.live, self.live.desired.managed_namespaces());
+        let live = self.live;
+        let namespaces = self.live.desired.managed_namespaces();
         let claims = self.claims().await?;
         live.own_objects().await??;
 
         let on_wait = |holder: &str| {
             self.report
-                .note(&format!("waiting for another run of fabkube ({holder})"))
+                .note(&format!("waiting for another run of fabkube ({holder})"));
         };
         let work = async {
             live.cluster
@@ -150,15 +148,15 @@ impl<'a> Run<'a> {
         let mut claims = BTreeSet::new();
         for wanted in self.live.desired.stateful_sets() {
             let set = &stateful_set(&self.live.cluster, &wanted.key).await?;
-            let of_pod = |ordinal| set.volumes().map(move |volume| set.claim(volume, ordinal));
-            claims.extend((0..wanted.stateful_pods).flat_map(of_pod));
+            claims.extend(set.claims(wanted.stateful_pods));
         }
         Ok(claims)
     }
 
     /// Stops all pods of some StatefulSets, and returns these as they are then.
     async fn stop(&self, sets: &[&'a Workload]) -> Result<Vec<StatefulSet>, Error> {
-        let (cluster, mut found) = (&self.live.cluster, Vec::new());
+        let cluster = &self.live.cluster;
+        let mut found = Vec::new();
         // With this marker, the next holder of the Lease starts them if this run dies.
         let mut markers = BTreeMap::<_, BTreeMap<_, _>>::new();
         for set in sets {
@@ -193,19 +191,20 @@ impl<'a> Run<'a> {
     /// A copy is worthless if its pod has run meanwhile.
     async fn check_untouched(&self, set: &StatefulSet) -> Result<(), Error> {
         let now = self.live.cluster.stateful_set(&set.key).await?;
-        match now.revision() == set.revision() && now.replicas() == 0 {
-            true => Ok(()),
-            false => Err(Error::Failed(format!(
+        if now.revision() != set.revision() || now.replicas() > 0 {
+            return Err(Error::Failed(format!(
                 "somebody else has changed or started `{}` meanwhile; pause Argo CD or Flux, or \
-                 let them ignore `spec.replicas`",
+             let them ignore `spec.replicas`",
                 set.key
-            ))),
+            )));
         }
+        Ok(())
     }
 
     /// Starts what [`Self::stop`] has stopped. One failure does not keep the others stopped.
     async fn start(&self) -> Result<(), Error> {
-        let (stopped, mut result) = (self.stopped.borrow().clone(), Ok(()));
+        let stopped = self.stopped.borrow().clone();
+        let mut result = Ok(());
         for set in stopped {
             match self.live.cluster.scale(&set.key, set.stateful_pods).await {
                 Ok(()) => self
@@ -223,13 +222,9 @@ impl<'a> Run<'a> {
         if self.stopped.borrow().is_empty() {
             return;
         }
-        let start = async || {
-            self.live.check_no_restore().await?;
-            self.start().await
-        };
         let attempts = async {
             let backoff = Backoff::new(TIME_TO_RECOVER);
-            while self.exclusively(start()).await.is_err() {
+            while self.exclusively(Box::pin(self.resume())).await.is_err() {
                 backoff.pause().await;
             }
         };
@@ -240,6 +235,12 @@ impl<'a> Run<'a> {
         }
     }
 
+    /// The same as [`Self::start`], unless a restore is unfinished.
+    async fn resume(&self) -> Result<(), Error> {
+        self.live.check_no_restore().await?;
+        self.start().await
+    }
+
     /// Runs `work` with a helper pod that has a volume of a stopped pod at `/volume`.
     async fn with_volume<T>(
         &self,
@@ -248,7 +249,8 @@ impl<'a> Run<'a> {
         ordinal: usize,
         work: impl AsyncFnOnce(&Key) -> Result<T, Error>,
     ) -> Result<T, Error> {
-        let (cluster, claim) = (&self.live.cluster, set.claim(name, ordinal).name);
+        let cluster = &self.live.cluster;
+        let claim = set.claim(name, ordinal).name;
         let pod = cluster
             .mount(set, name, &claim, self.timeout, HELPER_IDLE_LIMIT)
             .await?;
@@ -257,17 +259,19 @@ impl<'a> Run<'a> {
         result
     }
 
+    /// The output of a short script in a helper.
+    async fn exec(&self, pod: &Key, text: &'static str, args: &[&str]) -> Result<String, Error> {
+        let script = store::script(pod, text, args);
+        Ok(self.live.cluster.exec(script).await?)
+    }
+
     /// Makes a peer empty its external CouchDB at its next start. `pod` has its volume `data`.
     async fn discard_external_state(&self, peer: &Key, pod: &Key) -> Result<(), Error> {
-        let mut nodes = self.live.desired.nodes.iter();
-        if nodes.any(|node| node.key == *peer && node.couchdb == Some(CouchDb::External)) {
-            let Paths {
-                rebuild, peer_data, ..
-            } = Paths::STANDARD;
-            let marker = [rebuild.trim_start_matches(peer_data)];
-            self.live
-                .cluster
-                .exec(store::script(pod, r#"touch "/volume$1"; sync"#, &marker))
+        let node = self.live.desired.node(peer);
+        if node.is_some_and(|node| node.couchdb == Some(CouchDb::External)) {
+            let paths = Paths::STANDARD;
+            let marker = [paths.rebuild.trim_start_matches(paths.peer_data)];
+            self.exec(pod, r#"touch "/volume$1"; sync"#, &marker)
                 .await?;
         }
         Ok(())
@@ -278,7 +282,8 @@ impl<'a> Run<'a> {
         &self,
         check: impl Fn(&Observed) -> Result<T, String>,
     ) -> Result<(T, Observed), Error> {
-        let (backoff, mut is_told) = (Backoff::new(self.timeout), false);
+        let backoff = Backoff::new(self.timeout);
+        let mut is_reported = false;
         loop {
             let observed = self.live.observe(&BTreeMap::new()).await?;
             let reason = match check(&observed) {
@@ -291,7 +296,8 @@ impl<'a> Run<'a> {
                     self.timeout
                 )));
             }
-            if backoff.elapsed() > RETRY_LIMIT && !std::mem::replace(&mut is_told, true) {
+            if backoff.elapsed() > RETRY_LIMIT && !is_reported {
+                is_reported = true;
                 self.report.note(&format!("waiting: {reason}"));
             }
         }

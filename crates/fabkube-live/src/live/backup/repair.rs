@@ -67,7 +67,7 @@ fn chains(role: Role) -> &'static str {
     }
 }
 
-impl<'a> Run<'a> {
+impl Run<'_> {
     /// Stops the nodes of a cure, changes their volumes, and starts them again, also after a
     /// failure. `all` are the cures that the user has accepted with it. `stop` interrupts it.
     pub async fn cure(
@@ -77,26 +77,26 @@ impl<'a> Run<'a> {
         journal: &Journal,
         stop: impl Future,
     ) -> Result<Cured, Error> {
-        let (live, nodes) = (self.live, cure.nodes());
+        let live = self.live;
+        let nodes = cure.nodes();
         let work = async {
             live.check_no_restore().await?;
             journal.begin(live).await;
             let workloads = nodes
                 .iter()
-                .flat_map(|node| live.desired.stateful_sets().find(|set| set.key == node.key));
+                .filter_map(|node| live.desired.stateful_sets().find(|set| set.key == node.key));
             let sets = self.stop(&workloads.collect::<Vec<_>>()).await?;
             let Some((first, others)) = sets.split_first() else {
                 return Ok(Cured::Yes);
             };
-            let cured = match cure {
-                Cure::Rebuild(node) => self.rebuild(node, first).await?,
-                Cure::Empty(node) => self.empty(node, first, all).await.map(|()| Cured::Yes)?,
-                Cure::Rescue(rescue) => self
-                    .rescue(rescue, first, others)
-                    .await
-                    .map(|()| Cured::Yes)?,
-            };
-            self.start().await.map(|()| cured)
+            let mut cured = Cured::Yes;
+            match cure {
+                Cure::Rebuild(node) => cured = self.rebuild(node, first).await?,
+                Cure::Empty(node) => self.empty(node, first, all).await?,
+                Cure::Rescue(rescue) => self.rescue(rescue, first, others).await?,
+            }
+            self.start().await?;
+            Ok(cured)
         };
         let result = self.until(stop, self.exclusively(Box::pin(work))).await;
         self.recover().await;
@@ -104,37 +104,26 @@ impl<'a> Run<'a> {
     }
 
     async fn rebuild(&self, node: &Node, set: &StatefulSet) -> Result<Cured, Error> {
-        let rebuild = async |pod: &Key| {
+        self.with_volume(set, "data", 0, async |pod: &Key| {
             if node.role == Role::Orderer {
-                return self
-                    .discard(set, pod, &[ORDERER_INDEX])
-                    .await
-                    .map(|()| Cured::Yes);
+                self.discard(set, pod, &[ORDERER_INDEX]).await?;
+                return Ok(Cured::Yes);
             }
             let list = r#"ls "/volume/$1"/*/bootstrappingSnapshot.info 2>/dev/null || true"#;
-            let snapshots = self
-                .live
-                .cluster
-                .exec(script(pod, list, &[chains(node.role)]))
-                .await?;
+            let snapshots = self.exec(pod, list, &[chains(node.role)]).await?;
             if !snapshots.is_empty() {
                 return Ok(Cured::LacksBlocks);
             }
-            self.discard_state(set, pod, &PEER_DATABASES)
-                .await
-                .map(|()| Cured::Yes)
-        };
-        self.with_volume(set, "data", 0, rebuild).await
+            self.discard_state(set, pod, &PEER_DATABASES).await?;
+            Ok(Cured::Yes)
+        })
+        .await
     }
 
     async fn empty(&self, node: &Node, set: &StatefulSet, all: &[Cure<'_>]) -> Result<(), Error> {
-        let empty = async |pod: &Key| {
+        self.with_volume(set, "data", 0, async |pod: &Key| {
             let list = r#"ls "/volume/$1" 2>/dev/null || true"#;
-            let channels = self
-                .live
-                .cluster
-                .exec(script(pod, list, &[chains(node.role)]))
-                .await?;
+            let channels = self.exec(pod, list, &[chains(node.role)]).await?;
             for channel in channels.lines() {
                 if let Some((number, header)) = self.last_block(pod, node.role, channel).await?
                     && !self.is_kept(channel, number, &header, all).await
@@ -146,30 +135,22 @@ impl<'a> Run<'a> {
                 Role::Peer => self.discard_state(set, pod, &PEER_LEDGERS).await,
                 Role::Orderer => self.discard(set, pod, &[]).await,
             }
-        };
-        self.with_volume(set, "data", 0, empty).await
+        })
+        .await
     }
 
     /// Whether an orderer that is not emptied has a block. Nodes fetch blocks only from orderers.
     async fn is_kept(&self, channel: &str, number: u64, header: &[u8], all: &[Cure<'_>]) -> bool {
         let desired = &self.live.desired;
-        let is_emptied = |node: &Node| {
-            all.iter()
-                .any(|cure| matches!(cure, Cure::Empty(other) if other.key == node.key))
-        };
-        let orderers = desired
-            .nodes
-            .iter()
-            .filter(|node| node.role == Role::Orderer && !is_emptied(node));
-        for orderer in orderers {
-            let hashes = async {
-                self.live
-                    .own_orderer(orderer, channel)?
-                    .blocks(channel)
-                    .hashes(number)
-                    .await
-            };
-            if let Ok(hashes) = hashes.await {
+        for node in &desired.nodes {
+            let is_emptied = all
+                .iter()
+                .any(|cure| matches!(cure, Cure::Empty(other) if other.key == node.key));
+            if node.role == Role::Orderer
+                && !is_emptied
+                && let Ok(blocks) = self.live.blocks(node, channel)
+                && let Ok(hashes) = blocks.hashes(number).await
+            {
                 return header.is_empty() || hashes.header == header;
             }
         }
@@ -186,25 +167,21 @@ impl<'a> Run<'a> {
         survivor: &StatefulSet,
         others: &[StatefulSet],
     ) -> Result<(), Error> {
-        let (cluster, channel) = (&self.live.cluster, rescue.channel);
-        let [wal, snapshots, blocks, join] = [
-            format!("etcdraft/wal/{channel}"),
-            format!("etcdraft/snapshot/{channel}"),
-            format!("chains/{channel}"),
-            format!("pendingops/join/{channel}.join"),
-        ];
+        let cluster = &self.live.cluster;
+        let channel = rescue.channel;
+        let wal = format!("etcdraft/wal/{channel}");
+        let snapshots = format!("etcdraft/snapshot/{channel}");
+        let blocks = format!("chains/{channel}");
+        let join = format!("pendingops/join/{channel}.join");
         let logs = [&*wal, &snapshots];
         let copied = [if rescue.is_raft { &logs[..] } else { &[] }, &[&blocks]].concat();
         for set in others {
             let copy = async |from: &Key, to: &Key| {
                 let kept = self.last_block(from, Role::Orderer, channel).await?;
-                let own = self.last_block(to, Role::Orderer, channel).await?;
-                let is_kept = |own: &(u64, _)| {
-                    kept.as_ref()
-                        .is_some_and(|kept| own.0 < kept.0 || own == kept)
-                };
-                if let Some((number, _)) = own.filter(|own| !is_kept(own)) {
-                    return Err(last_copy(&set.key, channel, number));
+                if let Some(own) = self.last_block(to, Role::Orderer, channel).await?
+                    && !kept.is_some_and(|kept| own.0 < kept.0 || own == kept)
+                {
+                    return Err(last_copy(&set.key, channel, own.0));
                 }
                 self.report
                     .note(&format!("copying `{channel}` to {}", set.key));
@@ -214,13 +191,13 @@ impl<'a> Run<'a> {
                 self.check_untouched(survivor).await?;
                 self.discard(set, to, &[ORDERER_INDEX, &join, &blocks, &wal, &snapshots])
                     .await?;
-                Ok(cluster.exec(script(to, ACCEPT, &copied)).await.map(drop)?)
+                self.exec(to, ACCEPT, &copied).await.map(drop)
             };
-            let both = async |from: &Key| {
+            self.with_volume(survivor, "data", 0, async |from: &Key| {
                 self.with_volume(set, "data", 0, async |to| copy(from, to).await)
                     .await
-            };
-            self.with_volume(survivor, "data", 0, both).await?;
+            })
+            .await?;
         }
         if !rescue.is_raft {
             self.with_volume(survivor, "data", 0, async |pod| {
@@ -240,11 +217,8 @@ impl<'a> Run<'a> {
         channel: &str,
     ) -> Result<Option<(u64, Vec<u8>)>, Error> {
         let folder = [&*format!("{}/{channel}", chains(role))];
-        let mut output = self
-            .live
-            .cluster
-            .output_of(script(pod, LAST_FILES, &folder))
-            .await?;
+        let script = script(pod, LAST_FILES, &folder);
+        let mut output = self.live.cluster.output_of(script).await?;
         let mut files = Vec::new();
         while let part = output.read(super::archive::PART).await?
             && !part.is_empty()
@@ -277,13 +251,8 @@ impl<'a> Run<'a> {
     /// See [`DISCARD`].
     async fn discard(&self, set: &StatefulSet, pod: &Key, paths: &[&str]) -> Result<(), Error> {
         self.check_untouched(set).await?;
-        Ok(self
-            .live
-            .cluster
-            .output_of(script(pod, DISCARD, paths))
-            .await?
-            .finish()
-            .await?)
+        let script = script(pod, DISCARD, paths);
+        Ok(self.live.cluster.output_of(script).await?.finish().await?)
     }
 }
 

@@ -2,14 +2,14 @@
 
 use super::store::script;
 use super::{Error, Run};
-use crate::cluster::{self, Backoff, Manifests, Restore};
+use crate::cluster::{self, Backoff, Manifests, Restore, StatefulSet};
 use crate::live::{Journal, observe};
 use crate::reconcile::Observed;
 use crate::reconcile::backup::{self, Index, Target, Volume};
 use crate::reconcile::history::Outcome;
 use fabkube_generate::desired::Key;
 use fabkube_model::network::Role;
-use futures_util::TryStreamExt;
+use futures_util::StreamExt;
 use std::pin::pin;
 
 /// `$1` is the size of the archive, and the other arguments are channels whose logs are left out.
@@ -76,25 +76,15 @@ impl<'a> Run<'a> {
         }
 
         // Peers that start empty are not ready before they join their channels.
-        let waiting = |observed: &Observed| {
-            let runs = |key| {
-                observed
-                    .workloads
-                    .get(key)
-                    .is_some_and(|workload| workload.pods.iter().any(|pod| pod.is_running))
-            };
-            let stopped = targets
-                .iter()
-                .map(|target| &target.set.key)
-                .find(|key| !runs(key));
-            stopped.map_or(Ok(()), |key| Err(format!("{key}: the pod does not run")))
-        };
-        self.wait(waiting).await.map(drop)
+        self.wait(|observed| check_running(targets, observed))
+            .await
+            .map(drop)
     }
 
     /// An interrupted restore may have left any of its volumes half written.
     async fn check_covers(&self, restore: &Restore) -> Result<(), cluster::Error> {
-        let (cluster, desired) = (&self.live.cluster, &self.live.desired);
+        let cluster = &self.live.cluster;
+        let desired = &self.live.desired;
         let earlier = cluster
             .unfinished_restore(&desired.name, &desired.managed_namespaces())
             .await?;
@@ -102,11 +92,12 @@ impl<'a> Run<'a> {
             .workloads
             .iter()
             .filter(|workload| !restore.sets.contains(&workload.key));
-        let earlier =
-            earlier.filter(|earlier| left.any(|workload| earlier.sets.contains(&workload.key)));
-        earlier.map_or(Ok(()), |earlier| {
-            Err(cluster::Error::Restoring(earlier.backup))
-        })
+        if let Some(earlier) = earlier
+            && left.any(|workload| earlier.sets.contains(&workload.key))
+        {
+            return Err(cluster::Error::Restoring(earlier.backup));
+        }
+        Ok(())
     }
 
     async fn replace(
@@ -114,13 +105,9 @@ impl<'a> Run<'a> {
         restoration: &Restoration<'_, 'a>,
         restore: &Restore,
     ) -> Result<(), Error> {
-        let Restoration {
-            index,
-            targets,
-            manifests,
-            ..
-        } = *restoration;
-        let (cluster, desired) = (&self.live.cluster, &self.live.desired);
+        let Restoration { index, targets, .. } = *restoration;
+        let cluster = &self.live.cluster;
+        let desired = &self.live.desired;
         let namespaces = desired.managed_namespaces();
         self.create_claims(targets).await?;
 
@@ -132,37 +119,16 @@ impl<'a> Run<'a> {
         let workloads: Vec<_> = targets.iter().map(|target| target.set).collect();
         let sets = self.stop(&workloads).await?;
         for (target, set) in targets.iter().zip(&sets) {
-            for ordinal in 0..target.set.stateful_pods {
-                for name in set.volumes() {
-                    let (owner, claim) = (target.set.owner(ordinal), set.claim(name, ordinal).name);
-                    let volume = index
-                        .volumes
-                        .iter()
-                        .find(|volume| volume.owner == owner && volume.name == name);
-                    let verb = if volume.is_some() {
-                        "restoring"
-                    } else {
-                        "emptying"
-                    };
-                    let empty = Volume::default();
-                    let volume = volume.unwrap_or(&empty);
-                    self.report.begin(&format!("{verb} {claim}"), volume.size());
-
-                    let unpack = async |pod: &Key| {
-                        self.unpack(pod, index, volume, &target.without_logs)
-                            .await?;
-                        self.discard_external_state(&set.key, pod).await
-                    };
-                    self.with_volume(set, name, ordinal, unpack).await?;
-                }
-            }
+            self.replace_volumes(index, target, set).await?;
         }
         for set in &sets {
             self.check_untouched(set).await?;
         }
 
         for set in &workloads {
-            cluster.apply_stopped(manifests, &set.key).await?;
+            cluster
+                .apply_stopped(restoration.manifests, &set.key)
+                .await?;
         }
         // Their revisions have changed.
         self.stopped.take();
@@ -182,6 +148,38 @@ impl<'a> Run<'a> {
         self.start().await
     }
 
+    /// Gives each volume of a stopped StatefulSet its saved content, or empties it if it has none.
+    async fn replace_volumes(
+        &self,
+        index: &Index,
+        target: &Target<'a>,
+        set: &StatefulSet,
+    ) -> Result<(), Error> {
+        for ordinal in 0..target.set.stateful_pods {
+            let owner = target.set.owner(ordinal);
+            for name in set.volumes() {
+                let saved = index
+                    .volumes
+                    .iter()
+                    .find(|volume| volume.owner == owner && volume.name == name);
+                let (verb, volume) = match saved {
+                    Some(volume) => ("restoring", volume),
+                    None => ("emptying", &Volume::default()),
+                };
+                let claim = set.claim(name, ordinal);
+                self.report.begin(&format!("{verb} {claim}"), volume.size());
+
+                self.with_volume(set, name, ordinal, async |pod| {
+                    self.unpack(pod, index, volume, &target.without_logs)
+                        .await?;
+                    self.discard_external_state(&set.key, pod).await
+                })
+                .await?;
+            }
+        }
+        Ok(())
+    }
+
     /// Kubernetes creates claims only with their pod.
     async fn create_claims(&self, targets: &[Target<'a>]) -> Result<(), Error> {
         let cluster = &self.live.cluster;
@@ -190,11 +188,8 @@ impl<'a> Run<'a> {
             let backoff = Backoff::new(self.timeout);
             loop {
                 let found = cluster.claims(&set.key.namespace, &[]).await?;
-                let lacks = |ordinal| {
-                    set.volumes()
-                        .any(|volume| !found.contains_key(&set.claim(volume, ordinal)))
-                };
-                if !(0..target.set.stateful_pods).any(lacks) {
+                let mut needed = set.claims(target.set.stateful_pods);
+                if needed.all(|claim| found.contains_key(&claim)) {
                     break;
                 }
                 cluster.scale(&set.key, target.set.stateful_pods).await?;
@@ -218,15 +213,12 @@ impl<'a> Run<'a> {
     ) -> Result<(), Error> {
         let size = volume.size().to_string();
         let arguments = [&[&*size], without_logs].concat();
-        let mut input = self
-            .live
-            .cluster
-            .input_of(script(pod, UNPACK, &arguments))
-            .await?;
+        let script = script(pod, UNPACK, &arguments);
+        let mut input = self.live.cluster.input_of(script).await?;
         let mut parts = pin!(self.store.read_parts(index, volume));
-        // The problem would say that nothing was changed.
-        let failed = |error: Error| Error::Failed(error.to_string());
-        while let Some(part) = parts.try_next().await.map_err(failed)? {
+        while let Some(part) = parts.next().await {
+            // The help of a refusal would claim that nothing was changed.
+            let part = part.map_err(|error| Error::Failed(error.to_string()))?;
             if !input.write(&part).await {
                 break;
             }
@@ -237,7 +229,8 @@ impl<'a> Run<'a> {
 
     /// With newer records, the old channels would look like somebody else's changes.
     async fn restore_records(&self, index: &Index) -> Result<(), Error> {
-        let (cluster, desired) = (&self.live.cluster, &self.live.desired);
+        let cluster = &self.live.cluster;
+        let desired = &self.live.desired;
         for channel in self.live.inventory().await?.records.keys() {
             for namespace in desired.namespaces() {
                 cluster
@@ -250,4 +243,15 @@ impl<'a> Run<'a> {
         }
         Ok(())
     }
+}
+
+/// Fails with the first target whose pod does not run.
+fn check_running(targets: &[Target<'_>], observed: &Observed) -> Result<(), String> {
+    for Target { set, .. } in targets {
+        let workload = observed.workloads.get(&set.key);
+        if !workload.is_some_and(|workload| workload.pods.iter().any(|pod| pod.is_running)) {
+            return Err(format!("{}: the pod does not run", set.key));
+        }
+    }
+    Ok(())
 }

@@ -4,8 +4,7 @@ use super::Error;
 use super::archive::buffer;
 use crate::cluster::{Cluster, HELPER, Script};
 use fabkube_generate::crypto::BackupKey;
-use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::Key;
+use fabkube_generate::desired::{Desired, Key};
 use fabkube_model::fs;
 use fabkube_model::network::backup;
 use futures_util::{StreamExt, TryStreamExt};
@@ -41,7 +40,7 @@ enum Kind {
     Claim(Box<Cluster>, Key),
 }
 
-fn failed(error: impl ToString) -> Error {
+fn failed(error: impl std::fmt::Display) -> Error {
     // The query of a URL can contain a token.
     let text = error.to_string();
     let words = text.split(' ').map(|word| {
@@ -78,6 +77,38 @@ impl<'a> Location<'a> {
     }
 }
 
+/// The credentials of a store, by their key in a Secret.
+struct Secret(BTreeMap<String, Vec<u8>>);
+
+impl Secret {
+    /// `None` if the settings name no Secret, or if the environment has this `variable`.
+    async fn read(
+        cluster: &Result<Cluster, crate::cluster::Error>,
+        namespace: &str,
+        name: Option<&str>,
+        variable: &str,
+    ) -> Result<Option<Self>, Error> {
+        let name = match name {
+            Some(name) if env::var_os(variable).is_none() => name,
+            _ => return Ok(None),
+        };
+        let found = async { cluster.clone()?.secret(&Key::new(namespace, name)).await };
+        match found.await {
+            Ok(values) => Ok(Some(Self(values))),
+            Err(error) => Err(Error::Store(format!(
+                "cannot read the Secret `{namespace}/{name}`, and `{variable}` is not set: {error}"
+            ))),
+        }
+    }
+
+    fn value(&self, key: &str) -> Result<String, Error> {
+        match self.0.get(key) {
+            Some(value) => Ok(String::from_utf8_lossy(value).trim().to_owned()),
+            None => Err(Error::Store(format!("its Secret has no key `{key}`"))),
+        }
+    }
+}
+
 /// A node is stopped meanwhile, so a broken store must fail soon.
 fn retries() -> RetryConfig {
     RetryConfig {
@@ -109,86 +140,72 @@ impl Store {
         cluster: &Result<Cluster, crate::cluster::Error>,
     ) -> Result<Self, Error> {
         let namespace = desired.orgs.first().map_or("", |org| &org.secret.namespace);
-        let credentials = async |secret: &Option<String>, variable: &str| {
-            let Some(name) = secret.as_ref().filter(|_| env::var_os(variable).is_none()) else {
-                return Ok(None);
-            };
-            let found = async { cluster.clone()?.secret(&Key::new(namespace, name)).await };
-            let reason = |error| {
-                Error::Store(format!(
-                    "cannot read the Secret `{namespace}/{name}`, and `{variable}` is not set: \
-                     {error}"
-                ))
-            };
-            found.await.map(Some).map_err(reason)
-        };
-        let value = |secret: &BTreeMap<String, Vec<u8>>, key: &str| {
-            let value = secret
-                .get(key)
-                .ok_or_else(|| Error::Store(format!("its Secret has no key `{key}`")))?;
-            Ok::<_, Error>(String::from_utf8_lossy(value).trim().to_owned())
-        };
-
-        Ok(Self::new(Kind::Objects(match settings {
-            backup::Store::Folder { path } => return Self::folder(path),
+        match settings {
+            backup::Store::Folder { path } => Self::folder(path),
             backup::Store::Claim { name } => {
-                let cluster = cluster.clone()?;
-                let node = desired
-                    .nodes
-                    .iter()
-                    .find(|node| node.key.namespace == namespace);
-                let node = node.ok_or_else(|| {
-                    Error::Store(format!("the namespace `{namespace}` has no node"))
-                })?;
-                let set = super::stateful_set(&cluster, &node.key).await?;
-                let pod = cluster
-                    .mount(&set, "data", name, HELPER_LIMIT, HELPER_LIMIT)
-                    .await
-                    .map_err(failed)?;
-                return Ok(Self::new(Kind::Claim(cluster.into(), pod)));
+                Self::claim(cluster.clone()?, desired, &Key::new(namespace, name)).await
             }
             backup::Store::S3 {
                 url,
                 region,
                 secret,
             } => {
-                let at = Location::new(url);
-                let mut builder = AmazonS3Builder::from_env()
-                    .with_config(AmazonS3ConfigKey::S3Endpoint, at.origin)
-                    .with_bucket_name(at.bucket);
-                if let Some(secret) = credentials(secret, "AWS_ACCESS_KEY_ID").await? {
-                    builder = builder
-                        .with_access_key_id(value(&secret, "accessKeyId")?)
-                        .with_secret_access_key(value(&secret, "secretAccessKey")?);
-                }
-                let builder = builder
-                    .with_region(region)
-                    .with_retry(retries())
-                    .with_client_options(client_options());
-                Box::new(PrefixStore::new(
-                    builder.build().map_err(failed)?,
-                    at.folder,
-                ))
+                let variable = "AWS_ACCESS_KEY_ID";
+                let secret = Secret::read(cluster, namespace, secret.as_deref(), variable).await?;
+                Self::s3(&Location::new(url), region, secret)
             }
             backup::Store::Azure { url, secret } => {
-                let at = Location::new(url);
-                let account = at.origin.split(['/', '.', ':']).nth(3).unwrap_or_default();
-                let mut builder = MicrosoftAzureBuilder::from_env()
-                    .with_endpoint(at.origin.to_owned())
-                    .with_account(account);
-                if let Some(secret) = credentials(secret, "AZURE_STORAGE_SAS_KEY").await? {
-                    builder = builder.with_config(AzureConfigKey::SasKey, value(&secret, "sas")?);
-                }
-                let builder = builder
-                    .with_container_name(at.bucket)
-                    .with_retry(retries())
-                    .with_client_options(client_options());
-                Box::new(PrefixStore::new(
-                    builder.build().map_err(failed)?,
-                    at.folder,
-                ))
+                let variable = "AZURE_STORAGE_SAS_KEY";
+                let secret = Secret::read(cluster, namespace, secret.as_deref(), variable).await?;
+                Self::azure(&Location::new(url), secret)
             }
-        })))
+        }
+    }
+
+    async fn claim(cluster: Cluster, desired: &Desired, claim: &Key) -> Result<Self, Error> {
+        let Key { namespace, name } = claim;
+        let node = desired
+            .nodes
+            .iter()
+            .find(|node| node.key.namespace == *namespace)
+            .ok_or_else(|| Error::Store(format!("the namespace `{namespace}` has no node")))?;
+        let set = super::stateful_set(&cluster, &node.key).await?;
+        let pod = cluster
+            .mount(&set, "data", name, HELPER_LIMIT, HELPER_LIMIT)
+            .await
+            .map_err(failed)?;
+        Ok(Self::new(Kind::Claim(cluster.into(), pod)))
+    }
+
+    fn s3(at: &Location<'_>, region: &str, secret: Option<Secret>) -> Result<Self, Error> {
+        let mut builder = AmazonS3Builder::from_env()
+            .with_config(AmazonS3ConfigKey::S3Endpoint, at.origin)
+            .with_bucket_name(at.bucket)
+            .with_region(region)
+            .with_retry(retries())
+            .with_client_options(client_options());
+        if let Some(secret) = secret {
+            builder = builder
+                .with_access_key_id(secret.value("accessKeyId")?)
+                .with_secret_access_key(secret.value("secretAccessKey")?);
+        }
+        let store = PrefixStore::new(builder.build().map_err(failed)?, at.folder);
+        Ok(Self::new(Kind::Objects(Box::new(store))))
+    }
+
+    fn azure(at: &Location<'_>, secret: Option<Secret>) -> Result<Self, Error> {
+        let account = at.origin.split(['/', '.', ':']).nth(3).unwrap_or_default();
+        let mut builder = MicrosoftAzureBuilder::from_env()
+            .with_endpoint(at.origin.to_owned())
+            .with_account(account)
+            .with_container_name(at.bucket)
+            .with_retry(retries())
+            .with_client_options(client_options());
+        if let Some(secret) = secret {
+            builder = builder.with_config(AzureConfigKey::SasKey, secret.value("sas")?);
+        }
+        let store = PrefixStore::new(builder.build().map_err(failed)?, at.folder);
+        Ok(Self::new(Kind::Objects(Box::new(store))))
     }
 
     pub(super) fn folder(path: &std::path::Path) -> Result<Self, Error> {
@@ -278,10 +295,8 @@ impl Store {
                 }
             },
             Kind::Claim(cluster, pod) => {
-                let (text, arguments) = (
-                    r#"[ ! -e "/volume/$1" ] || head -c "$2" "/volume/$1""#,
-                    &[path.as_ref(), &LARGEST.to_string()],
-                );
+                let text = r#"[ ! -e "/volume/$1" ] || head -c "$2" "/volume/$1""#;
+                let arguments = &[path.as_ref(), &LARGEST.to_string()];
                 let mut stream = cluster.output_of(script(pod, text, arguments)).await?;
                 let bytes = stream.read(LARGEST).await?;
                 stream.finish().await.map(|()| bytes).map_err(failed)?
@@ -304,12 +319,8 @@ impl Store {
             }
             Kind::Claim(cluster, pod) => {
                 let text = r#"cd /volume; for f in *; do [ ! -d "$f" ] || echo "$f"; done"#;
-                cluster
-                    .exec(script(pod, text, &[]))
-                    .await?
-                    .lines()
-                    .map(str::to_owned)
-                    .collect()
+                let output = cluster.exec(script(pod, text, &[])).await?;
+                output.lines().map(str::to_owned).collect()
             }
         };
         names.retain(|name| name != "lost+found");

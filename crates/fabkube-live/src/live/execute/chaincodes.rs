@@ -7,7 +7,7 @@ use crate::live::Caller;
 use crate::live::ledger::at;
 use crate::reconcile::action::Call;
 use fabkube_generate::channel;
-use fabkube_generate::desired::Node;
+use fabkube_generate::desired::{Chaincode, Node};
 use fabric_client::{Commit, Invocation, Peer};
 use fabric_proto::ValidationCode;
 use fabric_proto::rpc::lifecycle::Definition;
@@ -24,9 +24,10 @@ impl Executor<'_> {
         let package = self.deployment.payload.packages.get(id);
         let package = package.ok_or_else(|| Error::Outdated(format!("unknown package `{id}`")))?;
         let peer = self.peer(node, BUILD_DEADLINE)?;
-        match self.live.desired.version.features().lifecycle {
-            true => done(node, peer.install(package.clone()).await)?,
-            false => done(node, peer.install_legacy(package).await)?,
+        if self.live.desired.version.features().lifecycle {
+            done(node, peer.install(package.clone()).await)?;
+        } else {
+            done(node, peer.install_legacy(package).await)?;
         }
         Ok(())
     }
@@ -38,10 +39,12 @@ impl Executor<'_> {
         definition: &Definition,
         endorsers: &[&Node],
     ) -> Result<(), Error> {
-        let channels = self.live.desired.channels.iter();
-        let mut all = (channels.filter(|wanted| wanted.name == channel))
-            .flat_map(|wanted| &wanted.chaincodes);
-        let chaincode = all.find(|chaincode| chaincode.name == definition.name);
+        let channels = &self.live.desired.channels;
+        let chaincode = channels
+            .iter()
+            .filter(|wanted| wanted.name == channel)
+            .flat_map(|wanted| &wanted.chaincodes)
+            .find(|chaincode| chaincode.name == definition.name);
         let (Some(chaincode), Some(&first)) = (chaincode, endorsers.first()) else {
             return Err(Error::Outdated(format!(
                 "no peer runs `{}`",
@@ -49,31 +52,10 @@ impl Executor<'_> {
             )));
         };
         let admin = self.admin(first)?;
-        let arguments = || {
-            chaincode
-                .init_arguments
-                .iter()
-                .cloned()
-                .map(Vec::from)
-                .collect::<Vec<_>>()
-        };
-        let legacy = || channel::instantiation(definition.clone(), chaincode.language, arguments());
-
-        let (invocation, timeout) = match call {
-            Call::Approve => (Invocation::approve(channel, definition), CALL_DEADLINE),
-            Call::Commit | Call::CommitWithOthers => {
-                (Invocation::commit(channel, definition), CALL_DEADLINE)
-            }
-            Call::Instantiate => (Invocation::instantiate(channel, &legacy()), BUILD_DEADLINE),
-            Call::Upgrade => (Invocation::upgrade(channel, &legacy()), BUILD_DEADLINE),
-            Call::Init => {
-                let init = Invocation {
-                    arguments: arguments(),
-                    is_init: true,
-                    ..Invocation::new(channel, &chaincode.name, &[])
-                };
-                (init, BUILD_DEADLINE)
-            }
+        let invocation = invocation(channel, call, definition, chaincode);
+        let timeout = match call {
+            Call::Approve | Call::Commit | Call::CommitWithOthers => CALL_DEADLINE,
+            Call::Instantiate | Call::Upgrade | Call::Init => BUILD_DEADLINE,
         };
         if matches!(call, Call::Init | Call::CommitWithOthers) {
             let caller = Caller {
@@ -88,10 +70,8 @@ impl Executor<'_> {
 
         let proposal = &invocation.sign(&**admin).map_err(at(first))?;
         let answers = endorsers.iter().map(|&node| async move {
-            self.peer(node, timeout)?
-                .endorse(proposal)
-                .await
-                .map_err(at(node))
+            let peer = self.peer(node, timeout)?;
+            peer.endorse(proposal).await.map_err(at(node))
         });
         let mut answers = concurrently(answers).await;
         // One peer is enough. Another may still lack the private data of earlier approvals.
@@ -104,21 +84,37 @@ impl Executor<'_> {
             .map_err(at(first))?;
         self.submit(transaction).await?;
 
-        let height = self
-            .observed
-            .channels
-            .get(channel)
-            .map_or(0, |found| found.height);
-        let commit = self
-            .peer(first, CALL_DEADLINE)?
-            .wait_for_commit(transaction, height)
-            .await;
+        let found = self.observed.channels.get(channel);
+        let height = found.map_or(0, |found| found.height);
+        let peer = self.peer(first, CALL_DEADLINE)?;
+        let commit = peer.wait_for_commit(transaction, height).await;
         Ok(valid(first, commit.map_err(at(first))?)?)
     }
 
     fn peer(&self, node: &Node, timeout: Duration) -> Result<Peer, Failure> {
         let peer = self.live.own_peer(node).map_err(at(node))?;
         Ok(peer.with_timeout(timeout))
+    }
+}
+
+fn invocation(channel: &str, call: Call, definition: &Definition, of: &Chaincode) -> Invocation {
+    let arguments = of.init_arguments.iter().cloned().map(Vec::from).collect();
+    match call {
+        Call::Approve => Invocation::approve(channel, definition),
+        Call::Commit | Call::CommitWithOthers => Invocation::commit(channel, definition),
+        Call::Instantiate => {
+            let legacy = channel::instantiation(definition.clone(), of.language, arguments);
+            Invocation::instantiate(channel, &legacy)
+        }
+        Call::Upgrade => {
+            let legacy = channel::instantiation(definition.clone(), of.language, arguments);
+            Invocation::upgrade(channel, &legacy)
+        }
+        Call::Init => Invocation {
+            arguments,
+            is_init: true,
+            ..Invocation::new(channel, &of.name, &[])
+        },
     }
 }
 

@@ -5,9 +5,9 @@ use crate::cluster::REQUEST_DEADLINE;
 use crate::ledger::Failure;
 use crate::live::ledger::{POLL_PERIOD, at};
 use crate::reconcile::action::Source;
-use fabkube_generate::desired::Node;
+use fabkube_generate::desired::{Key, Node};
 use fabkube_model::network::{Listener, Role};
-use fabric_client::{Blocks, Participation, Position};
+use fabric_client::{Participation, Position};
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -22,19 +22,13 @@ impl Executor<'_> {
         channel: &str,
         from: &Source,
     ) -> Result<(), Error> {
-        let fetch = async |source, position| {
-            let source = self.node(source)?;
-            let block = self.blocks(source, channel)?.get(position).await;
-            Ok::<_, Error>(block.map_err(at(source))?.to_bytes())
-        };
         let block = match from {
             Source::Genesis => self.beginning(channel)?.to_vec(),
-            Source::FirstBlock(source) => fetch(source, Position::Number(0)).await?,
-            Source::ConfigBlock(source) => fetch(source, Position::Config).await?,
+            Source::FirstBlock(source) => self.fetch(source, channel, Position::Number(0)).await?,
+            Source::ConfigBlock(source) => self.fetch(source, channel, Position::Config).await?,
             Source::Snapshot(source) => {
-                return self
-                    .join_by_snapshot(node, self.node(source)?, channel)
-                    .await;
+                let source = self.node(source)?;
+                return self.join_by_snapshot(node, source, channel).await;
             }
         };
         match node.role {
@@ -42,10 +36,8 @@ impl Executor<'_> {
             Role::Peer => {
                 // A new ledger creates several databases.
                 let peer = self.live.own_peer(node).map_err(at(node))?;
-                done(
-                    node,
-                    peer.with_timeout(REQUEST_DEADLINE * 3).join(&block).await,
-                )?;
+                let joined = peer.with_timeout(REQUEST_DEADLINE * 3).join(&block).await;
+                done(node, joined)?;
             }
         }
         Ok(())
@@ -60,12 +52,8 @@ impl Executor<'_> {
             removed => removed.map_err(at(orderer))?,
         }
         // The orderer deletes the ledger in the background.
-        while admin
-            .channels()
-            .await
-            .map_err(at(orderer))?
-            .iter()
-            .any(|name| name == channel)
+        while let channels = admin.channels().await.map_err(at(orderer))?
+            && channels.iter().any(|name| name == channel)
         {
             sleep(POLL_PERIOD).await;
         }
@@ -73,15 +61,11 @@ impl Executor<'_> {
         Ok(())
     }
 
-    pub(super) fn blocks(&self, node: &Node, channel: &str) -> Result<Blocks, Failure> {
-        let blocks = match node.role {
-            Role::Peer => self.live.own_peer(node).map(|peer| peer.blocks(channel)),
-            Role::Orderer => self
-                .live
-                .own_orderer(node, channel)
-                .map(|orderer| orderer.blocks(channel)),
-        };
-        blocks.map_err(at(node))
+    /// One block of a node, encoded.
+    async fn fetch(&self, node: &Key, channel: &str, position: Position) -> Result<Vec<u8>, Error> {
+        let node = self.node(node)?;
+        let blocks = self.live.blocks(node, channel).map_err(at(node))?;
+        Ok(blocks.get(position).await.map_err(at(node))?.to_bytes())
     }
 
     fn participation(&self, orderer: &Node) -> Result<Participation, Failure> {
@@ -92,12 +76,8 @@ impl Executor<'_> {
     }
 
     pub(super) fn beginning(&self, channel: &str) -> Result<&[u8], Error> {
-        let bytes = self
-            .deployment
-            .payload
-            .beginnings
-            .get(channel)
-            .map(Vec::as_slice);
+        let beginnings = &self.deployment.payload.beginnings;
+        let bytes = beginnings.get(channel).map(Vec::as_slice);
         bytes.ok_or_else(|| Error::Outdated(format!("`{channel}` has no genesis block")))
     }
 }

@@ -66,14 +66,15 @@ pub struct Executor<'a> {
 
 impl Executor<'_> {
     pub(super) async fn run(&self, step: &Step) -> Result<(), Error> {
-        let (cluster, manifests) = (&self.live.cluster, &self.deployment.manifests);
+        let cluster = &self.live.cluster;
+        let manifests = &self.deployment.manifests;
         match &step.action {
             Action::Apply(object) => cluster.apply(manifests, object).await?,
             Action::Recreate(object) => cluster.recreate(manifests, object).await?,
             Action::Delete(object) => cluster.delete(object).await?,
             Action::Grow { claim, size } => cluster.grow(claim, size, Mode::Write).await?,
             Action::Restart { node, pod, unjoin } => {
-                self.restart(self.node(node)?, pod, unjoin).await?
+                self.restart(self.node(node)?, pod, unjoin).await?;
             }
             Action::Start { workload, pods } => self.start(workload, *pods).await?,
             Action::Record(record) => self.live.write_record(record).await?,
@@ -140,7 +141,7 @@ impl Executor<'_> {
     }
 
     fn node(&self, key: &Key) -> Result<&Node, Error> {
-        let node = self.live.desired.nodes.iter().find(|node| node.key == *key);
+        let node = self.live.desired.node(key);
         node.ok_or_else(|| Error::Outdated(format!("unknown node `{key}`")))
     }
 
@@ -152,23 +153,15 @@ impl Executor<'_> {
     }
 
     async fn restart(&self, node: &Node, uid: &str, unjoin: &[String]) -> Result<(), Error> {
-        let (cluster, pod) = (&self.live.cluster, &node.pod());
+        let cluster = &self.live.cluster;
+        let pod = &node.pod();
         if unjoin.is_empty() {
             return Ok(cluster.delete_pod(pod, uid).await?);
         }
 
-        let channels = unjoin.iter().map(String::as_str);
-        let arguments: Vec<_> = [Paths::STANDARD.unjoin]
-            .into_iter()
-            .chain(channels)
-            .collect();
-        let script = Script {
-            pod,
-            container: Role::Peer.as_str(),
-            text: MARK_UNJOINS,
-            arguments: &arguments,
-        };
-        let markers = cluster.hold(script).await?;
+        let mut arguments = vec![Paths::STANDARD.unjoin];
+        arguments.extend(unjoin.iter().map(String::as_str));
+        let markers = cluster.hold(in_peer(pod, MARK_UNJOINS, &arguments)).await?;
         cluster.delete_pod(pod, uid).await?;
         // The next plan shows whether the peer has left.
         let _ = tokio::time::timeout(TIME_TO_STOP, markers.finish()).await;
@@ -177,11 +170,9 @@ impl Executor<'_> {
 
     /// Starts a StatefulSet after a dead backup, whose helper may still hold its volumes.
     async fn start(&self, workload: &Key, pods: usize) -> Result<(), Error> {
-        let Live {
-            cluster, desired, ..
-        } = &**self.live;
-        let claims = self.observed.inventory.claims.keys();
-        let claims = claims.filter(|claim| {
+        let cluster = &self.live.cluster;
+        let desired = &self.live.desired;
+        let claims = self.observed.inventory.claims.keys().filter(|claim| {
             claim.namespace == workload.namespace && workload.is_owner_of(&claim.name)
         });
         // Agents may not delete the helper, but it soon ends without its backup.
@@ -195,22 +186,14 @@ impl Executor<'_> {
 
     /// The nodes of a role that were seen with a channel, the leader and the highest ledgers first.
     fn serving(&self, role: Role, channel: &str) -> Vec<&Node> {
-        let mut found: Vec<_> = self
-            .live
-            .desired
-            .nodes
+        let nodes = &self.live.desired.nodes;
+        let mut found: Vec<_> = nodes
             .iter()
-            .filter_map(|node| {
-                let ledger = self.observed.ledger(node, channel)?;
-                (node.role == role && !ledger.is_passive).then_some((
-                    ledger.is_leader,
-                    ledger.height,
-                    node,
-                ))
-            })
+            .filter_map(|node| Some((node, self.observed.ledger(node, channel)?)))
+            .filter(|(node, ledger)| node.role == role && !ledger.is_passive)
             .collect();
-        found.sort_by_key(|&(is_leader, height, _)| std::cmp::Reverse((is_leader, height)));
-        found.into_iter().map(|(_, _, node)| node).collect()
+        found.sort_by_key(|(_, ledger)| std::cmp::Reverse((ledger.is_leader, ledger.height)));
+        found.into_iter().map(|(node, _)| node).collect()
     }
 
     /// Sends a transaction to the first orderer that takes it, and returns that node. If the
@@ -227,10 +210,8 @@ impl Executor<'_> {
             let sent = async {
                 match node.role {
                     Role::Orderer => {
-                        self.live
-                            .own_orderer(node, channel)?
-                            .broadcast(&transaction.envelope)
-                            .await
+                        let orderer = self.live.own_orderer(node, channel)?;
+                        orderer.broadcast(&transaction.envelope).await
                     }
                     Role::Peer => self.live.own_peer(node)?.submit(transaction).await,
                 }
@@ -255,5 +236,15 @@ fn done<T>(node: &Node, result: fabric_client::Result<T>) -> Result<(), Failure>
     match result {
         Ok(_) | Err(fabric_client::Error::AlreadyExists(_)) => Ok(()),
         Err(error) => Err(at(node)(error)),
+    }
+}
+
+/// A script in the main container of a peer.
+fn in_peer<'a>(pod: &'a Key, text: &'static str, arguments: &'a [&'a str]) -> Script<'a> {
+    Script {
+        pod,
+        container: Role::Peer.as_str(),
+        text,
+        arguments,
     }
 }

@@ -48,10 +48,8 @@ impl<'a> Proposals<'a> {
     /// Compares a proposal with the running channel and with the files.
     pub async fn review(&self, proposal: &Signable) -> Result<Standing, Error> {
         let wanted = self.0.deployment.payload.configs.get(&proposal.channel);
-        Ok(self
-            .current(&proposal.channel)
-            .await?
-            .review(proposal, wanted))
+        let current = self.current(&proposal.channel).await?;
+        Ok(current.review(proposal, wanted))
     }
 
     /// Adds the signatures of the project's administrators that still count, and returns the new
@@ -116,12 +114,7 @@ impl<'a> Proposals<'a> {
         let nodes = [Role::Orderer, Role::Peer]
             .into_iter()
             .flat_map(|role| self.0.serving(role, channel));
-        let newest = nodes.max_by_key(|node| {
-            self.0
-                .observed
-                .ledger(node, channel)
-                .map(|ledger| ledger.height)
-        });
+        let newest = nodes.max_by_key(|node| Some(self.0.observed.ledger(node, channel)?.height));
         let node = newest.ok_or_else(|| {
             Error::Outdated(format!("none of your nodes serves the channel `{channel}`"))
         })?;

@@ -1,10 +1,16 @@
 //! Joins a peer to a channel with a snapshot of another peer.
 
-use super::{Error, Executor, done};
-use crate::cluster::Script;
+use super::{Error, Executor, done, in_peer};
 use crate::live::ledger::{POLL_PERIOD, at};
 use fabkube_generate::desired::Node;
-use fabkube_model::network::{Paths, Role};
+use fabkube_model::network::Paths;
+use fabric_client::Peer;
+
+// Each script gets a folder as `$1`.
+const PACK: &str = r#"tar -c -C "$1" ."#;
+const UNPACK: &str = r#"rm -rf "$1"; mkdir -p "$1"; tar -x -m -C "$1""#;
+const REMOVE: &str = r#"rm -rf "$1""#;
+const LIST: &str = r#"ls "$1""#;
 
 impl Executor<'_> {
     pub(super) async fn join_by_snapshot(
@@ -15,56 +21,26 @@ impl Executor<'_> {
     ) -> Result<(), Error> {
         let cluster = &self.live.cluster;
         let peer = self.live.own_peer(node).map_err(at(node))?;
-        let wait_for_import = async || {
-            while peer.is_joining_by_snapshot().await.map_err(at(node))? {
-                tokio::time::sleep(POLL_PERIOD).await;
-            }
-            let channels = peer.channels().await.map_err(at(node))?;
-            Ok::<_, Error>(channels.iter().any(|joined| joined == channel))
-        };
-
-        let (pod, copy) = (
-            &node.pod(),
-            &*format!("{}/snapshots/import", Paths::STANDARD.peer_data),
-        );
-        // A killed run may have started it.
-        if !wait_for_import().await? {
+        let pod = node.pod();
+        let folder = format!("{}/snapshots/import", Paths::STANDARD.peer_data);
+        // A killed run may have started the import.
+        if !wait_for_import(&peer, channel).await.map_err(at(node))? {
             let snapshot = self.snapshot(source, channel).await?;
-            let from = Script {
-                pod: &source.pod(),
-                container: Role::Peer.as_str(),
-                text: r#"tar -c -C "$1" ."#,
-                arguments: &[&snapshot],
-            };
-            let text = r#"rm -rf "$1"; mkdir -p "$1"; tar -x -m -C "$1""#;
             cluster
                 .pipe(
-                    from,
-                    Script {
-                        pod,
-                        container: Role::Peer.as_str(),
-                        text,
-                        arguments: &[copy],
-                    },
+                    in_peer(&source.pod(), PACK, &[&snapshot]),
+                    in_peer(&pod, UNPACK, &[&folder]),
                 )
                 .await?;
 
-            done(node, peer.join_by_snapshot(copy).await)?;
-            if !wait_for_import().await? {
+            done(node, peer.join_by_snapshot(&folder).await)?;
+            if !wait_for_import(&peer, channel).await.map_err(at(node))? {
                 let reason = "it could not import the snapshot; its log says why".to_owned();
                 return Err(at(node)(fabric_client::Error::Refused(reason)).into());
             }
         }
-        let text = r#"rm -rf "$1""#;
-        Ok(cluster
-            .exec(Script {
-                pod,
-                container: Role::Peer.as_str(),
-                text,
-                arguments: &[copy],
-            })
-            .await
-            .map(drop)?)
+        cluster.exec(in_peer(&pod, REMOVE, &[&folder])).await?;
+        Ok(())
     }
 
     /// Makes a snapshot of the newest block, and returns its folder. It stays there, because a peer
@@ -74,35 +50,31 @@ impl Executor<'_> {
         done(source, peer.request_snapshot(channel, 0).await)?;
         // Users can request snapshots of future blocks.
         let height = peer.height(channel).await.map_err(at(source))?;
-        while (peer
-            .pending_snapshots(channel)
-            .await
-            .map_err(at(source))?
-            .iter())
-        .any(|pending| *pending <= height)
+        while let pending = peer.pending_snapshots(channel).await.map_err(at(source))?
+            && pending.iter().any(|block| *block <= height)
         {
             tokio::time::sleep(POLL_PERIOD).await;
         }
 
-        let folder = format!(
-            "{}/snapshots/completed/{channel}",
-            Paths::STANDARD.peer_data
-        );
-        let list = Script {
-            pod: &source.pod(),
-            container: Role::Peer.as_str(),
-            text: r#"ls "$1""#,
-            arguments: &[&folder],
-        };
-        let names = self.live.cluster.exec(list).await?;
+        let data = Paths::STANDARD.peer_data;
+        let folder = format!("{data}/snapshots/completed/{channel}");
+        let pod = source.pod();
+        let cluster = &self.live.cluster;
+        let names = cluster.exec(in_peer(&pod, LIST, &[&folder])).await?;
         let newest = names
             .lines()
             .filter_map(|name| name.parse::<u64>().ok())
-            .max();
-        let missing = || fabric_client::Error::NotFound(format!("`{folder}` has no snapshot"));
-        Ok(format!(
-            "{folder}/{}",
-            newest.ok_or_else(missing).map_err(at(source))?
-        ))
+            .max()
+            .ok_or_else(|| fabric_client::Error::NotFound(format!("`{folder}` has no snapshot")))
+            .map_err(at(source))?;
+        Ok(format!("{folder}/{newest}"))
     }
+}
+
+/// Waits until a peer imports no snapshot, and returns whether it has the channel.
+async fn wait_for_import(peer: &Peer, channel: &str) -> fabric_client::Result<bool> {
+    while peer.is_joining_by_snapshot().await? {
+        tokio::time::sleep(POLL_PERIOD).await;
+    }
+    Ok(peer.channels().await?.iter().any(|name| name == channel))
 }

@@ -9,7 +9,7 @@ use fabkube_generate::channel::{Current, Edit, Signable, Standing};
 use fabkube_generate::desired::Node;
 use fabkube_model::diag::{Place, Problems};
 use fabkube_model::network::{Beginning, Role};
-use fabric_client::{Position, Transaction};
+use fabric_client::Transaction;
 use fabric_proto::Signer;
 use fabric_proto::configtx::{Config, ConfigSignature, ConfigUpdateEnvelope};
 
@@ -36,8 +36,8 @@ fn signatures(
     update: &[u8],
     signers: &[&dyn Signer],
 ) -> fabric_client::Result<Vec<ConfigSignature>> {
-    let signers = signers.iter();
     signers
+        .iter()
         .map(|signer| Ok(ConfigSignature::new(update, *signer)?))
         .collect()
 }
@@ -93,10 +93,8 @@ impl Executor<'_> {
             let update = self.beginning(channel).unwrap_or_default();
             let signatures = signatures(update, &signers)?;
             let transaction = Transaction::config_update(channel, update, signatures, sender)?;
-            self.live
-                .own_orderer(node, channel)?
-                .broadcast(&transaction.envelope)
-                .await
+            let orderer = self.live.own_orderer(node, channel)?;
+            orderer.broadcast(&transaction.envelope).await
         };
         create.await.map_err(at(node))?;
         self.wait_for_config(node, channel, |answer| {
@@ -114,11 +112,14 @@ impl Executor<'_> {
         edit: &Edit,
     ) -> Result<Vec<u8>, Error> {
         let config = self.config(source, channel).await?;
-        let outdated = || Error::Outdated(format!("`{channel}` has changed meanwhile"));
-        let wanted = self.deployment.payload.configs.get(channel);
-        let wanted = wanted
-            .filter(|_| config.sequence == sequence)
-            .ok_or_else(outdated)?;
+        let wanted = match self.deployment.payload.configs.get(channel) {
+            Some(wanted) if config.sequence == sequence => wanted,
+            _ => {
+                return Err(Error::Outdated(format!(
+                    "`{channel}` has changed meanwhile"
+                )));
+            }
+        };
 
         let mut problems = Problems::new();
         let update = Current::new(channel, config).update(wanted, edit, &mut problems);
@@ -133,16 +134,18 @@ impl Executor<'_> {
 
     /// The signatures that agents have published for the same configuration and the same files.
     fn published(&self, update: &Update<'_>) -> impl Iterator<Item = &Signature> {
-        let (inventory, checksum) = (&self.observed.inventory, &self.live.desired.scope.checksum);
+        let inventory = &self.observed.inventory;
+        let checksum = &self.live.desired.scope.checksum;
         inventory.signatures_for(update.channel, update.sequence, checksum)
     }
 
     pub(super) async fn publish(&self, update: &Update<'_>) -> Result<(), Error> {
         let desired = &self.live.desired;
-        let own = self
+        let mut own: Vec<_> = self
             .published(update)
-            .filter(|signature| desired.scope.signers.contains(&signature.msp_id));
-        let mut own: Vec<_> = own.cloned().collect();
+            .filter(|signature| desired.scope.signers.contains(&signature.msp_id))
+            .cloned()
+            .collect();
         for signer in self.signers(update.signers) {
             let signed = ConfigSignature::new(&update.bytes, signer)
                 .map_err(|error| failure_of(update.channel, error.into()))?;
@@ -166,8 +169,7 @@ impl Executor<'_> {
         let signers = self.signers(update.signers);
         let mut signatures = signatures(&update.bytes, &signers)
             .map_err(|error| failure_of(update.channel, error))?;
-        let of_others = self.published(update);
-        let of_others = of_others.filter(|signature| {
+        let of_others = self.published(update).filter(|signature| {
             signature.edit == *update.edit && !update.signers.contains(&signature.msp_id)
         });
         signatures.extend(of_others.map(Signature::decoded));
@@ -190,8 +192,8 @@ impl Executor<'_> {
             &update.config_update,
             Place::option(channel),
             &mut Problems::new(),
-        );
-        let sent = sent.map_err(|_| Error::Outdated(format!("invalid update of `{channel}`")))?;
+        )
+        .map_err(|_| Error::Outdated(format!("invalid update of `{channel}`")))?;
         // In maintenance mode, only orderers may send. Policies can also exclude administrators.
         let all: Vec<_> = self.live.desired.scope.signers.iter().cloned().collect();
         let senders = self.signers(senders).into_iter().chain(self.signers(&all));
@@ -227,26 +229,15 @@ impl Executor<'_> {
     }
 
     pub(super) async fn config(&self, node: &Node, channel: &str) -> Result<Config, Failure> {
-        let config = match node.role {
-            Role::Peer => {
-                self.live
-                    .own_peer(node)
-                    .map_err(at(node))?
-                    .config(channel)
-                    .await
-            }
-            Role::Orderer => {
-                let block = self.blocks(node, channel)?.get(Position::Config).await;
-                block.and_then(|block| Ok(block.config()?))
-            }
-        };
-        config.map_err(at(node))
+        self.live.config(node, channel).await.map_err(at(node))
     }
 
     /// The administrators of these MSPs.
     fn signers(&self, msp_ids: &[String]) -> Vec<&dyn Signer> {
-        let all = self.deployment.administrators.iter();
-        all.filter(|admin| msp_ids.iter().any(|id| id == admin.msp_id()))
+        self.deployment
+            .administrators
+            .iter()
+            .filter(|admin| msp_ids.iter().any(|id| id == admin.msp_id()))
             .map(|admin| admin as &dyn Signer)
             .collect()
     }
@@ -266,13 +257,13 @@ mod tests {
             "invalid" => Err(failure_of("one", Refused(String::new())).into()),
             _ => Ok(sender),
         };
-        let sent = |senders: [&'static str; 3]| {
+        let admitted = |senders: [&'static str; 3]| {
             until_admitted(senders.into_iter(), send)
                 .now_or_never()?
                 .ok()
         };
-        assert_eq!(sent(["excluded", "writer", "other"]), Some("writer"));
-        assert_eq!(sent(["excluded", "invalid", "writer"]), None);
+        assert_eq!(admitted(["excluded", "writer", "other"]), Some("writer"));
+        assert_eq!(admitted(["excluded", "invalid", "writer"]), None);
     }
 
     #[test]
@@ -292,8 +283,9 @@ mod tests {
             })
         };
         // An encoded `ConfigUpdate` that writes the value of `group(1, 7)`.
-        let field =
-            |number: u8, bytes: &[u8]| [&[number << 3 | 2, bytes.len() as u8], bytes].concat();
+        let field = |number: u8, bytes: &[u8]| {
+            [&[number << 3 | 2, bytes.len().try_into().unwrap()], bytes].concat()
+        };
         let value = [vec![8, 1], field(2, &[8, 7])].concat();
         let entry = [field(1, b"BlockDataHashingStructure"), field(2, &value)].concat();
         let update = [field(1, b"one"), field(2, &[]), field(3, &field(3, &entry))].concat();

@@ -6,7 +6,8 @@ use crate::reconcile::observed::{Approved, Chaincode, Channel, Compared, Definit
 use fabkube_generate::channel::{self, Current, Membership, Wanted};
 use fabkube_generate::desired;
 use fabkube_model::network::Lifecycle;
-use fabric_client::{Approvals, Error, Peer, Position};
+use fabric_client::{Approvals, Error, Peer};
+use fabric_proto::configtx::Config;
 use fabric_proto::rpc::lifecycle;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -30,47 +31,25 @@ pub(super) async fn observe(
     height: u64,
 ) -> Channel {
     let name = &desired.name;
-    let height_of = |probe: &Probe<'_>| {
-        let (_, ledger) = probe.ledgers().find(|(channel, _)| *channel == name)?;
-        Some(ledger.height)
-    };
     let mut members: Vec<_> = probes
         .iter()
-        .filter(|probe| height_of(probe).is_some())
+        .filter(|probe| probe.height(name).is_some())
         .collect();
     // Peers are already connected.
-    members.sort_by_key(|probe| Reverse((height_of(probe), probe.node.role)));
+    members.sort_by_key(|probe| Reverse((probe.height(name), probe.node.role)));
 
-    let mut config = None;
-    for probe in &members {
-        let answer = match &probe.client {
-            Ok(Client::Peer(peer)) => peer.config(name).await,
-            Ok(Client::Orderer(..)) => {
-                let blocks = || Fact::Ok(probe.live.own_orderer(probe.node, name)?.blocks(name));
-                async { Ok(blocks()?.get(Position::Config).await?.config()?) }.await
-            }
-            _ => continue,
-        };
-        // Followers deliver no blocks, and the peer of a new or a former member denies access.
-        let is_outside = matches!(answer, Err(Error::Denied(_) | Error::NotFound(_)));
-        config = Some(answer);
-        if !is_outside {
-            break;
-        }
-    }
-    let comparison = config
-        .iter()
-        .flatten()
-        .zip(wanted)
-        .next()
-        .map(|(config, wanted)| {
+    let config = config(&members, name).await;
+    let comparison = match (&config, wanted) {
+        (Some(Ok(config)), Some(wanted)) => {
             let current = Current::new(name, config.clone());
-            Ok(Compared {
+            Some(current.compare(wanted).map(|comparison| Compared {
                 sequence: config.sequence,
-                comparison: current.compare(wanted)?,
                 current,
-            })
-        });
+                comparison,
+            }))
+        }
+        _ => None,
+    };
 
     let peers = members.iter().filter_map(|probe| match &probe.client {
         Ok(Client::Peer(peer)) => Some((*probe, peer)),
@@ -84,12 +63,9 @@ pub(super) async fn observe(
             orgs: BTreeMap::new(),
             has_partners: probe.live.desired.partners().next().is_some(),
         };
-        for (probe, peer) in peers.filter(|(probe, _)| height_of(probe) >= Some(height)) {
-            witnesses
-                .orgs
-                .entry(&probe.node.msp_id)
-                .or_default()
-                .push(peer);
+        for (probe, peer) in peers.filter(|(probe, _)| probe.height(name) >= Some(height)) {
+            let org = &probe.node.msp_id;
+            witnesses.orgs.entry(org).or_default().push(peer);
         }
         let answers = desired
             .chaincodes
@@ -105,27 +81,48 @@ pub(super) async fn observe(
     }
 }
 
+/// The configuration, from the first of the `members` that may read it.
+async fn config(members: &[&Probe<'_>], channel: &str) -> Option<Fact<Config>> {
+    let mut config = None;
+    for probe in members {
+        if !matches!(probe.client, Ok(Client::Peer(_) | Client::Orderer(..))) {
+            continue;
+        }
+        config = Some(probe.live.config(probe.node, channel).await);
+        // Followers deliver no blocks, and the peer of a new or a former member denies access.
+        if !matches!(config, Some(Err(Error::Denied(_) | Error::NotFound(_)))) {
+            break;
+        }
+    }
+    config
+}
+
+/// What Fabric 1.4 has instantiated, as a definition.
+async fn instantiation(
+    peer: &Peer,
+    channel: &str,
+    desired: &desired::Chaincode,
+) -> Fact<Option<Definition>> {
+    let wanted = &desired.definition;
+    let mut content = match peer.instantiation(channel, &desired.name).await {
+        Err(Error::NotFound(_)) => return Ok(None),
+        content => content?,
+    };
+    // Fabric 1.4 always calls `Init`, and its default policy names the members of that day.
+    content.init_required = wanted.init_required;
+    let default_policy = channel::endorsement(None);
+    if wanted.validation_parameter == default_policy {
+        content.validation_parameter = default_policy;
+    }
+    Ok(Some(Definition::new(content, Approvals::new())))
+}
+
 async fn chaincode(witnesses: &Witnesses<'_>, desired: &desired::Chaincode) -> Fact<Chaincode> {
-    let Witnesses {
-        channel,
-        first: peer,
-        ..
-    } = *witnesses;
+    let channel = witnesses.channel;
+    let peer = witnesses.first;
     let mut found = Chaincode::default();
     if desired.lifecycle == Lifecycle::Instantiation {
-        let wanted = &desired.definition;
-        let mut content = match peer.instantiation(channel, &desired.name).await {
-            Err(Error::NotFound(_)) => return Ok(found),
-            content => content?,
-        };
-        // Fabric 1.4 always calls `Init`, and its default policy names the members of that day.
-        content.init_required = wanted.init_required;
-        if wanted.validation_parameter == channel::endorsement(None) {
-            content
-                .validation_parameter
-                .clone_from(&wanted.validation_parameter);
-        }
-        found.committed = Some(Definition::new(content, Approvals::new()));
+        found.committed = instantiation(peer, channel, desired).await?;
         return Ok(found);
     }
 
@@ -138,10 +135,8 @@ async fn chaincode(witnesses: &Witnesses<'_>, desired: &desired::Chaincode) -> F
         Err(Error::NotFound(_)) => {}
         Err(error) => return Err(error),
     }
-    let is_committed = found
-        .committed
-        .as_ref()
-        .is_some_and(|committed| committed.is(desired));
+    let committed = found.committed.as_ref();
+    let is_committed = committed.is_some_and(|committed| committed.is(desired));
     // Only a plan knows the packages.
     if is_committed && desired.packages.is_empty() {
         return Ok(found);
@@ -157,17 +152,17 @@ async fn chaincode(witnesses: &Witnesses<'_>, desired: &desired::Chaincode) -> F
         }
         Ok((org.to_string(), found))
     });
-    found.approved = concurrently(approvals)
-        .await
-        .into_iter()
-        .collect::<Fact<_>>()?;
+    let approvals = concurrently(approvals).await;
+    found.approved = approvals.into_iter().collect::<Fact<_>>()?;
 
     if is_committed && !found.approved.values().any(|approved| approved.is_lost) {
         let running = desired
             .orgs
             .iter()
             .find_map(|org| witnesses.orgs.get(&**org));
-        if let Some(peers) = running.filter(|_| desired.definition.init_required) {
+        if let Some(peers) = running
+            && desired.definition.init_required
+        {
             found.is_initialized = Some(peers[0].is_initialized(channel, &desired.name).await);
         }
         if !witnesses.has_partners {
@@ -175,6 +170,18 @@ async fn chaincode(witnesses: &Witnesses<'_>, desired: &desired::Chaincode) -> F
         }
     }
 
+    add_pending(witnesses, desired, next, &mut found).await;
+    Ok(found)
+}
+
+/// Adds the approvals of the definition in the files, which would get the sequence `next`.
+async fn add_pending(
+    witnesses: &Witnesses<'_>,
+    desired: &desired::Chaincode,
+    next: i64,
+    found: &mut Chaincode,
+) {
+    let channel = witnesses.channel;
     let approvals = found.approved.iter_mut().map(|(org, found)| async move {
         let peers = &witnesses.orgs[&**org];
         found.next = approved(peers, channel, &desired.name, next)
@@ -187,14 +194,11 @@ async fn chaincode(witnesses: &Witnesses<'_>, desired: &desired::Chaincode) -> F
         ..desired.definition.clone()
     };
     // If this question fails, the chaincode is still reported as not committed.
-    let approvals = peer
-        .commit_readiness(channel, &wanted)
-        .await
-        .unwrap_or_else(|_| Approvals::new());
-    if approvals.values().any(|has_approved| *has_approved) {
+    if let Ok(approvals) = witnesses.first.commit_readiness(channel, &wanted).await
+        && approvals.values().any(|has_approved| *has_approved)
+    {
         found.pending = Some(Definition::new(wanted, approvals));
     }
-    Ok(found)
 }
 
 /// What an org has approved for a sequence, from the first of its peers that has the private data.

@@ -2,8 +2,9 @@
 
 use super::node::Probe;
 use crate::cluster::concurrently;
+use crate::live::is_unanswered;
 use fabkube_model::network::Role;
-use fabric_client::{Blocks, Error};
+use fabric_client::Blocks;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Numbers of blocks, by channel.
@@ -40,15 +41,14 @@ pub(super) async fn compare(probes: &mut [Probe<'_>], heights: &BTreeMap<String,
 async fn fetch(probe: &mut Probe<'_>, numbers: &Numbers) {
     let wanted = probe.ledgers().filter_map(|(channel, ledger)| {
         let numbers = numbers.get(channel)?.range(..ledger.height);
-        let (channel, blocks) = (channel.clone(), probe.blocks(channel)?);
+        let blocks = probe.blocks(channel)?;
+        let channel = channel.clone();
         Some(async move {
             let mut found = BTreeMap::new();
             for &number in numbers {
                 match blocks.hashes(number).await {
                     Ok(hashes) => drop(found.insert(number, hashes)),
-                    Err(error @ (Error::NoRoute(_) | Error::Connection(_) | Error::Timeout(_))) => {
-                        return (channel, Err(error));
-                    }
+                    Err(error) if is_unanswered(&error) => return (channel, Err(error)),
                     // A follower delivers no blocks, and a peer from a snapshot lacks old ones.
                     Err(error) if error.symptom().is_none() => {}
                     Err(error) => return (channel, Err(error)),

@@ -1,13 +1,12 @@
 //! The observation for a plan, which adds objects, volume claims and records to that of the status.
 
 use crate::cluster::{self, concurrently};
-use crate::live::{Deployment, Live};
-use crate::reconcile::observed::{Inventory, Object};
-use crate::reconcile::record::Signature;
+use crate::live::{Deployment, Live, Objects};
+use crate::reconcile::observed::Inventory;
+use crate::reconcile::record::Record;
 use crate::reconcile::{Observed, other_network};
 use fabkube_generate::crypto::key_fingerprint;
-use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::{Key, ObjectKey};
+use fabkube_generate::desired::{Desired, Key};
 use fabkube_model::diag::Problem;
 use fabkube_model::network::names;
 use std::cmp::Reverse;
@@ -24,7 +23,7 @@ impl Live {
     pub(in crate::live) async fn survey_with(
         &self,
         deployment: &Deployment,
-        objects: Option<BTreeMap<ObjectKey, Object>>,
+        objects: Option<Objects>,
     ) -> Result<Observed, cluster::Error> {
         let desired = &self.desired;
         let inventory = async {
@@ -35,21 +34,7 @@ impl Live {
             inventory.objects = match objects {
                 Some(objects) => objects,
                 None if !desired.applies_manifests() => BTreeMap::new(),
-                None => {
-                    let mut namespaces = desired.named_namespaces();
-                    for namespace in inventory.former_namespaces(desired) {
-                        if self.may_be_own(namespace, deployment).await? {
-                            namespaces.insert(namespace);
-                        }
-                    }
-                    let namespaces = cluster::Searched {
-                        all: namespaces,
-                        of_nodes: desired.managed_namespaces(),
-                    };
-                    self.cluster
-                        .objects(&desired.name, &namespaces, &deployment.manifests)
-                        .await?
-                }
+                None => self.compare_objects(deployment, &inventory).await?,
             };
             Ok(inventory)
         };
@@ -72,6 +57,28 @@ impl Live {
         })
     }
 
+    /// See [`Inventory::objects`].
+    async fn compare_objects(
+        &self,
+        deployment: &Deployment,
+        inventory: &Inventory,
+    ) -> Result<Objects, cluster::Error> {
+        let desired = &self.desired;
+        let mut namespaces = desired.named_namespaces();
+        for namespace in inventory.former_namespaces(desired) {
+            if self.may_be_own(namespace, deployment).await? {
+                namespaces.insert(namespace);
+            }
+        }
+        let namespaces = cluster::Searched {
+            all: namespaces,
+            of_nodes: desired.managed_namespaces(),
+        };
+        self.cluster
+            .objects(&desired.name, &namespaces, &deployment.manifests)
+            .await
+    }
+
     /// Whether a namespace that only a record names can have objects of this project. Others may
     /// be able to edit records, and another project's network can have the same name.
     async fn may_be_own(
@@ -79,11 +86,8 @@ impl Live {
         namespace: &str,
         deployment: &Deployment,
     ) -> Result<bool, cluster::Error> {
-        let files = match self
-            .cluster
-            .secret_files(&self.desired.name, namespace)
-            .await
-        {
+        let network = &self.desired.name;
+        let files = match self.cluster.secret_files(network, namespace).await {
             Err(cluster::Error::Forbidden(_)) => return Ok(false),
             files => files?,
         };
@@ -116,9 +120,10 @@ impl Live {
         };
         let answers = readable(desired).map(|namespace| async move {
             let claims = async {
-                match desired.is_partner(namespace) {
-                    true => Ok(BTreeMap::new()),
-                    false => self.cluster.claims(namespace, volumes).await,
+                if desired.is_partner(namespace) {
+                    Ok(BTreeMap::new())
+                } else {
+                    self.cluster.claims(namespace, volumes).await
                 }
             };
             match tokio::try_join!(claims, self.cluster.notes(namespace)) {
@@ -132,7 +137,8 @@ impl Live {
             }
         });
 
-        let (mut inventory, mut records) = (Inventory::default(), Vec::new());
+        let mut inventory = Inventory::default();
+        let mut records = Vec::new();
         for answer in concurrently(answers).await {
             let (namespace, (claims, notes)) = answer?;
             inventory.claims.extend(claims);
@@ -141,45 +147,30 @@ impl Live {
             }
             inventory.stopped.extend(notes.stopped);
             for (network, record) in notes.records {
-                match network == desired.name {
-                    true => records.push((namespace, record)),
-                    false => inventory.other_records.push(record),
+                if network == desired.name {
+                    records.push((namespace, record));
+                } else {
+                    inventory.other_records.push(record);
                 }
             }
             // An agent speaks only for the orgs of its namespace.
-            let is_its = |signature: &Signature| {
-                let mut orgs = desired.orgs.iter();
-                orgs.any(|org| org.msp_id == signature.msp_id && org.secret.namespace == namespace)
-            };
-            let own = notes
+            let signatures = notes
                 .signatures
                 .into_iter()
-                .filter(|(network, _)| *network == desired.name);
-            inventory
-                .signatures
-                .extend(own.flat_map(|(_, signatures)| signatures).filter(is_its));
+                .filter(|(network, _)| *network == desired.name)
+                .flat_map(|(_, signatures)| signatures)
+                .filter(|signature| orgs_in(desired, namespace).any(|id| id == signature.msp_id));
+            inventory.signatures.extend(signatures);
         }
 
-        // Each agent counts the revisions of its own record.
-        let is_agent = desired.agent().is_some();
-        let prefers_home = is_agent || !desired.operated_namespaces().is_empty();
-        let home = desired.home();
-        records.sort_by_key(|(namespace, record)| {
-            Reverse((prefers_home && *namespace == home, record.revision))
-        });
-        for (_, record) in records {
-            match inventory.records.entry(record.channel.clone()) {
-                Entry::Vacant(first) => drop(first.insert(record)),
-                Entry::Occupied(_) if is_agent => {}
-                Entry::Occupied(mut first) => first.get_mut().complete(&record),
-            }
-        }
+        inventory.records = newest_records(desired, records);
         Ok(inventory)
     }
 
     /// See [`Inventory::bundles`].
     async fn bundles(&self) -> Result<BTreeMap<Key, String>, cluster::Error> {
-        let (desired, name) = (&self.desired, names::operator(&self.desired.name));
+        let desired = &self.desired;
+        let name = names::operator(&self.desired.name);
         let operators = readable(desired).map(|namespace| Key::new(namespace, &name));
         let keys: BTreeSet<_> = operators.chain(desired.agent().cloned()).collect();
         let answers = keys.into_iter().map(|key| async move {
@@ -195,6 +186,35 @@ impl Live {
     }
 }
 
+/// One record for each channel, out of those in all namespaces.
+fn newest_records(desired: &Desired, mut records: Vec<(&str, Record)>) -> BTreeMap<String, Record> {
+    // Each agent counts the revisions of its own record.
+    let is_agent = desired.agent().is_some();
+    let prefers_home = is_agent || !desired.operated_namespaces().is_empty();
+    let home = desired.home();
+    records.sort_by_key(|(namespace, record)| {
+        Reverse((prefers_home && *namespace == home, record.revision))
+    });
+    let mut newest = BTreeMap::new();
+    for (_, record) in records {
+        match newest.entry(record.channel.clone()) {
+            Entry::Vacant(first) => drop(first.insert(record)),
+            Entry::Occupied(_) if is_agent => {}
+            Entry::Occupied(mut first) => first.get_mut().complete(&record),
+        }
+    }
+    newest
+}
+
+/// The MSP IDs of the orgs in a namespace.
+fn orgs_in<'a>(desired: &'a Desired, namespace: &str) -> impl Iterator<Item = &'a str> {
+    desired
+        .orgs
+        .iter()
+        .filter(move |org| org.secret.namespace == namespace)
+        .map(|org| &*org.msp_id)
+}
+
 /// A run must see all that it may change.
 fn check_visible(desired: &Desired, observed: &Observed) -> Result<(), cluster::Error> {
     let mut managed = desired.managed_namespaces().into_iter();
@@ -206,12 +226,7 @@ fn check_visible(desired: &Desired, observed: &Observed) -> Result<(), cluster::
 
 /// An agent has no rights in a namespace that has only Kafka.
 fn readable(desired: &Desired) -> impl Iterator<Item = &str> {
-    let has_org = |namespace: &str| {
-        desired
-            .orgs
-            .iter()
-            .any(|org| org.secret.namespace == namespace)
-    };
-    let all = desired.namespaces().into_iter();
-    all.filter(move |namespace| !desired.is_partner(namespace) || has_org(namespace))
+    desired.namespaces().into_iter().filter(|namespace| {
+        !desired.is_partner(namespace) || orgs_in(desired, namespace).next().is_some()
+    })
 }

@@ -45,17 +45,16 @@ pub(super) async fn ask_nodes(
 ) {
     let desired = &live.desired;
     let running = desired.nodes.iter().filter_map(|node| {
-        let pod = observed.workloads.get(&node.key)?.pods.first()?;
+        let pod = observed.pod(node)?;
         pod.is_running.then(|| Probe::new(live, node, pod))
     });
-    let managed = desired
-        .nodes
-        .iter()
-        .filter(|node| desired.manages(&node.org));
-    let channels = &managed
+    let channels = &desired
+        .managed_nodes()
         .flat_map(|node| &node.channels)
         .collect::<BTreeSet<_>>();
-    let of_partners = (desired.nodes.iter())
+    let of_partners = desired
+        .nodes
+        .iter()
         .filter(|node| node.role == Role::Orderer && desired.is_partner(&node.key.namespace))
         .map(|node| Probe::of_partner(live, node, channels));
     let (mut probes, of_partners) = tokio::join!(concurrently(running), concurrently(of_partners));
@@ -65,7 +64,8 @@ pub(super) async fn ask_nodes(
         let highest = heights.entry(channel.clone()).or_default();
         *highest = ledger.height.max(*highest);
     }
-    let (heights, until) = (&heights, Instant::now() + TIME_TO_CATCH_UP);
+    let heights = &heights;
+    let until = Instant::now() + TIME_TO_CATCH_UP;
     concurrently(probes.iter_mut().map(|probe| async move {
         probe.catch_up(heights, until).await;
         probe.ask_unloaded().await;
@@ -77,26 +77,29 @@ pub(super) async fn ask_nodes(
     hashes::compare(&mut probes, heights).await;
 
     let channels = desired.channels.iter().filter_map(|wanted| {
-        let (height, config) = (*heights.get(&wanted.name)?, configs.get(&wanted.name));
+        let height = *heights.get(&wanted.name)?;
+        let config = configs.get(&wanted.name);
         let found = channel::observe(&probes, wanted, config, height);
         Some(async { (wanted.name.clone(), found.await) })
     });
     observed.channels.extend(concurrently(channels).await);
-    observed.nodes.extend(
-        probes
-            .into_iter()
-            .map(|probe| (probe.node.key.clone(), probe.found)),
-    );
+    for probe in probes {
+        observed.nodes.insert(probe.node.key.clone(), probe.found);
+    }
 }
 
 /// What Kubernetes knows.
 pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
     let desired = &live.desired;
     let mut observed = Observed::default();
-    let (of_partners, namespaces): (Vec<_>, Vec<_>) =
-        (desired.namespaces().into_iter()).partition(|namespace| desired.is_partner(namespace));
-    let hidden = |namespace: &str| (namespace.to_owned(), "it has its own agent".to_owned());
-    observed.hidden.extend(of_partners.into_iter().map(hidden));
+    let (of_partners, namespaces): (Vec<_>, Vec<_>) = desired
+        .namespaces()
+        .into_iter()
+        .partition(|namespace| desired.is_partner(namespace));
+    for namespace in of_partners {
+        let reason = "it has its own agent".to_owned();
+        observed.hidden.insert(namespace.to_owned(), reason);
+    }
     let lists = namespaces
         .into_iter()
         .map(|namespace| async move { (namespace, live.cluster.workloads(namespace).await) });
@@ -127,24 +130,23 @@ pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
             .insert(org.secret.clone(), keys.collect());
     }
 
-    // A restart is the moment when a node reads its Secrets.
-    for node in desired
-        .nodes
-        .iter()
-        .filter(|node| desired.manages(&node.org))
-    {
-        let mut pods = observed
-            .workloads
-            .get(&node.key)
-            .into_iter()
-            .flat_map(|workload| &workload.pods);
-        let is_outdated = !desired.applies_manifests() && pods.any(|pod| pod.is_outdated);
-        for (name, wanted) in node.secrets.iter().filter(|_| is_outdated) {
-            let files = match live
-                .cluster
-                .secret(&Key::new(&node.key.namespace, name))
-                .await
-            {
+    if !desired.applies_manifests() {
+        find_other_secrets(live, &mut observed).await?;
+    }
+    Ok(observed)
+}
+
+/// Fills in [`Observed::other_secrets`]. A node reads its Secrets only when it starts, so they only
+/// matter for nodes that are about to restart.
+async fn find_other_secrets(live: &Live, observed: &mut Observed) -> Result<(), cluster::Error> {
+    for node in live.desired.managed_nodes() {
+        let workload = observed.workloads.get(&node.key);
+        if !workload.is_some_and(|workload| workload.pods.iter().any(|pod| pod.is_outdated)) {
+            continue;
+        }
+        for (name, wanted) in &node.secrets {
+            let secret = Key::new(&node.key.namespace, name);
+            let files = match live.cluster.secret(&secret).await {
                 Err(cluster::Error::Forbidden(_)) => continue,
                 Err(cluster::Error::NotFound(_)) => BTreeMap::new(),
                 files => files?,
@@ -154,5 +156,5 @@ pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
             }
         }
     }
-    Ok(observed)
+    Ok(())
 }

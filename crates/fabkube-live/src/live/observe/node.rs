@@ -14,6 +14,8 @@ use fabric_client::{
     unloaded_channels,
 };
 use std::collections::{BTreeMap, BTreeSet};
+use std::str::FromStr;
+use std::time::Duration;
 use tokio::time::Instant;
 
 type Ledgers = BTreeMap<String, Fact<Ledger>>;
@@ -49,7 +51,8 @@ impl<'a> Probe<'a> {
         });
         let admin = live.admin(&node.org);
         let mut client = Client::new(live, node);
-        let (mut metrics, mut details) = (None, Vec::new());
+        let mut metrics = None;
+        let mut details = Vec::new();
 
         // These answers are optional: users can disable metrics, or reserve them for Prometheus.
         let operations = async {
@@ -67,58 +70,61 @@ impl<'a> Probe<'a> {
             Fact::Ok(())
         };
         let ledgers = async {
-            client
-                .as_mut()
-                .map_err(|error| error.clone())?
-                .ledgers(&node.channels)
-                .await
-        };
-        let (mut ledgers, _) = tokio::join!(ledgers, operations);
-
-        // Before its upgrade, an orderer may lack the admin port that the files give it.
-        let running = version
-            .as_ref()
-            .and_then(|version| version.parse::<FabricVersion>().ok());
-        if let Ok(Client::Orderer(orderer, Some(_))) = &client
-            && running.is_some_and(|version| !version.features().channel_participation)
-        {
-            let mut old = Client::Orderer(orderer.clone(), None);
-            ledgers = old.ledgers(&node.channels).await;
-            client = Ok(old);
-        }
-        // Until it restarts, its admin port knows only the administrator's old certificate.
-        let mut admin_error = None;
-        if let (Ok(Client::Orderer(orderer, Some(_))), Err(error)) = (&client, &ledgers)
-            && pod.state == PodState::Ready
-            && !matches!(error, Error::Timeout(_))
-        {
-            let mut plain = Client::Orderer(orderer.clone(), None);
-            if let Ok(mut found) = plain.ledgers(&node.channels).await {
-                // A follower delivers no blocks either.
-                for channel in &node.channels {
-                    found.entry(channel.clone()).or_insert(Err(error.clone()));
-                }
-                admin_error = Some(error.clone());
-                (ledgers, client) = (Ok(found), Ok(plain));
+            match &mut client {
+                Ok(client) => client.ledgers(&node.channels).await,
+                Err(error) => Err(error.clone()),
             }
-        }
-        if let (Ok(ledgers), Ok(client)) = (&mut ledgers, &client) {
-            add_consensus(ledgers, client, metrics.as_ref()).await;
-        }
-        let anonymous = admin.err();
-        Self {
+        };
+        let (ledgers, _) = tokio::join!(ledgers, operations);
+
+        let found = Node {
+            version,
+            anonymous: admin.err(),
+            details,
+            ..Node::new(ledgers)
+        };
+        let mut probe = Self {
             live,
             node,
             client,
-            found: Node {
-                version,
-                ledgers,
-                packages: None,
-                anonymous,
-                admin_error,
-                unloaded: BTreeMap::new(),
-                details,
-            },
+            found,
+        };
+        probe.bypass_admin_port(pod).await;
+        if let (Ok(ledgers), Ok(client)) = (&mut probe.found.ledgers, &probe.client) {
+            add_consensus(ledgers, client, metrics.as_ref()).await;
+        }
+        probe
+    }
+
+    /// Asks an orderer for its blocks instead, if its admin port cannot list its channels.
+    async fn bypass_admin_port(&mut self, pod: &Pod) {
+        let Ok(Client::Orderer(orderer, Some(_))) = &self.client else {
+            return;
+        };
+        let mut plain = Client::Orderer(orderer.clone(), None);
+        let channels = &self.node.channels;
+
+        // Before its upgrade, an orderer may lack the admin port that the files give it.
+        if let Some(Ok(running)) = self.found.version.as_deref().map(FabricVersion::from_str)
+            && !running.features().channel_participation
+        {
+            self.found.ledgers = plain.ledgers(channels).await;
+            self.client = Ok(plain);
+            return;
+        }
+        // Until it restarts, its admin port knows only the administrator's old certificate.
+        if let Err(error) = &self.found.ledgers
+            && pod.state == PodState::Ready
+            && !matches!(error, Error::Timeout(_))
+            && let Ok(mut ledgers) = plain.ledgers(channels).await
+        {
+            // A follower delivers no blocks either.
+            for channel in channels {
+                ledgers.entry(channel.clone()).or_insert(Err(error.clone()));
+            }
+            self.found.admin_error = Some(error.clone());
+            self.found.ledgers = Ok(ledgers);
+            self.client = Ok(plain);
         }
     }
 
@@ -142,20 +148,11 @@ impl<'a> Probe<'a> {
                 Err(_) => {}
             }
         }
-        let found = Node {
-            version: None,
-            ledgers: Ok(ledgers),
-            packages: None,
-            anonymous: None,
-            admin_error: None,
-            unloaded: BTreeMap::new(),
-            details: Vec::new(),
-        };
         Self {
             live,
             node,
             client,
-            found,
+            found: Node::new(Ok(ledgers)),
         }
     }
 
@@ -165,24 +162,32 @@ impl<'a> Probe<'a> {
         all.filter_map(|(channel, ledger)| Some((channel, ledger.as_ref().ok()?)))
     }
 
-    /// Asks again until the node has reached these heights, or the time is up.
-    pub async fn catch_up(&mut self, heights: &BTreeMap<String, u64>, until: Instant) {
-        let lags = |(channel, ledger): (&String, &Ledger)| {
+    /// The height of a ledger that was seen.
+    pub fn height(&self, channel: &str) -> Option<u64> {
+        let (_, ledger) = self.ledgers().find(|(name, _)| *name == channel)?;
+        Some(ledger.height)
+    }
+
+    fn lags(&self, heights: &BTreeMap<String, u64>) -> bool {
+        self.ledgers().any(|(channel, ledger)| {
             self.node.channels.contains(channel)
                 && !ledger.is_passive
                 && ledger.height < heights[channel]
-        };
+        })
+    }
+
+    /// Asks again until the node has reached these heights, or the time is up.
+    pub async fn catch_up(&mut self, heights: &BTreeMap<String, u64>, until: Instant) {
         let mut is_last = false;
-        while self.ledgers().any(lags) {
+        while self.lags(heights) {
             if is_last {
-                let (node, pod) = (self.node, self.node.pod());
-                let warning =
-                    self.live
-                        .cluster
-                        .last_warning(&pod.namespace, &pod.name, node.role.as_str());
-                return self.found.details.extend(warning.await);
+                let pod = self.node.pod();
+                let container = self.node.role.as_str();
+                let warning = self.live.cluster.last_warning(&pod, container).await;
+                self.found.details.extend(warning);
+                return;
             }
-            tokio::time::sleep(retry::pause(Default::default())).await;
+            tokio::time::sleep(retry::pause(Duration::ZERO)).await;
 
             let (Ok(client), Ok(ledgers)) = (&mut self.client, &mut self.found.ledgers) else {
                 return;
@@ -218,26 +223,19 @@ impl<'a> Probe<'a> {
     /// A peer does not list a channel whose ledger it has failed to load. Only its log tells that
     /// from one that it has not joined.
     pub async fn ask_unloaded(&mut self) {
-        let (live, node) = (self.live, self.node);
+        let node = self.node;
         let (Ok(Client::Peer(_)), Ok(ledgers)) = (&self.client, &self.found.ledgers) else {
             return;
         };
-        if node
-            .channels
-            .iter()
-            .all(|channel| ledgers.contains_key(channel))
-        {
+        if node.channels.iter().all(|name| ledgers.contains_key(name)) {
             return;
         }
-        let lines = live
-            .cluster
-            .first_lines(&node.pod(), node.role.as_str())
-            .await;
-        let failures =
-            unloaded_channels(&lines).map(|(channel, line)| (channel.to_owned(), line.clone()));
-        let failures = failures
-            .filter(|(name, _)| node.channels.contains(name) && !ledgers.contains_key(name));
-        self.found.unloaded = failures.collect();
+        let cluster = &self.live.cluster;
+        let lines = cluster.first_lines(&node.pod(), node.role.as_str()).await;
+        self.found.unloaded = unloaded_channels(&lines)
+            .map(|(channel, line)| (channel.to_owned(), line.clone()))
+            .filter(|(name, _)| node.channels.contains(name) && !ledgers.contains_key(name))
+            .collect();
     }
 
     /// Reads block 0 of the channels that have a genesis block in the project.
@@ -246,11 +244,10 @@ impl<'a> Probe<'a> {
         let Ok(ledgers) = &mut self.found.ledgers else {
             return;
         };
-        for channel in desired
-            .channels
-            .iter()
-            .filter(|channel| channel.genesis.is_some())
-        {
+        for channel in &desired.channels {
+            if channel.genesis.is_none() {
+                continue;
+            }
             let name = &channel.name;
             let (Some(Ok(ledger)), Ok(client)) = (ledgers.get_mut(name), &self.client) else {
                 continue;
@@ -287,26 +284,20 @@ impl<'a> Probe<'a> {
             return;
         };
         let packages = &*self.found.packages.insert(packages(peer, desired).await);
-        let joined = desired
-            .channels
-            .iter()
-            .filter(|channel| matches!(ledgers.get(&channel.name), Some(Ok(_))));
-        let wanted = joined.flat_map(|channel| {
-            channel
-                .chaincodes
-                .iter()
-                .map(|chaincode| (&channel.name, chaincode))
-        });
-        let wanted: Vec<_> = wanted
-            .filter(|(_, chaincode)| chaincode.orgs.contains(&self.node.msp_id))
-            .collect();
+        let mut wanted = Vec::new();
+        for channel in &desired.channels {
+            let has_joined = matches!(ledgers.get(&channel.name), Some(Ok(_)));
+            for chaincode in &channel.chaincodes {
+                if has_joined && chaincode.orgs.contains(&self.node.msp_id) {
+                    wanted.push((&channel.name, chaincode));
+                }
+            }
+        }
 
-        let answers = concurrently(
-            wanted
-                .iter()
-                .map(|(channel, chaincode)| runnable(peer, packages, channel, chaincode)),
-        )
-        .await;
+        let questions = wanted
+            .iter()
+            .map(|(channel, chaincode)| runnable(peer, packages, channel, chaincode));
+        let answers = concurrently(questions).await;
         for ((channel, chaincode), answer) in wanted.into_iter().zip(answers) {
             if let Some(Ok(ledger)) = ledgers.get_mut(channel) {
                 ledger.chaincodes.insert(chaincode.name.clone(), answer);
@@ -320,40 +311,32 @@ impl Client {
         Ok(match (live.admin(&node.org), node.role) {
             (Ok(_), Role::Peer) => Self::Peer(live.own_peer(node)?),
             (Ok(admin), Role::Orderer) => {
-                let endpoint = live
-                    .endpoint(node, Listener::Admin, Some(admin))
-                    .ok()
-                    .filter(|_| admin.tls().is_some());
-                Self::Orderer(
-                    live.own_orderer(node, "")?,
-                    endpoint.map(|endpoint| Box::new(Participation::new(endpoint))),
-                )
+                let participation = match live.endpoint(node, Listener::Admin, Some(admin)) {
+                    Ok(endpoint) if admin.tls().is_some() => {
+                        Some(Box::new(Participation::new(endpoint)))
+                    }
+                    _ => None,
+                };
+                Self::Orderer(live.own_orderer(node, "")?, participation)
             }
-            (Err(_), _) => Self::Anonymous(Operations::new(live.endpoint(
-                node,
-                Listener::Operations,
-                None,
-            )?)),
+            (Err(_), _) => {
+                let endpoint = live.endpoint(node, Listener::Operations, None)?;
+                Self::Anonymous(Operations::new(endpoint))
+            }
         })
     }
 
     /// `wanted` is for orderers that cannot list their channels.
     async fn ledgers(&mut self, wanted: &[String]) -> Fact<Ledgers> {
-        let at = |height| Ledger {
-            height,
-            ..Ledger::default()
-        };
         let mut ledgers = Ledgers::new();
         match self {
             Self::Peer(peer) => {
                 let channels = peer.channels().await?;
                 let heights =
                     concurrently(channels.iter().map(|channel| peer.height(channel))).await;
-                ledgers.extend(
-                    channels
-                        .into_iter()
-                        .zip(heights.into_iter().map(|height| height.map(at))),
-                );
+                for (channel, height) in channels.into_iter().zip(heights) {
+                    ledgers.insert(channel, height.map(ledger_at));
+                }
             }
             Self::Orderer(_, Some(admin)) => {
                 for channel in admin.channels().await? {
@@ -362,23 +345,18 @@ impl Client {
                         found.consensus_relation,
                         Relation::Consenter | Relation::Other
                     );
-                    let is_passive = !orders || found.status != State::Active;
-                    ledgers.insert(
-                        channel,
-                        Ok(Ledger {
-                            is_passive,
-                            ..at(found.height)
-                        }),
-                    );
+                    let mut ledger = ledger_at(found.height);
+                    ledger.is_passive = !orders || found.status != State::Active;
+                    ledgers.insert(channel, Ok(ledger));
                 }
             }
             Self::Orderer(orderer, None) => {
                 for channel in wanted {
-                    match orderer.blocks(channel).get(Position::Newest).await {
+                    let height = match orderer.blocks(channel).get(Position::Newest).await {
                         Err(Error::NotFound(_)) => continue,
-                        block => ledgers
-                            .insert(channel.clone(), Ok(at(block?.number().saturating_add(1)))),
+                        block => block?.number().saturating_add(1),
                     };
+                    ledgers.insert(channel.clone(), Ok(ledger_at(height)));
                 }
             }
             Self::Anonymous(operations) => {
@@ -388,12 +366,19 @@ impl Client {
                     }
                     error => error,
                 })?;
-                let heights = metrics.heights().into_iter();
-                ledgers
-                    .extend(heights.map(|(channel, height)| (channel.to_owned(), Ok(at(height)))));
+                for (channel, height) in metrics.heights() {
+                    ledgers.insert(channel.to_owned(), Ok(ledger_at(height)));
+                }
             }
         }
         Ok(ledgers)
+    }
+}
+
+fn ledger_at(height: u64) -> Ledger {
+    Ledger {
+        height,
+        ..Ledger::default()
     }
 }
 
@@ -405,7 +390,7 @@ async fn add_consensus(ledgers: &mut Ledgers, client: &Client, metrics: Option<&
         ledger.is_leader = leadership.get(&**channel).copied();
         // The leader tells the others this number, unless it runs Fabric 1.4.
         let active = active.get(&**channel).filter(|count| **count > 0);
-        ledger.active_consenters = active.map(|count| *count as usize);
+        ledger.active_consenters = active.and_then(|count| usize::try_from(*count).ok());
         ledger.has_leader = match (active, client) {
             (Some(_), _) => Some(true),
             (None, Client::Orderer(orderer, _)) => orderer.blocks(channel).is_served().await.ok(),
@@ -427,16 +412,13 @@ async fn packages(peer: &Peer, desired: &Desired) -> Fact<Packages> {
     for package in peer.installed().await? {
         let uses = packages.entry(package.package_id).or_default();
         for (channel, references) in package.references {
-            uses.extend(
-                references
-                    .chaincodes
-                    .into_iter()
-                    .map(|chaincode| PackageUse {
-                        channel: channel.clone(),
-                        chaincode: chaincode.name,
-                        version: chaincode.version,
-                    }),
-            );
+            for chaincode in references.chaincodes {
+                uses.push(PackageUse {
+                    channel: channel.clone(),
+                    chaincode: chaincode.name,
+                    version: chaincode.version,
+                });
+            }
         }
     }
     Ok(packages)
@@ -449,13 +431,13 @@ async fn runnable(
     chaincode: &desired::Chaincode,
 ) -> Fact<Runnable> {
     let packages = packages.as_ref().map_err(Clone::clone)?;
-    let (name, version) = (&chaincode.name, &chaincode.definition.version);
-    let is_it = |used: &PackageUse| {
-        (&*used.channel, &used.chaincode, &used.version) == (channel, name, version)
-    };
-    if !packages.values().flatten().any(is_it)
-        && !packages.contains_key(&format!("{name}:{version}"))
-    {
+    let name = &chaincode.name;
+    let version = &chaincode.definition.version;
+    let is_installed = packages
+        .values()
+        .flatten()
+        .any(|used| used.channel == channel && used.chaincode == *name && used.version == *version);
+    if !is_installed && !packages.contains_key(&format!("{name}:{version}")) {
         return Ok(Runnable::NoPackage);
     }
 

@@ -1,7 +1,7 @@
 //! The observation for the status, which must not blame a node for the way to it.
 
 use crate::cluster::{self, concurrently};
-use crate::live::Live;
+use crate::live::{Live, is_unanswered};
 use crate::reconcile::Observed;
 use crate::reconcile::history::Command;
 use fabkube_generate::desired::{Key, Node};
@@ -57,47 +57,41 @@ impl Live {
 
     /// Fails with [`Error::NoRoute`] unless the API server forwards a port of a node now.
     async fn check_route(&self, node: &Node) -> Result<(), Error> {
-        let (Key { namespace, name }, port) = (node.pod(), node.ports.first());
-        let dialer = self
-            .cluster
-            .forward(&namespace, name, port.map_or(0, |port| port.of_pod));
+        let Key { namespace, name } = node.pod();
+        let port = node.ports.first().map_or(0, |port| port.of_pod);
+        let dialer = self.cluster.forward(&namespace, name, port);
         dialer.dial().await.map(drop)
     }
 
     async fn add_activity(&self, observed: &mut Observed) -> Result<(), cluster::Error> {
-        let (cluster, network) = (&self.cluster, &self.desired.name);
-        let answers = self
-            .desired
-            .namespaces()
-            .into_iter()
-            .map(async |namespace| {
-                let answers = tokio::join!(
-                    cluster.lease_holder(namespace),
-                    cluster.history(network, namespace),
-                    cluster.pods(network, namespace),
-                    cluster.notes(namespace),
-                );
-                (namespace.to_owned(), answers)
-            });
+        let cluster = &self.cluster;
+        let network = &self.desired.name;
+        let namespaces = self.desired.namespaces();
+        let answers = namespaces.into_iter().map(async |namespace| {
+            let answers = tokio::join!(
+                cluster.lease_holder(namespace),
+                cluster.history(network, namespace),
+                cluster.pods(network, namespace),
+                cluster.notes(namespace),
+            );
+            (namespace.to_owned(), answers)
+        });
         for (namespace, (holder, history, pods, notes)) in concurrently(answers).await {
-            if !observed
-                .workloads
-                .keys()
-                .any(|key| key.namespace == namespace)
-            {
+            let workloads = &observed.workloads;
+            if !workloads.keys().any(|key| key.namespace == namespace) {
                 let claims = optional(cluster.claims(&namespace, &[]).await)?;
                 observed.inventory.claims.extend(claims);
             }
             let activity = &mut observed.activity;
-            activity
-                .holders
-                .extend(optional(holder)?.map(|holder| (namespace.clone(), holder)));
+            if let Some(holder) = optional(holder)? {
+                activity.holders.insert(namespace.clone(), holder);
+            }
             let last = optional(history)?
                 .into_iter()
                 .rfind(|entry| entry.command == Command::Operator);
-            activity
-                .operators
-                .extend(last.map(|entry| (namespace, entry)));
+            if let Some(entry) = last {
+                activity.operators.insert(namespace, entry);
+            }
             activity.pods.extend(optional(pods)?);
             let notes = optional(notes)?;
             observed.inventory.stopped.extend(notes.stopped);
@@ -119,13 +113,6 @@ fn optional<T: Default>(answer: Result<T, cluster::Error>) -> Result<T, cluster:
     }
 }
 
-fn is_unanswered(error: &Error) -> bool {
-    matches!(
-        error,
-        Error::NoRoute(_) | Error::Connection(_) | Error::Timeout(_)
-    )
-}
-
 /// The nodes to which a question got no answer, each with the first such error.
 fn unanswered(observed: &mut Observed) -> BTreeMap<Key, Error> {
     let nodes = observed.nodes.iter_mut().filter_map(|(key, node)| {
@@ -140,14 +127,8 @@ fn unanswered(observed: &mut Observed) -> BTreeMap<Key, Error> {
 
 fn has_unanswered_channel(observed: &Observed) -> bool {
     observed.channels.values().any(|channel| {
-        let of_config = channel
-            .config
-            .iter()
-            .filter_map(|config| config.as_ref().err());
-        let of_chaincodes = channel
-            .chaincodes
-            .values()
-            .filter_map(|found| found.as_ref().err());
-        of_config.chain(of_chaincodes).any(is_unanswered)
+        let mut chaincodes = channel.chaincodes.values();
+        matches!(&channel.config, Some(Err(error)) if is_unanswered(error))
+            || chaincodes.any(|found| found.as_ref().is_err_and(is_unanswered))
     })
 }
