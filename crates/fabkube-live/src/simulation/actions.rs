@@ -6,6 +6,7 @@ use super::world::{Channel, World};
 use crate::reconcile::action::{Action, Call, Source};
 use fabkube_generate::channel::{Edit, Part, SettingKey};
 use fabric_proto::rpc::lifecycle::Definition;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Whether the user allows destructive actions.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -95,19 +96,57 @@ impl World {
             ),
         });
 
-        let in_use = self
-            .files
-            .channels
-            .iter()
-            .copied()
-            .filter(|channel| self.has_quorum(channel));
+        let working = self.must_keep_quorum(action);
+        match action {
+            Action::Apply(object) if object.kind == "Secret" => self.apply_secret(&object.key.name),
+            Action::Delete(object) if object.kind == "Secret" => {
+                self.secrets
+                    .remove(object.key.name.trim_end_matches("-tls"));
+            }
+            Action::Apply(object) => self.apply(&object.key.name),
+            Action::Delete(object) => self.delete(&object.key.name, consent),
+            Action::Restart { node, unjoin, .. } => self.restart(&node.name, unjoin, consent),
+            Action::Join {
+                node,
+                channel,
+                from,
+            } => self.join(&node.name, channel, from),
+            Action::Leave { node, channel } => self.leave(&node.name, channel, consent),
+            Action::Update { channel, edit, .. } => self.update(channel, edit, consent),
+            Action::Install { node, package } => {
+                self.volume(&node.name).packages.insert(package.clone());
+            }
+            Action::Chaincode {
+                channel,
+                call,
+                definition,
+                endorsers,
+            } => self.define(channel, *call, definition, org(&endorsers[0].name), consent),
+            Action::Record(record) => {
+                self.records.insert(record.channel.clone(), record.clone());
+            }
+            other => panic!("unexpected {other:?}"),
+        }
+        for channel in working {
+            assert!(
+                self.has_quorum(channel),
+                "{action:?} gives up the quorum of {channel}"
+            );
+        }
+        true
+    }
+
+    /// The channels that must still have their quorum after an action.
+    fn must_keep_quorum(&self, action: &Action) -> BTreeSet<&'static str> {
+        let mut working = self.files.channels.clone();
+        working.retain(|name| self.has_quorum(name));
         // With one or two consenters, no restart can keep the quorum.
-        let can_keep = |channel: &str| {
-            self.channels[channel].config.consenters.len() > self.channels[channel].quorum()
-        };
-        let mut working: Vec<_> = in_use
-            .filter(|channel| can_keep(channel) || !matches!(action, Action::Restart { .. }))
-            .collect();
+        if matches!(action, Action::Restart { .. }) {
+            working.retain(|name| {
+                let channel = &self.channels[*name];
+                channel.config.consenters.len() > channel.quorum()
+            });
+        }
 
         // A known gap: fabkube does not ask orderers that the files no longer have, and counts on
         // them.
@@ -131,48 +170,7 @@ impl World {
         {
             working.clear();
         }
-
-        match action {
-            Action::Apply(object) if object.kind == "Secret" => self.apply_secret(&object.key.name),
-            Action::Delete(object) if object.kind == "Secret" => {
-                self.secrets
-                    .remove(object.key.name.trim_end_matches("-tls"));
-            }
-            Action::Apply(object) => self.apply(&object.key.name),
-            Action::Delete(object) => self.delete(&object.key.name, consent),
-            Action::Restart { node, unjoin, .. } => self.restart(&node.name, unjoin, consent),
-            Action::Join {
-                node,
-                channel,
-                from,
-            } => self.join(&node.name, channel, from),
-            Action::Leave { node, channel } => self.leave(&node.name, channel, consent),
-            Action::Update { channel, edit, .. } => self.update(channel, edit, consent),
-            Action::Install { node, package } => {
-                self.volumes
-                    .get_mut(&node.name)
-                    .unwrap()
-                    .packages
-                    .insert(package.clone());
-            }
-            Action::Chaincode {
-                channel,
-                call,
-                definition,
-                endorsers,
-            } => self.define(channel, *call, definition, org(&endorsers[0].name), consent),
-            Action::Record(record) => {
-                drop(self.records.insert(record.channel.clone(), record.clone()))
-            }
-            other => panic!("unexpected {other:?}"),
-        }
-        for channel in working {
-            assert!(
-                self.has_quorum(channel),
-                "{action:?} gives up the quorum of {channel}"
-            );
-        }
-        true
+        working
     }
 
     pub fn apply_secret(&mut self, name: &str) {
@@ -183,7 +181,8 @@ impl World {
     pub fn apply(&mut self, name: &str) {
         let is_new = !self.workloads.contains_key(name);
         let workload = self.workloads.entry(name.into()).or_default();
-        (workload.template, workload.template_key) = (self.files.setting, self.files.key(name));
+        workload.template = self.files.setting;
+        workload.template_key = self.files.key(name);
         if is_new {
             self.replace_pod(name);
         }
@@ -218,20 +217,14 @@ impl World {
     }
 
     fn restart(&mut self, node: &str, unjoin: &[String], consent: Consent) {
-        let serves = |peer: &str| {
-            let volume = self.volumes.get(peer);
-            self.runs(peer)
-                && volume
-                    .is_some_and(|volume| !volume.heights.is_empty() && !volume.packages.is_empty())
-        };
         let nodes = self.files.nodes();
         let siblings: Vec<_> = nodes
             .iter()
             .filter(|other| org(other) == org(node) && *other != node)
             .collect();
-        if serves(node) && !siblings.is_empty() {
+        if self.serves(node) && !siblings.is_empty() {
             assert!(
-                siblings.iter().any(|sibling| serves(sibling)),
+                siblings.iter().any(|sibling| self.serves(sibling)),
                 "restarts {node}, the last peer that serves"
             );
         }
@@ -240,6 +233,14 @@ impl World {
             self.leave(node, channel, consent);
         }
         self.replace_pod(node);
+    }
+
+    /// Whether a peer can serve clients.
+    fn serves(&self, peer: &str) -> bool {
+        let volume = self.volumes.get(peer);
+        self.runs(peer)
+            && volume
+                .is_some_and(|volume| !volume.heights.is_empty() && !volume.packages.is_empty())
     }
 
     fn join(&mut self, node: &str, name: &str, from: &Source) {
@@ -276,11 +277,7 @@ impl World {
             Source::ConfigBlock(source) => self.height(&source.name, name).unwrap_or(1),
             _ => 1,
         };
-        self.volumes
-            .get_mut(node)
-            .unwrap()
-            .heights
-            .insert(name.into(), height);
+        self.volume(node).heights.insert(name.into(), height);
     }
 
     /// Starts a channel that no deployed node has.
@@ -292,18 +289,18 @@ impl World {
             config: self.blocks[name].clone(),
             sequence: 0,
             height: 1,
-            voters: Default::default(),
-            followers: Default::default(),
+            voters: BTreeSet::new(),
+            followers: BTreeSet::default(),
             has_foreign_change: false,
             committed: None,
-            approvals: Default::default(),
+            approvals: BTreeMap::default(),
         };
         self.channels.insert(name.into(), channel);
     }
 
     fn leave(&mut self, node: &str, channel: &str, consent: Consent) {
         consent.require("deletes a ledger");
-        self.volumes.get_mut(node).unwrap().heights.remove(channel);
+        self.volume(node).heights.remove(channel);
     }
 
     fn update(&mut self, name: &str, edit: &Edit, consent: Consent) {
@@ -342,7 +339,7 @@ impl World {
                     config.keys.insert(orderer.into(), key.clone());
                 }
                 (Part::Group, member) if config.members.remove(member) => {
-                    consent.require("removes a member")
+                    consent.require("removes a member");
                 }
                 (Part::Group, member) => drop(config.members.insert(member.clone())),
                 _ if key.lists_orderers() => config.endpoints.clone_from(&wanted.endpoints),
@@ -404,13 +401,11 @@ impl World {
         }
 
         let channel = self.channels.get_mut(name).unwrap();
-        match call {
-            _ if is_commit => channel.committed = Some(definition.clone()),
-            _ => drop(
-                channel
-                    .approvals
-                    .insert((org.into(), definition.sequence), definition.clone()),
-            ),
+        if is_commit {
+            channel.committed = Some(definition.clone());
+        } else {
+            let key = (org.into(), definition.sequence);
+            channel.approvals.insert(key, definition.clone());
         }
         self.add_block(name);
     }
@@ -419,14 +414,11 @@ impl World {
     pub fn add_block(&mut self, name: &str) {
         let channel = self.channels.get_mut(name).unwrap();
         channel.height += 1;
-        let (height, consenters) = (channel.height, channel.config.consenters.clone());
+        let height = channel.height;
+        let consenters = channel.config.consenters.clone();
         for orderer in consenters {
             if self.can_vote(&orderer, name) {
-                self.volumes
-                    .get_mut(&orderer)
-                    .unwrap()
-                    .heights
-                    .insert(name.into(), height);
+                self.volume(&orderer).heights.insert(name.into(), height);
             }
         }
     }

@@ -1,7 +1,6 @@
 //! A fake API server. It stores objects and injects faults; only a real cluster can judge the rest.
 
-use futures_util::SinkExt;
-use futures_util::StreamExt;
+use futures_util::{SinkExt, StreamExt};
 use http::{Method, Request, Response};
 use http_body_util::{BodyExt, Full};
 use hyper::body::Bytes;
@@ -58,9 +57,9 @@ impl<C: Controller> Api<C> {
     }
 
     /// Stores an object, as if it were applied.
-    pub fn put(&mut self, path: &str, object: Value) -> Value {
+    pub fn put(&mut self, path: &str, mut object: Value) -> Value {
         // Null means that a field is not set.
-        let mut object = merged(Value::Null, &object);
+        object = merged(Value::Null, &object);
         self.version += 1;
         let old = self.objects.get(path).cloned().unwrap_or_default();
         let has_changed = object["spec"] != old["spec"];
@@ -79,7 +78,8 @@ impl<C: Controller> Api<C> {
 
     /// Fails with a status code.
     fn answer(&mut self, request: &Request<Value>) -> Result<Value, u16> {
-        let (path, body) = (request.uri().path(), request.body());
+        let path = request.uri().path();
+        let body = request.body();
         let query = request.uri().query().unwrap_or_default();
         let path = path.strip_suffix("/scale").unwrap_or(path);
         let is_collection = path.rsplit('/').nth(2) == Some("namespaces");
@@ -110,9 +110,10 @@ impl<C: Controller> Api<C> {
                     .unwrap_or(&self.version.to_string())
                     .to_owned();
                 let path = format!("{path}/{name}");
-                match self.objects.contains_key(&path) {
-                    true => Err(409),
-                    false => Ok(self.put(&path, body.clone())),
+                if self.objects.contains_key(&path) {
+                    Err(409)
+                } else {
+                    Ok(self.put(&path, body.clone()))
                 }
             }
             Method::PUT if !holds(&body["metadata"], "resourceVersion") => Err(409),
@@ -202,13 +203,14 @@ async fn stream(request: Request<Value>, fault: Option<Fault>) -> Response<Full<
         };
         let mut socket = tokio_tungstenite::accept_hdr_async(far, agree).await.ok()?;
         // The first byte of a message is its channel. A port-forward begins with its port on both.
-        let messages = match is_command {
-            true => [
+        let messages = if is_command {
+            [
                 [&[1][..], &[0; 512], b"end of volume"].concat(),
                 b"\x03{\"status\": \"Success\"}".to_vec(),
                 vec![1],
-            ],
-            false => [vec![0, 0, 0], vec![1, 0, 0], vec![0, 1]],
+            ]
+        } else {
+            [vec![0, 0, 0], vec![1, 0, 0], vec![0, 1]]
         };
         for message in messages {
             socket.send(Message::binary(message)).await.ok()?;

@@ -13,12 +13,12 @@ use crate::reconcile::action::{Action, Step};
 use crate::reconcile::observed::PodState;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_generate::channel::Wanted;
-use fabkube_generate::desired::{Key, Mode, ObjectKey};
+use fabkube_generate::desired::{Key, Mode, ObjectKey, Payload};
 use fabkube_model::network::names;
 use fabric_client::Error;
 use futures_util::future::{LocalBoxFuture, join_all};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 use tokio::io::AsyncReadExt;
 
@@ -32,37 +32,38 @@ pub fn path(kind: &str, name: &str) -> String {
 }
 
 pub fn manifests(files: &Files) -> BTreeMap<ObjectKey, Value> {
-    let manifest = |object: &ObjectKey| {
-        let name = &object.key.name;
-        let mut labels = names::labels("fabric", "fabric", files.component(name), Some(org(name)));
-        labels.insert("app".to_owned(), name.clone());
-        let mut manifest =
-            json!({"kind": object.kind, "metadata": {"name": name, "labels": labels}});
-        if object.kind == "Secret" {
-            let certificate = files.key(name.trim_end_matches("-tls"));
-            manifest["data"] = json!({"tls.crt": BASE64_STANDARD.encode(certificate)});
-            return manifest;
-        }
-        let is_node = object.kind == "StatefulSet";
-        let variable = match is_node {
-            true => json!({"name": "SETTING", "value": files.setting.to_string()}),
-            false => json!({"name": "CHAINCODE_ID", "value": name}),
-        };
-        manifest["spec"] = json!({
-            "replicas": 1,
-            "selector": {"matchLabels": {"app": name}},
-            "template": {"spec": {"containers": [{"name": "main", "env": [variable]}]}},
-        });
-        if is_node {
-            manifest["spec"]["volumeClaimTemplates"] = json!([{"metadata": {"name": "data"}}]);
-        }
-        manifest
-    };
     files
         .objects()
         .into_iter()
-        .map(|object| (object.clone(), manifest(&object)))
+        .map(|object| (object.clone(), manifest(files, &object)))
         .collect()
+}
+
+fn manifest(files: &Files, object: &ObjectKey) -> Value {
+    let name = &object.key.name;
+    let mut labels = names::labels("fabric", "fabric", Files::component(name), Some(org(name)));
+    labels.insert("app".to_owned(), name.clone());
+    let mut manifest = json!({"kind": object.kind, "metadata": {"name": name, "labels": labels}});
+    if object.kind == "Secret" {
+        let certificate = files.key(name.trim_end_matches("-tls"));
+        manifest["data"] = json!({"tls.crt": BASE64_STANDARD.encode(certificate)});
+        return manifest;
+    }
+    let is_node = object.kind == "StatefulSet";
+    let variable = if is_node {
+        json!({"name": "SETTING", "value": files.setting.to_string()})
+    } else {
+        json!({"name": "CHAINCODE_ID", "value": name})
+    };
+    manifest["spec"] = json!({
+        "replicas": 1,
+        "selector": {"matchLabels": {"app": name}},
+        "template": {"spec": {"containers": [{"name": "main", "env": [variable]}]}},
+    });
+    if is_node {
+        manifest["spec"]["volumeClaimTemplates"] = json!([{"metadata": {"name": "data"}}]);
+    }
+    manifest
 }
 
 impl Controller for World {
@@ -72,7 +73,8 @@ impl Controller for World {
             return self.show_pods(objects);
         };
         let mut parts = changed.rsplit('/');
-        let (name, plural) = (parts.next().unwrap(), parts.next().unwrap());
+        let name = parts.next().unwrap();
+        let plural = parts.next().unwrap();
         match (plural, objects.get_mut(changed)) {
             ("statefulsets" | "deployments", Some(workload)) => {
                 if workload["spec"]["replicas"] == 0 {
@@ -118,7 +120,8 @@ impl Controller for World {
 impl World {
     fn show_pods(&self, objects: &mut Objects) {
         for (name, workload) in &self.workloads {
-            let (pod_name, state) = (format!("{name}-0"), self.pod_state(name));
+            let pod_name = format!("{name}-0");
+            let state = self.pod_state(name);
             let owner = objects
                 .get_mut(&path(&super::files::object(name).kind, name))
                 .unwrap();
@@ -175,9 +178,9 @@ impl Fake {
         live.nodes = Box::new(self.clone());
         let deployment = Deployment {
             manifests: manifests(&self.api().controller.files).into(),
-            payload: Default::default(),
+            payload: Payload::default(),
             administrators: Vec::new(),
-            authorities: Default::default(),
+            authorities: BTreeSet::new(),
         };
         (live, deployment)
     }
@@ -208,7 +211,10 @@ impl Nodes for Fake {
         observed: &'a mut Observed,
     ) -> LocalBoxFuture<'a, ()> {
         Box::pin(async move {
-            let running = (live.desired.nodes.iter())
+            let running = live
+                .desired
+                .nodes
+                .iter()
                 .filter(|node| observed.pod(node).is_some_and(|pod| pod.is_running));
             let answers =
                 join_all(running.map(async |node| (node.key.clone(), call(live, &node.key).await)))

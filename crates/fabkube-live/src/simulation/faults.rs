@@ -7,6 +7,7 @@ use super::files::key;
 use super::world::World;
 use crate::live::backup::{self, Store};
 use crate::live::{Agent, Engine, Journal, Loaded, Run, Volumes, summary};
+use crate::reconcile::backup::Volume;
 use crate::reconcile::history::{Command, Entry, Outcome};
 use crate::reconcile::progress::{Consent, Ending, Progress};
 use crate::reconcile::status::{Cause, Commands, Health, Status};
@@ -42,7 +43,8 @@ fn survives_each_fault(
     let requests = clean.api().requests.clone();
 
     let is_complete = std::env::var_os("FABKUBE_EVERY_REQUEST").is_some();
-    let (mut seen, mut faults) = (BTreeSet::new(), Vec::new());
+    let mut seen = BTreeSet::new();
+    let mut faults = Vec::new();
     for (index, request) in requests.iter().enumerate() {
         if seen.insert(request) || is_complete {
             let is_stream = request.ends_with("/exec") || request.ends_with("/portforward");
@@ -88,12 +90,13 @@ fn survives_each_fault(
 /// An empty cluster, and the files of one orderer and one peer.
 fn empty() -> Api<World> {
     let mut world = World::default();
-    (world.files.orderers, world.files.peers) = (1, [("a", 1)].into());
+    world.files.orderers = 1;
+    world.files.peers = [("a", 1)].into();
     Api::new(world)
 }
 
 /// The cluster after a command.
-fn after(api: Api<World>, command: impl AsyncFn(&Fake) -> Exit) -> Api<World> {
+fn after(api: Api<World>, command: impl AsyncFnOnce(&Fake) -> Exit) -> Api<World> {
     let fake = Fake::new(api);
     block_on(command(&fake)).unwrap();
     fake.api().requests.clear();
@@ -125,7 +128,8 @@ fn history(fake: &Fake) -> Vec<Entry> {
 
 async fn apply(fake: &Fake) -> Exit {
     let (live, deployment) = fake.process(None);
-    let (live, journal) = (&Rc::new(live), &Journal::new(Command::Apply, None));
+    let live = &Rc::new(live);
+    let journal = &Journal::new(Command::Apply, None);
     let run = Run {
         outside: &Engine {
             live,
@@ -163,11 +167,11 @@ async fn status(fake: &Fake) -> Result<Status, String> {
 }
 
 async fn back_up(fake: &Fake, stop: impl Future) -> Exit {
-    let ((live, _), mut store) = (fake.process(Some(Mode::WithoutManifests)), Store::empty());
+    let (live, _) = fake.process(Some(Mode::WithoutManifests));
+    let mut store = Store::empty();
     store.key = Some(fabkube_generate::crypto::BackupKey::random());
-    let saved = backup::Run::new(&live, &store, TIMEOUT, &())
-        .create("one", stop)
-        .await;
+    let run = backup::Run::new(&live, &store, TIMEOUT, &());
+    let saved = Box::pin(run.create("one", stop)).await;
     assert!(
         fake.api().controller.down.is_empty(),
         "a node stays stopped"
@@ -176,14 +180,8 @@ async fn back_up(fake: &Fake, stop: impl Future) -> Exit {
 
     let index = store.index("one").await.unwrap();
     store.verify(&index, &()).await.unwrap();
-    assert_eq!(
-        index
-            .volumes
-            .iter()
-            .map(|volume| volume.size())
-            .collect::<Vec<_>>(),
-        [512; 2]
-    );
+    let sizes: Vec<_> = index.volumes.iter().map(Volume::size).collect();
+    assert_eq!(sizes, [512; 2]);
     Ok(())
 }
 
@@ -233,7 +231,7 @@ async fn operate(fake: &Fake) -> Exit {
         }
     };
     let agent = Agent::operator(Loaded { live, deployment });
-    timeout(TIMEOUT, agent.operate(done))
+    timeout(TIMEOUT, Box::pin(agent.operate(done)))
         .await
         .map_err(|_| format!("{:?}", history(fake)))?;
     fake.api().controller.assert_equals_files();
@@ -249,17 +247,17 @@ fn the_first_apply_survives_each_fault() {
 fn a_later_apply_survives_each_fault() {
     let mut api = deployed();
     let files = &mut api.controller.files;
-    (files.setting, files.version, files.batch_size) = (1, 2, 1);
+    files.setting = 1;
+    files.version = 2;
+    files.batch_size = 1;
     survives_each_fault("later apply", &api, apply);
 }
 
 #[test]
 fn the_operator_survives_each_fault() {
     let mut api = deployed();
-    (
-        api.controller.files.setting,
-        api.controller.files.batch_size,
-    ) = (1, 1);
+    api.controller.files.setting = 1;
+    api.controller.files.batch_size = 1;
     survives_each_fault("operator", &with_operator(api), operate);
 }
 

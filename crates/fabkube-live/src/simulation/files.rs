@@ -3,8 +3,7 @@
 use fabkube_generate::channel::{
     Comparison, ConsensusState, Membership, Part, Setting, SettingKey, Settings,
 };
-use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::{self, Genesis, Key, Mode, ObjectKey, Scope, digest};
+use fabkube_generate::desired::{self, Desired, Genesis, Key, Mode, ObjectKey, Scope, digest};
 use fabkube_model::diag::Place;
 use fabkube_model::network::{
     Beginning, FabricVersion, JoinBy, Lifecycle, Principal, PrincipalRole, Role, Rule,
@@ -57,10 +56,7 @@ pub struct Config {
 }
 
 pub fn key(name: &str) -> Key {
-    Key {
-        namespace: "fabric".into(),
-        name: name.into(),
-    }
+    Key::new("fabric", name)
 }
 
 pub fn object(name: &str) -> ObjectKey {
@@ -71,10 +67,7 @@ pub fn object(name: &str) -> ObjectKey {
     } else {
         "StatefulSet"
     };
-    ObjectKey {
-        kind: kind.into(),
-        key: key(name),
-    }
+    ObjectKey::new(kind, "fabric", name)
 }
 
 pub fn org(name: &str) -> &str {
@@ -126,7 +119,7 @@ impl Files {
             .collect()
     }
 
-    pub fn component(&self, name: &str) -> &'static str {
+    pub fn component(name: &str) -> &'static str {
         match org(name) {
             "o" => "orderer",
             _ if name.contains('-') => "chaincode",
@@ -197,18 +190,13 @@ impl Files {
         }
     }
 
-    /// `blocks` has the configuration in the genesis block of each channel.
-    pub fn desired(&self, blocks: &BTreeMap<&str, Config>) -> Desired {
-        let node = |name: &String| desired::Node {
+    fn node(&self, name: &str) -> desired::Node {
+        let mut node = desired::Node {
             key: key(name),
-            role: if org(name) == "o" {
-                Role::Orderer
-            } else {
-                Role::Peer
-            },
+            role: Role::Peer,
             org: org(name).into(),
             msp_id: org(name).into(),
-            common_name: name.clone(),
+            common_name: name.into(),
             tls_key: Some(self.key(name)),
             signing_key: String::new(),
             has_revoked_key: false,
@@ -217,16 +205,21 @@ impl Files {
             join_by: JoinBy::Genesis,
             host: String::new(),
             ports: Vec::new(),
-            secrets: (org(name) == "o")
-                .then(|| (format!("{name}-tls"), digest(self.key(name).as_bytes())))
-                .into_iter()
-                .collect(),
-            packages: (org(name) != "o")
-                .then(|| self.server(org(name)))
-                .into_iter()
-                .collect::<Vec<_>>(),
+            secrets: BTreeMap::new(),
+            packages: Vec::new(),
         };
-        let chaincode = |channel: &str| desired::Chaincode {
+        if org(name) == "o" {
+            node.role = Role::Orderer;
+            node.secrets = [(format!("{name}-tls"), digest(self.key(name).as_bytes()))].into();
+        } else {
+            node.packages.push(self.server(org(name)));
+        }
+        node
+    }
+
+    fn chaincode(&self, channel: &str) -> desired::Chaincode {
+        let orgs = self.peers.keys().copied();
+        desired::Chaincode {
             name: "cc".into(),
             definition: Definition {
                 sequence: self.sequences.get(channel).copied().unwrap_or(0),
@@ -235,34 +228,25 @@ impl Files {
             lifecycle: Lifecycle::Definition,
             language: None,
             init_arguments: Vec::new(),
-            orgs: self.peers.keys().map(ToString::to_string).collect(),
-            servers: self
-                .peers
-                .keys()
-                .map(|org| key(&self.server(org)))
-                .collect(),
-            packages: self
-                .peers
-                .keys()
-                .map(|org| (org.to_string(), self.server(org)))
-                .collect(),
+            orgs: orgs.clone().map(str::to_owned).collect(),
+            servers: orgs.clone().map(|org| key(&self.server(org))).collect(),
+            packages: orgs.map(|org| (org.into(), self.server(org))).collect(),
             place: Place::default(),
-        };
-        let channel = |name: &&str| desired::Channel {
+        }
+    }
+
+    fn channel(&self, name: &str, genesis: &Config) -> desired::Channel {
+        let consenters = self.config().consenters;
+        desired::Channel {
             name: name.to_string(),
-            consenters: self
-                .config()
-                .consenters
-                .iter()
-                .map(|name| key(name))
-                .collect(),
-            chaincodes: vec![chaincode(name)],
+            consenters: consenters.iter().map(|name| key(name)).collect(),
+            chaincodes: vec![self.chaincode(name)],
             beginning: Beginning::Block,
             is_bft: self.consensus == "BFT",
             has_other_consenters: false,
             genesis: Some(Genesis {
                 hash: Vec::new(),
-                comparison: Some(blocks[name].compare(self)),
+                comparison: Some(genesis.compare(self)),
             }),
             others: self
                 .has_partner
@@ -271,14 +255,22 @@ impl Files {
                 .collect(),
             without_anchors: Vec::new(),
             place: Place::default(),
-        };
-        let workload = |name: &String| desired::Workload {
+        }
+    }
+
+    fn workload(name: &str) -> desired::Workload {
+        desired::Workload {
             key: key(name),
             org: org(name).into(),
-            component: self.component(name).into(),
+            component: Self::component(name).into(),
             stateful_pods: usize::from(!name.contains('-')),
             ..Default::default()
-        };
+        }
+    }
+
+    /// `blocks` has the configuration in the genesis block of each channel.
+    pub fn desired(&self, blocks: &BTreeMap<&str, Config>) -> Desired {
+        let workloads = self.workloads();
         Desired {
             name: "fabric".into(),
             version: FabricVersion::new(2, 5, 16),
@@ -287,14 +279,18 @@ impl Files {
                 authorities: ["ca".into()].into(),
                 ..Default::default()
             }],
-            workloads: self.workloads().iter().map(workload).collect(),
-            nodes: self.nodes().iter().map(node).collect(),
-            channels: self.channels.iter().map(channel).collect(),
-            other_namespaces: Default::default(),
+            workloads: workloads.iter().map(|name| Self::workload(name)).collect(),
+            nodes: self.nodes().iter().map(|name| self.node(name)).collect(),
+            channels: self
+                .channels
+                .iter()
+                .map(|name| self.channel(name, &blocks[name]))
+                .collect(),
+            other_namespaces: BTreeSet::new(),
             former_system_channel: None,
             cluster_domain: String::new(),
-            allowed: Default::default(),
-            local: Default::default(),
+            allowed: BTreeSet::new(),
+            local: desired::Local::default(),
             scope: Scope {
                 mode: Mode::WithManifests(self.objects()),
                 signers: self
@@ -341,7 +337,7 @@ impl Config {
             },
             replaced: replaced.map(|(consenter, _)| newest(consenter)).collect(),
             state: ConsensusState::Normal,
-            doubts: Default::default(),
+            doubts: BTreeMap::new(),
             commit_policy: self.majority(PrincipalRole::Peer),
         }
     }
@@ -353,11 +349,10 @@ impl Config {
                 role,
             })
         });
+        let all = u32::try_from(self.members.len()).unwrap();
+        let is_shared = self.members.contains(PARTNER);
         Rule::OutOf {
-            n: match self.members.contains(PARTNER) {
-                true => self.members.len() as u32,
-                false => self.members.len() as u32 / 2 + 1,
-            },
+            n: if is_shared { all } else { all / 2 + 1 },
             rules: rules.collect(),
         }
     }

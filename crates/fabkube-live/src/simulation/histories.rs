@@ -3,7 +3,7 @@
 use super::actions::Consent;
 use super::files::Files;
 use super::runs::{Actor, Trouble};
-use super::world::World;
+use super::world::{Volume, World};
 use crate::reconcile::Plan;
 use crate::reconcile::action::Wait;
 use crate::reconcile::progress::Ending;
@@ -20,7 +20,7 @@ impl Random {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (mixed ^ (mixed >> 31)) as usize % limit
+        usize::try_from((mixed ^ (mixed >> 31)) % limit as u64).unwrap()
     }
 
     fn percent(&mut self, chance: usize) -> bool {
@@ -76,7 +76,7 @@ fn edit(files: &mut Files, checkouts: &mut Vec<Files>, random: &mut Random) {
         1 => {
             _ = files
                 .peers
-                .insert(["a", "b"][random.below(2)], 1 + random.below(2))
+                .insert(["a", "b"][random.below(2)], 1 + random.below(2));
         }
         2 if files.peers.remove("c").is_none() => _ = files.peers.insert("c", 1),
         3 if !files.channels.remove("two") => _ = files.channels.insert("two"),
@@ -93,7 +93,9 @@ fn edit(files: &mut Files, checkouts: &mut Vec<Files>, random: &mut Random) {
         }
         10 if files.orderers >= 3 => files.renew(&format!("o{}", random.below(files.orderers))),
         11 if files.orderers >= 3 => {
-            (0..files.orderers).for_each(|number| files.renew(&format!("o{number}")))
+            for number in 0..files.orderers {
+                files.renew(&format!("o{number}"));
+            }
         }
         12 => files.has_partner ^= true,
         _ => {}
@@ -116,14 +118,15 @@ fn fault(world: &mut World, random: &mut Random) {
             world
                 .volumes
                 .entry(node.clone())
-                .and_modify(|volume| *volume = Default::default());
+                .and_modify(|volume| *volume = Volume::default());
             world.replace_pod(&node);
             "loses its volume"
         }
         5 if world.has_quorum("one") => {
             let channel = world.channels.get_mut("one").unwrap();
-            channel.config.batch_size = 100 + channel.sequence as usize;
-            (channel.has_foreign_change, channel.sequence) = (true, channel.sequence + 1);
+            channel.config.batch_size = 100 + usize::try_from(channel.sequence).unwrap();
+            channel.has_foreign_change = true;
+            channel.sequence += 1;
             world.add_block("one");
             "gets somebody else's update"
         }
@@ -168,31 +171,31 @@ fn problems(plan: &Plan) -> impl Iterator<Item = &Problem> {
 /// Without faults, a run converges or names a cause that really exists.
 fn finish(world: &mut World) -> Verdict {
     (world.unreachable, world.down) = Default::default();
-    let mut run = || {
+    for _ in 0..30 {
         world.log.push("last run".to_owned());
-        let ending = world.run(Actor::Person, Consent::Given, &mut ()).unwrap();
-        (!follow_help(world, &ending, Consent::Given)).then_some(ending)
-    };
-    let plan = match (0..30)
-        .find_map(|_| run())
-        .expect("the help leads in a circle")
-    {
-        Ending::Done => {
-            world.assert_equals_files();
-            return Verdict::Converged;
+        match world.run(Actor::Person, Consent::Given, &mut ()).unwrap() {
+            ending if follow_help(world, &ending, Consent::Given) => {}
+            Ending::Done => {
+                world.assert_equals_files();
+                return Verdict::Converged;
+            }
+            Ending::Refused(plan) | Ending::TimedOut(plan, _) | Ending::Others(plan) => {
+                return confirm_cause(world, &plan);
+            }
+            ending => panic!("{ending:?}"),
         }
-        Ending::Refused(plan) | Ending::TimedOut(plan, _) | Ending::Others(plan) => plan,
-        ending => panic!("{ending:?}"),
-    };
+    }
+    panic!("the help leads in a circle")
+}
 
-    let channels = || {
-        world
-            .channels
-            .iter()
-            .filter(|(name, _)| world.files.channels.contains(&***name))
-    };
-    let has_lost_quorum = channels().any(|(name, _)| !world.has_quorum(name));
-    let verdicts = problems(&plan).map(|problem| {
+/// Why the last plan of a history is not empty. Panics unless the world confirms that.
+fn confirm_cause(world: &World, plan: &Plan) -> Verdict {
+    let channels = world
+        .channels
+        .iter()
+        .filter(|(name, _)| world.files.channels.contains(&***name));
+    let has_lost_quorum = channels.clone().any(|(name, _)| !world.has_quorum(name));
+    let verdicts = problems(plan).map(|problem| {
         let (verdict, is_true) = match problem.code {
             Code::FK0926 => (
                 Verdict::ChangeOfOthers,
@@ -220,11 +223,14 @@ fn finish(world: &mut World) -> Verdict {
     }
 
     let nodes = world.files.nodes();
-    let has_empty_leaver = channels().any(|(name, channel)| {
-        let mut consenters = channel.config.consenters.iter();
-        consenters.any(|node| !nodes.contains(node) && world.height(node, name).is_none())
+    let has_empty_leaver = channels.clone().any(|(name, channel)| {
+        channel
+            .config
+            .consenters
+            .iter()
+            .any(|node| !nodes.contains(node) && world.height(node, name).is_none())
     });
-    let cannot_spare_one = channels().any(|(_, channel)| {
+    let cannot_spare_one = channels.clone().any(|(_, channel)| {
         channel.config.keys != world.files.config().keys
             && channel.config.consenters.len() == channel.quorum()
     });
@@ -236,11 +242,14 @@ fn finish(world: &mut World) -> Verdict {
         .iter()
         .map(|step| (step.label(), &step.wait))
         .collect();
-    match is_named || is_rejected {
-        true if has_empty_leaver => Verdict::EmptyConsenterLeaves,
-        true if has_lost_quorum => Verdict::QuorumLost,
-        true if cannot_spare_one => Verdict::TooFewForNewKey,
-        _ => panic!("stuck: {waits:?}"),
+    assert!(is_named || is_rejected, "stuck: {waits:?}");
+    if has_empty_leaver {
+        Verdict::EmptyConsenterLeaves
+    } else if has_lost_quorum {
+        Verdict::QuorumLost
+    } else {
+        assert!(cannot_spare_one, "stuck: {waits:?}");
+        Verdict::TooFewForNewKey
     }
 }
 
@@ -285,9 +294,8 @@ fn try_history(start: &World, events: &[u64]) -> Result<Verdict, String> {
 
 /// Leaves out one event after another, as long as the history still fails.
 fn shrink(mut events: Vec<u64>, fails: impl Fn(&[u64]) -> bool) -> Vec<u64> {
-    let without = |events: &[u64], index: usize| [&events[..index], &events[index + 1..]].concat();
     while let Some(shorter) = (0..events.len())
-        .map(|index| without(&events, index))
+        .map(|index| [&events[..index], &events[index + 1..]].concat())
         .find(|shorter| fails(shorter))
     {
         events = shorter;
@@ -297,8 +305,10 @@ fn shrink(mut events: Vec<u64>, fails: impl Fn(&[u64]) -> bool) -> Vec<u64> {
 
 /// Raft and BFT, each before and after its first deployment, and a channel with another company.
 fn starts() -> Vec<World> {
-    let (raft, mut bft) = (World::default(), World::default());
-    (bft.files.consensus, bft.files.orderers) = ("BFT", 4);
+    let raft = World::default();
+    let mut bft = World::default();
+    bft.files.consensus = "BFT";
+    bft.files.orderers = 4;
     let deployed = |world: &World, has_partner| {
         let mut world = world.clone();
         world.converge();
@@ -338,10 +348,9 @@ fn random_histories_converge_without_harm() {
         .collect();
 
     let mut verdicts = BTreeMap::<_, usize>::new();
-    results
-        .iter()
-        .flatten()
-        .for_each(|verdict| *verdicts.entry(verdict).or_default() += 1);
+    for verdict in results.iter().flatten() {
+        *verdicts.entry(verdict).or_default() += 1;
+    }
     eprintln!("{count} histories: {verdicts:?}");
 
     let failures = results

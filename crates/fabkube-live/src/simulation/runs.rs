@@ -10,8 +10,7 @@ use crate::reconcile::action::{Effect, Kind, Step};
 use crate::reconcile::progress::{self, Ending, Progress};
 use crate::reconcile::status::Commands;
 use crate::reconcile::{Observed, Plan, plan};
-use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::Mode;
+use fabkube_generate::desired::{Desired, Mode};
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -88,12 +87,13 @@ impl Outside for Simulation<'_> {
             sleep(build_time).await;
         }
 
-        let (mut world, mut trouble) = (self.world.borrow_mut(), self.trouble.borrow_mut());
+        let mut world = self.world.borrow_mut();
+        let mut trouble = self.trouble.borrow_mut();
         let has_landed = !trouble.loses_message() && world.execute(&step.action, self.consent);
-        match has_landed && !trouble.loses_message() {
-            true => Ok(()),
-            false => Err(StepError::Outdated("no answer".to_owned())),
+        if has_landed && !trouble.loses_message() {
+            return Ok(());
         }
+        Err(StepError::Outdated("no answer".to_owned()))
     }
 
     async fn exclusively<T>(

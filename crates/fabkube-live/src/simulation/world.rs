@@ -6,9 +6,10 @@ use crate::reconcile::observed::{
 };
 use crate::reconcile::record::Record;
 use crate::reconcile::{Observed, Plan, plan};
-use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::Key;
+use fabkube_generate::channel::Current;
+use fabkube_generate::desired::{Desired, Key};
 use fabric_client::Error;
+use fabric_proto::configtx;
 use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -110,6 +111,10 @@ impl World {
             && !self.down.contains(name)
     }
 
+    pub fn volume(&mut self, node: &str) -> &mut Volume {
+        self.volumes.get_mut(node).unwrap()
+    }
+
     pub fn height(&self, node: &str, channel: &str) -> Option<u64> {
         self.volumes.get(node)?.heights.get(channel).copied()
     }
@@ -129,7 +134,8 @@ impl World {
     /// The new pod has the newest template, and reads its Secret.
     pub fn replace_pod(&mut self, name: &str) {
         if let Some(workload) = self.workloads.get_mut(name) {
-            (workload.setting, workload.has_started) = (workload.template, false);
+            workload.setting = workload.template;
+            workload.has_started = false;
             workload.pod_key.clone_from(&workload.template_key);
             workload.key = self.secrets.get(name).cloned().unwrap_or(name.to_owned());
             workload.uid += 1;
@@ -164,11 +170,8 @@ impl World {
                     channel.followers.insert(node.clone());
                 }
                 if is_consenter || happens() {
-                    self.volumes
-                        .get_mut(&node)
-                        .unwrap()
-                        .heights
-                        .insert(name.clone(), channel.height);
+                    let height = channel.height;
+                    self.volume(&node).heights.insert(name.clone(), height);
                 }
             }
         }
@@ -220,24 +223,19 @@ impl World {
 
         let inventory = &mut observed.inventory;
         let secrets = self.secrets.keys().map(|orderer| format!("{orderer}-tls"));
-        let names = self
-            .workloads
-            .keys()
-            .cloned()
-            .chain(secrets)
-            .filter(|_| desired.applies_manifests());
-        inventory.objects = names
-            .map(|name| (object(&name), self.object(&name, desired)))
-            .collect();
-        inventory.bundles.extend(
-            desired
-                .agent()
-                .map(|bundle| (bundle.clone(), String::new())),
-        );
+        if desired.applies_manifests() {
+            for name in self.workloads.keys().cloned().chain(secrets) {
+                let state = self.object(&name, desired);
+                inventory.objects.insert(object(&name), state);
+            }
+        }
+        if let Some(bundle) = desired.agent() {
+            inventory.bundles.insert(bundle.clone(), String::new());
+        }
         inventory.claims = self
             .volumes
             .keys()
-            .map(|node| (key(node).claim("data"), Default::default()))
+            .map(|node| (key(node).claim("data"), observed::Claim::default()))
             .collect();
         inventory.records = self.records.clone();
 
@@ -245,9 +243,12 @@ impl World {
             .nodes
             .iter()
             .filter(|node| self.runs(&node.key.name));
-        let answers = running.map(|node| match self.unreachable.contains(&node.key.name) {
-            true => (node.key.clone(), Err(Error::NoRoute(String::new()))),
-            false => (node.key.clone(), Ok(())),
+        let answers = running.map(|node| {
+            if self.unreachable.contains(&node.key.name) {
+                (node.key.clone(), Err(Error::NoRoute(String::new())))
+            } else {
+                (node.key.clone(), Ok(()))
+            }
         });
         self.add_answers(desired, answers.collect(), &mut observed);
         observed
@@ -256,7 +257,8 @@ impl World {
     fn object(&self, name: &str, desired: &Desired) -> Object {
         let is_same = match name.split_once('-') {
             _ if !desired.objects().contains(&object(name)) => {
-                let (org, component) = (org(name).into(), self.files.component(name).into());
+                let org = org(name).into();
+                let component = Files::component(name).into();
                 return Object::Extra { org, component };
             }
             Some((orderer, "tls")) => self.secrets[orderer] == self.files.key(orderer),
@@ -267,12 +269,13 @@ impl World {
                     && workload.template_key == self.files.key(name)
             }
         };
-        match is_same {
-            true => Object::Same,
-            false => Object::Changed(Changed {
+        if is_same {
+            Object::Same
+        } else {
+            Object::Changed(Changed {
                 fields: vec!["spec.template.x".into()],
                 ..Changed::default()
-            }),
+            })
         }
     }
 
@@ -379,11 +382,7 @@ impl World {
         observed::Node {
             version: Some("2.5.16".into()),
             packages: answer.is_ok().then_some(Ok(packages)),
-            ledgers: answer.map(|()| ledgers),
-            anonymous: None,
-            admin_error: None,
-            unloaded: BTreeMap::new(),
-            details: Vec::new(),
+            ..observed::Node::new(answer.map(|()| ledgers))
         }
     }
 
@@ -400,7 +399,7 @@ impl World {
         found.config = Some(Ok(channel.config.membership()));
         found.comparison = Some(Ok(Compared {
             sequence: channel.sequence,
-            current: fabkube_generate::channel::Current::new("", Default::default()),
+            current: Current::new("", configtx::Config::default()),
             comparison: channel.config.compare(&self.files),
         }));
 
@@ -408,17 +407,16 @@ impl World {
             .committed
             .as_ref()
             .map_or(0, |committed| committed.sequence);
-        let approved = |org: &&str| {
-            let of = |sequence| channel.approvals.get(&(org.to_string(), sequence)).cloned();
-            (
-                org.to_string(),
-                Approved {
-                    current: of(sequence),
-                    next: of(sequence + 1),
-                    is_lost: false,
-                },
-            )
-        };
+        let approved = orgs.iter().map(|&org| {
+            let [current, next] = [sequence, sequence + 1]
+                .map(|sequence| channel.approvals.get(&(org.to_owned(), sequence)).cloned());
+            let approved = Approved {
+                current,
+                next,
+                is_lost: false,
+            };
+            (org.to_owned(), approved)
+        });
         let next = Definition {
             sequence: sequence + 1,
             ..self.files.definition()
@@ -429,12 +427,12 @@ impl World {
                 .as_ref()
                 .map(|committed| channel.with_approvals(committed)),
             pending: Some(channel.with_approvals(&next)),
-            approved: orgs.iter().map(approved).collect(),
+            approved: approved.collect(),
             is_initialized: None,
         };
-        found
-            .chaincodes
-            .extend((!orgs.is_empty()).then(|| ("cc".into(), Ok(chaincode))));
+        if !orgs.is_empty() {
+            found.chaincodes.insert("cc".into(), Ok(chaincode));
+        }
         found
     }
 }
