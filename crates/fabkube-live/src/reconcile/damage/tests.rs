@@ -113,7 +113,7 @@ fn an_orderer_is_emptied_only_if_another_has_all_blocks() {
         "panic: tocommit(9) is out of range [lastIndex(5)]",
     );
     assert_eq!(case.labels(&[]), ["empty: o0"]);
-    for orderer in ["o1", "o2"].into_iter() {
+    for orderer in ["o1", "o2"] {
         case.ledger(orderer).height -= 1;
     }
     assert!(case.cures(&[]).is_err());
@@ -167,10 +167,10 @@ fn a_node_with_other_blocks_has_no_cure() {
 #[test]
 fn orderers_that_no_peer_agrees_with_have_lost_blocks() {
     let mut case = agreeing();
-    for peer in ["a1", "b0", "b1"].into_iter() {
+    for peer in ["a1", "b0", "b1"] {
         case.ledger(peer).blocks.clear();
     }
-    for orderer in ORDERERS.into_iter() {
+    for orderer in ORDERERS {
         case.block(orderer, 2).header = vec![7];
     }
     assert_eq!(case.damaged(), ["one"]);
@@ -179,7 +179,7 @@ fn orderers_that_no_peer_agrees_with_have_lost_blocks() {
 #[test]
 fn orderers_are_behind_only_if_all_are_known_to_be() {
     let mut case = agreeing();
-    for orderer in ORDERERS.into_iter() {
+    for orderer in ORDERERS {
         case.ledger(orderer).height -= 1;
     }
     assert_eq!(case.damaged(), ["one"]);
