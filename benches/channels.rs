@@ -29,32 +29,21 @@ fn main() {
         command
     };
     seconds(fabkube().args(["crypto", "generate"]));
-    let (mut ours, mut theirs) = (Vec::new(), Vec::new());
+    let mut ours = Vec::new();
+    let mut theirs = Vec::new();
     for run in 0..runs {
-        let (our_block, their_block) = (format!("ours-{run}.block"), format!("theirs-{run}.block"));
-        let choice = [
-            "--profile",
-            "hundred",
-            "--channel",
-            "hundred",
-            "--as-written",
-            "-o",
-            &our_block,
-        ];
-        ours.push(seconds(fabkube().args(["channel", "genesis"]).args(choice)));
+        let our_block = format!("ours-{run}.block");
+        let their_block = format!("theirs-{run}.block");
+        let args = "channel genesis --profile hundred --channel hundred --as-written -o";
+        ours.push(seconds(fabkube().args(args.split(' ')).arg(our_block)));
         if let Some(configtxgen) = &configtxgen {
-            let args = [
-                "-configPath",
-                ".",
-                "-profile",
-                "hundred",
-                "-channelID",
-                "hundred",
-                "-outputBlock",
-                &their_block,
-            ];
+            let args = format!(
+                "-configPath . -profile hundred -channelID hundred -outputBlock {their_block}"
+            );
             theirs.push(seconds(
-                Command::new(configtxgen).args(args).current_dir(dir.path()),
+                Command::new(configtxgen)
+                    .args(args.split(' '))
+                    .current_dir(dir.path()),
             ));
         }
     }

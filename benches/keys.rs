@@ -24,7 +24,8 @@ fn main() {
             crypto_config(orgs, peers, 1),
         )
         .unwrap();
-        let (mut ours, mut theirs) = (Vec::new(), Vec::new());
+        let mut ours = Vec::new();
+        let mut theirs = Vec::new();
         for run in 0..runs {
             let project = dir.path().join(format!("fabkube-{run}"));
             std::fs::create_dir(&project).unwrap();
@@ -58,7 +59,8 @@ fn main() {
         // Every peer, orderer, user and administrator has two pairs.
         let identities = orgs * (peers + 2) + 6;
         let each = median(&ours) * 1e6 / identities as f64;
-        let (ours, theirs) = (figures(&ours), beside(&ours, "cryptogen", &theirs));
+        let theirs = beside(&ours, "cryptogen", &theirs);
+        let ours = figures(&ours);
         println!(
             "{orgs:>4} × {peers:<5} {identities:>5} identities   fabkube {ours}   {each:>5.0} µs \
              each{theirs}"

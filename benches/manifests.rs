@@ -44,7 +44,9 @@ fn main() {
 
 /// Prints the times of a project, and returns the median of `render`.
 fn measure(title: &str, project: &Path, mut helm: Option<Command>) -> f64 {
-    let (mut render, mut check, mut theirs) = (Vec::new(), Vec::new(), Vec::new());
+    let mut render = Vec::new();
+    let mut check = Vec::new();
+    let mut theirs = Vec::new();
     for _ in 0..shared::runs() {
         render.push(seconds(&mut fabkube(project, "render")));
         check.push(seconds(&mut fabkube(project, "check")));

@@ -14,6 +14,8 @@ use fabkube_live::reconcile::{Observed, plan};
 use fabkube_model::diag::{Problems, Silent};
 use fabkube_model::project::Project;
 use fabkube_model::store::Generate;
+use fabric_proto::configtx::Config;
+use std::collections::BTreeMap;
 use std::process::Command;
 use std::time::Instant;
 
@@ -90,9 +92,9 @@ fn outdated(desired: &Desired) -> Observed {
         let found = observed::Node {
             version: None,
             ledgers: Ok([(channel.name.clone(), Ok(ledger))].into()),
-            packages: Some(Ok(Default::default())),
+            packages: Some(Ok(BTreeMap::new())),
             anonymous: None,
-            unloaded: Default::default(),
+            unloaded: BTreeMap::new(),
             admin_error: None,
             details: Vec::new(),
         };
@@ -103,7 +105,7 @@ fn outdated(desired: &Desired) -> Observed {
         height: 1,
         comparison: Some(Ok(Compared {
             sequence: 0,
-            current: fabkube_generate::channel::Current::new(&channel.name, Default::default()),
+            current: fabkube_generate::channel::Current::new(&channel.name, Config::default()),
             comparison,
         })),
         ..Default::default()

@@ -42,7 +42,8 @@ fn questions(status: &Value) -> Vec<Command> {
         .filter(|node| node["role"] == "peer")
     {
         let mut ask = |question: &str| {
-            let (namespace, name) = (text(&peer["namespace"]), text(&peer["name"]));
+            let namespace = text(&peer["namespace"]);
+            let name = text(&peer["name"]);
             let mut command = Command::new("kubectl");
             command.args(
                 format!("exec -n {namespace} {name}-0 -c peer -- peer {question}").split(' '),

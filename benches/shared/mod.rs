@@ -4,7 +4,6 @@
 // Not every bench uses everything.
 #![allow(dead_code)]
 
-use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Instant;
 
@@ -41,11 +40,7 @@ pub fn seconds(command: &mut Command) -> f64 {
         .stderr(Stdio::null())
         .status()
         .unwrap();
-    assert!(
-        status.success(),
-        "{:?} ended with {status}",
-        Path::new(command.get_program())
-    );
+    assert!(status.success(), "{command:?} ended with {status}");
     begun.elapsed().as_secs_f64()
 }
 

@@ -4,16 +4,15 @@ use std::time::Duration;
 
 /// Reads a timeout in Go's syntax, as kubectl does: `30s`, `10m` or `1h30m`.
 pub fn timeout(text: &str) -> Result<Duration, &'static str> {
+    const EXPECTED: &str = "expected a duration such as `30s`, `10m` or `1h30m`";
     // Fabric would read a number without a unit as nanoseconds.
-    let nanoseconds = fabkube_model::network::duration(text)
-        .ok()
-        .filter(|_| text.ends_with(['s', 'm', 'h']));
-    let duration = nanoseconds
-        .and_then(|nanoseconds| nanoseconds.try_into().ok())
-        .map(Duration::from_nanos);
-    duration
-        .filter(|duration| duration.as_secs() > 0)
-        .ok_or("expected a duration such as `30s`, `10m` or `1h30m`")
+    if !text.ends_with(['s', 'm', 'h']) {
+        return Err(EXPECTED);
+    }
+    match fabkube_model::network::duration(text).map(u64::try_from) {
+        Ok(Ok(nanoseconds @ 1_000_000_000..)) => Ok(Duration::from_nanos(nanoseconds)),
+        _ => Err(EXPECTED),
+    }
 }
 
 /// The current time in UTC, for names: `20261225-213000`.

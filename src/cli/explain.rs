@@ -24,7 +24,9 @@ impl Args {
             return print(Text::from(list()).wrapped(terminal::width()));
         };
         if let Ok(code) = topic.parse::<Code>() {
-            let (severity, title, text) = (code.severity(), code.title(), code.explanation());
+            let severity = code.severity();
+            let title = code.title();
+            let text = code.explanation();
             print(filled(&format!("{code} ({severity}): {title}\n\n{text}\n")))?;
         } else if let Some(text) = guide(topic) {
             print(filled(&without_comments(text)))?;
@@ -43,7 +45,9 @@ impl Args {
 
 /// Markdown with new line breaks in its paragraphs: for the terminal, or for a pager.
 fn filled(markdown: &str) -> Text {
-    let (mut text, mut is_code, mut is_open) = (String::new(), false, false);
+    let mut text = String::new();
+    let mut is_code = false;
+    let mut is_open = false;
     for line in markdown.lines() {
         let words = line.trim_start();
         let is_fence = words.starts_with("```");

@@ -89,7 +89,8 @@ impl Command {
 }
 
 fn log(object: &Object) -> Option<String> {
-    let (namespace, name) = (object.namespace.as_deref()?, &object.name);
+    let namespace = object.namespace.as_deref()?;
+    let name = &object.name;
     match object.kind.as_str() {
         "Job" => Some(format!("`kubectl -n {namespace} logs -f job/{name}`")),
         "Workflow" => Some(format!("`argo -n {namespace} logs -f {name}`")),

@@ -17,11 +17,9 @@ impl Args {
             let templates = self.templates.load(problems)?;
             pipeline::images(&project.project(None), &templates, problems)
         })?;
-        print(
-            images
-                .iter()
-                .map(|image| format!("{image}\n"))
-                .collect::<String>(),
-        )
+        for image in images {
+            print(format!("{image}\n"))?;
+        }
+        Ok(())
     }
 }

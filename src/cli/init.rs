@@ -113,9 +113,10 @@ fn chaincode(text: &str) -> Result<Chaincode, String> {
         .ok_or("write `NAME=FOLDER`, or `NAME=IMAGE:TAG`")?;
     Ok(Chaincode {
         name: name.to_owned(),
-        origin: match Path::new(origin).is_dir() {
-            true => Origin::Folder(origin.to_owned()),
-            false => Origin::Image(origin.to_owned()),
+        origin: if Path::new(origin).is_dir() {
+            Origin::Folder(origin.to_owned())
+        } else {
+            Origin::Image(origin.to_owned())
         },
     })
 }
@@ -229,8 +230,10 @@ impl Args {
 
 /// The way from the folder `from`, which need not exist yet, to the folder `to`.
 fn relative(to: &Path, from: &Path) -> anyhow::Result<String> {
-    let (project, sources) = (Dir::named(from)?, Dir::named(to)?);
-    let (from, to) = (project.real(), sources.real());
+    let project = Dir::named(from)?;
+    let sources = Dir::named(to)?;
+    let from = project.real();
+    let to = sources.real();
     let place = Place::option("--chaincode");
     project
         .nearby(to)

@@ -64,16 +64,10 @@ impl Args {
             .iter()
             .filter(|org| org.kind == OrgKind::Peer)
             .collect();
-        let is_wanted = |org: &Org| {
-            self.org
-                .as_ref()
-                .is_none_or(|name| org.is_selected_by(name))
-        };
-        let found: Vec<&Org> = of_peers
-            .iter()
-            .filter(|org| is_wanted(org))
-            .copied()
-            .collect();
+        let mut found = of_peers.clone();
+        if let Some(name) = &self.org {
+            found.retain(|org| org.is_selected_by(name));
+        }
         if let [org] = found.as_slice() {
             return Ok(org);
         }

@@ -12,9 +12,10 @@ pub struct Bar {
 
 impl Bar {
     pub fn new() -> Self {
-        let target = match report::is_quiet() {
-            true => ProgressDrawTarget::hidden(),
-            false => ProgressDrawTarget::stderr(),
+        let target = if report::is_quiet() {
+            ProgressDrawTarget::hidden()
+        } else {
+            ProgressDrawTarget::stderr()
         };
         let bar = ProgressBar::with_draw_target(None, target);
         if let Ok(style) = ProgressStyle::with_template("{msg} [{bar:30}] {pos}/{len}") {
@@ -45,9 +46,10 @@ impl Progress for Bar {
 
 /// A line with the elapsed time, for work of unknown length. Only a terminal shows it.
 pub fn spinner() -> ProgressBar {
-    let spinner = match report::is_quiet() || tracing::enabled!(tracing::Level::DEBUG) {
-        true => ProgressBar::hidden(),
-        false => ProgressBar::new_spinner(),
+    let spinner = if report::is_quiet() || tracing::enabled!(tracing::Level::DEBUG) {
+        ProgressBar::hidden()
+    } else {
+        ProgressBar::new_spinner()
     };
     if let Ok(style) = ProgressStyle::with_template("{elapsed:>4} {spinner} {wide_msg}") {
         spinner.set_style(style);

@@ -26,7 +26,8 @@ pub fn set_context(context: Option<&str>) {
 fn with_context(mut text: Text) -> Text {
     if let Ok(option) = KUBECTL_OPTION.lock() {
         for start in ["`kubectl", "| kubectl"] {
-            let (plain, whole) = (format!("{start} "), format!("{start}{option} "));
+            let plain = format!("{start} ");
+            let whole = format!("{start}{option} ");
             text = text.replace(&whole, &plain).replace(&plain, &whole);
         }
     }
@@ -97,10 +98,10 @@ pub fn in_color(problem: &Problem) -> Text {
 /// are none.
 pub fn text(problems: &Problems) -> Text {
     let mut text = Text::default();
-    let shown: &[Severity] = match is_quiet() {
-        true => &[Severity::Error, Severity::Warning],
-        false => &[Severity::Error, Severity::Warning, Severity::Note],
-    };
+    let mut shown = vec![Severity::Error, Severity::Warning];
+    if !is_quiet() {
+        shown.push(Severity::Note);
+    }
     let mut sorted: Vec<&Problem> = problems.iter().collect();
     // Ignored parts of files come before the errors that they cause.
     sorted.sort_by_key(|problem| (problem.code != Code::FK0109, problem.severity));

@@ -50,10 +50,10 @@ impl Args {
                 Format::Json => format!("{:#}\n", variables(&project, problems)?),
             })
         })?;
-        print(
-            Text::from(text)
-                .wrapped(terminal::width().filter(|_| matches!(self.output, Format::Tree))),
-        )
+        match self.output {
+            Format::Tree => print(Text::from(text).wrapped(terminal::width())),
+            Format::Yaml | Format::Json => print(text),
+        }
     }
 }
 
@@ -216,7 +216,8 @@ fn kafka_line(kafka: &Kafka) -> String {
         Some(service) => format!("{service}:{port}"),
         None => format!("{}-0.{domain}:{port}", pods.name),
     };
-    let (brokers, servers) = (pods.replicas, zookeeper.pods.replicas);
+    let brokers = pods.replicas;
+    let servers = zookeeper.pods.replicas;
     format!(
         "kafka {} in {}: {brokers} brokers at {dialled}, {replication_factor} replicas, {servers} \
          ZooKeeper servers",
@@ -274,7 +275,8 @@ fn outside(exposure: Option<&Exposure>, network: &Network) -> String {
         ExposedBy::TlsRoute { .. } => "tlsRoute",
     };
     let ports = exposure.ports.iter().map(|port| {
-        let (word, follows) = (port.name.as_str(), port.node_port == Some(port.port));
+        let word = port.name.as_str();
+        let follows = port.node_port == Some(port.port);
         match (
             exposure.address(port.name),
             network.is_allotted_now(exposure, port),

@@ -72,7 +72,9 @@ fn wrap(line: &str, width: usize) -> String {
             0
         };
 
-    let (mut text, mut column, mut is_quoted) = (String::new(), 0, false);
+    let mut text = String::new();
+    let mut column = 0;
+    let mut is_quoted = false;
     let words = line.split_inclusive(|c| {
         is_quoted ^= c == '`';
         c == ' ' && !is_quoted
@@ -140,10 +142,10 @@ pub fn exact() -> StdoutLock<'static> {
 
 /// Clears the screen, if stdout is a terminal.
 pub fn clear() -> io::Result<()> {
-    match io::stdout().is_terminal() {
-        true => exact().write_all(b"\x1b[H\x1b[2J"),
-        false => Ok(()),
+    if io::stdout().is_terminal() {
+        exact().write_all(b"\x1b[H\x1b[2J")?;
     }
+    Ok(())
 }
 
 /// Whether a person can see a question, and answer it.
@@ -164,7 +166,10 @@ pub fn ask(question: &str) -> io::Result<String> {
 
 /// Asks for a text without showing it; `None` without a terminal.
 pub fn ask_secret(question: &str) -> Option<String> {
-    io::stderr().is_terminal().then(|| eprint(question))?;
+    if !io::stderr().is_terminal() {
+        return None;
+    }
+    eprint(question);
     Term::stderr().read_secure_line().ok()
 }
 

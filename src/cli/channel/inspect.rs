@@ -24,8 +24,9 @@ pub struct Inspect {
 impl Inspect {
     pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let inspection = project.reported(|problems| {
+            let version = version(project, problems)?;
             // A summary contains all fields, whatever the release.
-            let version = version(project, problems)?.filter(|_| !self.summary);
+            let version = if self.summary { None } else { version };
             Inspection::read(&self.file, self.message.as_deref(), version, problems)
         })?;
         print(&if self.summary {

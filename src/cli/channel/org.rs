@@ -8,7 +8,7 @@ use fabkube_generate::pipeline;
 pub struct Org {
     /// The organization, by name, Domain or MSP ID
     #[arg(value_name = "ORG")]
-    org: String,
+    name: String,
     /// Read the organization from this profile in configtx.yaml (default: from the section
     /// `Organizations`)
     #[arg(long, value_name = "PROFILE")]
@@ -22,7 +22,7 @@ pub struct Org {
 impl Org {
     pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let wanted = pipeline::WantedOrg {
-            name: &self.org,
+            name: &self.name,
             profile: self.profile.as_deref(),
         };
         let hosts = super::hosts(self.as_written);

@@ -37,20 +37,7 @@ impl Sign {
 
     /// Returns a message with what was signed, and the signers.
     fn signed(&self, project: &ProjectArgs, problems: &mut Problems) -> Result<String, Stop> {
-        if let Some(output) = &self.output
-            && (output == Path::new("-") || fs::named::exists(output)?)
-        {
-            let problem = Problem::new(
-                Code::FK0602,
-                format!("`{}` already exists or is not a file", output.display()),
-            );
-            problems.push(
-                problem.help(
-                    "use another name, or omit `-o` to add the signature to the original file",
-                ),
-            );
-            return Err(Stop::Reported);
-        }
+        self.check_output()?;
         // Read both before stopping, to report all problems at once.
         let update = Signable::read(&self.file, problems);
         let signers = self.signers(project, problems);
@@ -94,11 +81,9 @@ impl Sign {
             })
             .collect();
         names.dedup();
-        let (channel, names, signers) = (
-            &update.channel,
-            names.join(", "),
-            update.signers().join(", "),
-        );
+        let channel = &update.channel;
+        let names = names.join(", ");
+        let signers = update.signers().join(", ");
         let said = format!(
             "{summary}\n\
              signed the update of channel `{channel}` as {names}; all signers: {signers}"
@@ -114,6 +99,17 @@ impl Sign {
             None => fs::named::write(&self.file, &bytes, Mode::Public)?,
         }
         Ok(said)
+    }
+
+    fn check_output(&self) -> Result<(), Stop> {
+        if let Some(output) = &self.output
+            && (output == Path::new("-") || fs::named::exists(output)?)
+        {
+            let message = format!("`{}` already exists or is not a file", output.display());
+            let help = "use another name, or omit `-o` to add the signature to the original file";
+            return Err(Problem::new(Code::FK0602, message).help(help).into());
+        }
+        Ok(())
     }
 
     /// The identity in `--msp-dir`, or all administrators whose keys are here.

@@ -73,10 +73,9 @@ impl Update {
             text.extend(update.changes.iter().map(ToString::to_string));
         }
         match &self.output {
-            None => {
-                let lines: String = text.iter().map(|line| format!("{line}\n")).collect();
-                print(&lines)?;
-            }
+            None => text
+                .iter()
+                .try_for_each(|line| print(format!("{line}\n")))?,
             Some(_) => text.iter().for_each(report::line),
         }
         if updates.is_empty() {

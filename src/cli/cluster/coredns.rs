@@ -43,37 +43,27 @@ impl Coredns {
 }
 
 /// Prints which hosts have no rule.
-fn notes(
-    Hosts {
-        rules,
-        declared,
-        shared,
-        elsewhere,
-    }: &Hosts,
-) {
-    if rules.is_empty() {
+fn notes(hosts: &Hosts) {
+    if hosts.rules.is_empty() {
         report::line(
             "no rules needed: nodes connect by Service name, which the cluster's DNS resolves",
         );
     }
-    for (hosts, what, rest) in [
-        (
-            declared,
-            "no rules for hosts set in `expose`",
-            "; `--outside` adds them",
-        ),
-        (shared, "no rules for hosts that several nodes share", ""),
-        (elsewhere, "no rules for hosts outside the cluster", ""),
-    ] {
-        if let Some(hosts) = listed(hosts) {
-            report::line(format!("note: {what}: {hosts}{rest}"));
-        }
-    }
+    note(
+        "set in `expose`",
+        &hosts.declared,
+        "; `--outside` adds them",
+    );
+    note("that several nodes share", &hosts.shared, "");
+    note("outside the cluster", &hosts.elsewhere, "");
 }
 
 /// The most hosts in a note.
 const NAMED: usize = 10;
 
-fn listed(hosts: &BTreeSet<String>) -> Option<String> {
-    (!hosts.is_empty()).then(|| first(NAMED, hosts.iter()))
+fn note(which: &str, hosts: &BTreeSet<String>, remedy: &str) {
+    if !hosts.is_empty() {
+        let hosts = first(NAMED, hosts.iter());
+        report::line(format!("note: no rules for hosts {which}: {hosts}{remedy}"));
+    }
 }

@@ -66,7 +66,7 @@ impl Args {
             ));
         }
         let ending = self.expiring.is_some() && !shown.is_empty();
-        if let (Some(span), true) = (self.expiring, ending) {
+        if ending && let Some(span) = self.expiring {
             report::line(format!("{} expire within {span}", shown.len()));
             report::next(&[format!(
                 "renew the certificates of nodes and users, with the same keys: `fabkube crypto \
@@ -120,20 +120,10 @@ impl<'a> Line<'a> {
     }
 
     fn json(&self) -> Value {
-        let Entry {
-            org,
-            role,
-            usage,
-            name: _,
-            path,
-            certificate: _,
-            has_key,
-            is_revoked,
-        } = self.entry;
         json!({
-            "org": org,
-            "role": role.as_str(),
-            "usage": usage.as_str(),
+            "org": self.entry.org,
+            "role": self.entry.role.as_str(),
+            "usage": self.entry.usage.as_str(),
             "commonName": self.certificate.common_name,
             "subject": self.certificate.subject_text,
             "sans": self.certificate.sans(),
@@ -141,9 +131,9 @@ impl<'a> Line<'a> {
             "keyFingerprint": self.certificate.key_fingerprint,
             "notAfter": self.not_after,
             "daysLeft": self.days_left,
-            "revoked": is_revoked,
-            "privateKeyHere": has_key,
-            "path": slashed(path),
+            "revoked": self.entry.is_revoked,
+            "privateKeyHere": self.entry.has_key,
+            "path": slashed(&self.entry.path),
         })
     }
 }

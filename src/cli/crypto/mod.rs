@@ -105,13 +105,14 @@ impl GenerateArgs {
         })?;
         let dir = project.crypto_store();
         report::made(&dir, material.made());
-        // Two CAs an org.
+        // Each organization has two CAs.
         let all: usize = network
             .orgs
             .iter()
             .map(|org| org.nodes.len() + org.users.len() + 2)
             .sum();
-        let (made, orgs) = (material.made().len(), network.orgs.len());
+        let made = material.made().len();
+        let orgs = network.orgs.len();
         report::line(format!(
             "`{}` is complete for {}, {} nodes and users: generated {made}, kept {} (including \
              CAs)",

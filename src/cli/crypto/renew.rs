@@ -94,28 +94,38 @@ impl Args {
         let renewed = project.reported(|problems| {
             pipeline::renew(&project.project(None), &choice, problems, &Bar::new())
         })?;
-        // Always list the certificates that lose names.
-        let (lines, others): (Vec<(usize, &Renewed)>, Vec<_>) = renewed
-            .iter()
-            .enumerate()
-            .partition(|(index, renewed)| *index < report::MOST_LINES || !renewed.lost.is_empty());
-        for (_, renewed) in lines {
-            report::line(line(renewed));
-        }
-        if !others.is_empty() {
-            report::line(format!("renewed {} more", others.len()));
-        }
-        let Some(first) = renewed.first() else {
-            report::line("nothing to renew");
-            return Ok(());
-        };
-        report::line(format!(
-            "the old certificates are kept, such as {}",
-            first.kept.display()
-        ));
-        report::next(&next(&renewed, &project.repeated()));
+        report_renewed(&renewed, project);
         Ok(())
     }
+}
+
+fn report_renewed(all: &[Renewed], project: &ProjectArgs) {
+    let Some(first) = all.first() else {
+        return report::line("nothing to renew");
+    };
+    let mut unlisted = 0;
+    for (index, renewed) in all.iter().enumerate() {
+        // Always list the certificates that lose names.
+        if index < report::MOST_LINES || !renewed.lost.is_empty() {
+            report::line(line(renewed));
+        } else {
+            unlisted += 1;
+        }
+    }
+    if unlisted > 0 {
+        report::line(format!("renewed {unlisted} more"));
+    }
+    let kept = first.kept.display();
+    report::line(format!("the old certificates are kept, such as {kept}"));
+
+    let mut next = format!("deploy them: {}", deploy::command(&project.repeated()));
+    if all
+        .iter()
+        .any(|renewed| matches!(renewed.holder, Holder::Node(_) | Holder::Authority(_)))
+    {
+        next += ", which restarts the nodes one by one";
+    }
+    report::next(&[next]);
 }
 
 fn replace_keys(project: &ProjectArgs, choice: NewKeys<'_>) -> anyhow::Result<()> {
@@ -157,37 +167,20 @@ fn replace_authorities(
 }
 
 fn line(renewed: &Renewed) -> String {
-    let Renewed {
-        path,
-        kept: _,
-        copies,
-        admincerts,
-        gained,
-        lost,
-        holder: _,
-    } = renewed;
-    let places = match copies {
+    let places = match renewed.copies {
         0 => String::new(),
         1 => " and 1 copy of it".to_owned(),
         several => format!(" and {several} copies of it"),
     };
-    let beside = match admincerts {
+    let beside = match renewed.admincerts {
         0 => String::new(),
         1 => "; added to 1 `admincerts` folder".to_owned(),
         several => format!("; added to {several} `admincerts` folders"),
     };
-    let changes = names("now names", &some(gained)) + &names("no longer names", &all(lost));
-    format!("renewed {}{places}{beside}{changes}", path.display())
-}
-
-/// `again` has the options that select the project.
-fn next(renewed: &[Renewed], again: &str) -> Vec<String> {
-    let any = |is: fn(Holder) -> bool| renewed.iter().any(|renewed| is(renewed.holder));
-    let mut next = vec![format!("deploy them: {}", deploy::command(again))];
-    if any(|holder| matches!(holder, Holder::Node(_) | Holder::Authority(_))) {
-        next[0] += ", which restarts the nodes one by one";
-    }
-    next
+    let gained = names("now names", &some(&renewed.gained));
+    let lost = names("no longer names", &all(&renewed.lost));
+    let path = renewed.path.display();
+    format!("renewed {path}{places}{beside}{gained}{lost}")
 }
 
 fn all(names: &[String]) -> Vec<String> {

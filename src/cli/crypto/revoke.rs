@@ -31,10 +31,8 @@ impl Args {
 
 /// `None` if nothing new was revoked.
 pub(super) fn line(revoked: &Revoked) -> Option<String> {
-    let (number, list) = (
-        count(revoked.certificates, "certificate"),
-        revoked.list.as_ref()?,
-    );
+    let number = count(revoked.certificates, "certificate");
+    let list = revoked.list.as_ref()?;
     Some(format!(
         "revoked {number} of `{}` in {}",
         one_line(&revoked.holder),

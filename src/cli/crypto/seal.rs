@@ -46,9 +46,10 @@ impl SealArgs {
         })?;
 
         let dir = project.crypto_store();
-        let deployers = match self.deployer.is_empty() {
-            true => "without a `--deployer`",
-            false => "also for deployers",
+        let deployers = if self.deployer.is_empty() {
+            "without a `--deployer`"
+        } else {
+            "also for deployers"
         };
         report::line(format!(
             "sealed {} in `{}`, {deployers}; {unchanged} were already sealed",

@@ -60,7 +60,8 @@ impl Args {
             let loaded = self.load(&cluster).await?;
             match &self.task {
                 Task::Operator => {
-                    operate(Agent::operator(loaded.for_agent(&self.bundle, None))).await
+                    let agent = Agent::operator(loaded.for_agent(&self.bundle, None));
+                    Box::pin(operate(agent)).await
                 }
                 Task::Flow {
                     timeout,
@@ -85,7 +86,9 @@ impl Args {
                     }
                 }
                 Task::Backup { keep, store } => {
-                    backup::scheduled(&loaded.live, &self.bundle, store, *keep, project).await
+                    let backup =
+                        backup::scheduled(&loaded.live, &self.bundle, store, *keep, project);
+                    Box::pin(backup).await
                 }
             }
         })

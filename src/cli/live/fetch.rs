@@ -44,7 +44,8 @@ impl Fetch {
             let block = caller.block(self.block).await?;
             let name = format!("block {} of `{}`", block.number(), caller.channel);
             if let Some(file) = &self.output {
-                let (bytes, mut mode) = (block.to_bytes(), Mode::Public);
+                let bytes = block.to_bytes();
+                let mut mode = Mode::Public;
                 // Any member can write a key into the ledger, and must not block updates with it.
                 if guard::holds_key(&bytes) {
                     report::error(format!(

@@ -52,10 +52,11 @@ impl Args {
             print: &|pod, line| {
                 // Fabric's logs have colors, which would be printed as escapes.
                 let line = anstream::adapter::strip_str(line);
-                terminal::print(match is_one {
-                    true => format!("{line}\n"),
-                    false => format!("[{pod}] {line}\n"),
-                })
+                if is_one {
+                    terminal::print(format!("{line}\n"))
+                } else {
+                    terminal::print(format!("[{pod}] {line}\n"))
+                }
             },
         };
         self.cluster.access(&network).run(project, async |cluster| {
@@ -129,10 +130,13 @@ pub(super) fn select<'a>(
             selector: workload.selector.clone(),
         }));
     }
-    if !found.is_empty() {
-        return Ok(found);
+    if found.is_empty() {
+        return Err(unknown_name(network, name).into());
     }
+    Ok(found)
+}
 
+fn unknown_name(network: &Network, name: &str) -> Problem {
     let installed = network
         .chaincodes
         .iter()
@@ -142,12 +146,12 @@ pub(super) fn select<'a>(
         .collect::<BTreeSet<_>>()
         .into_iter()
         .collect();
-    known.extend(operators.first().map(|_| names::OPERATOR));
+    known.extend(network.operators().first().map(|_| names::OPERATOR));
     known.extend(network.orgs.iter().map(|org| &*org.short_name));
     known.extend(network.nodes().map(|node| &*node.name));
     let message = format!("no node, organization or installed chaincode is called `{name}`");
     let problem = Problem::new(Code::FK0601, message).at(&Place::option(name));
-    Err(problem.help(names_or("use one of", &known, "")).into())
+    problem.help(names_or("use one of", &known, ""))
 }
 
 fn pods_of(workload: &Workload) -> Pods<'_> {

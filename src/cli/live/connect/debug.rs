@@ -47,7 +47,8 @@ impl<'a> Debugged<'a> {
         wanted: &Wanted,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
-        let (org, name) = (local.network.org(local.org), &wanted.chaincode);
+        let org = local.network.org(local.org);
+        let name = &wanted.chaincode;
         let label =
             |server: &ChaincodeServer| names::package_label(&server.chaincode, &server.version);
         let is_meant =
@@ -110,10 +111,8 @@ impl<'a> Debugged<'a> {
                 self.local.package_ids.of(self.first).unwrap_or_default(),
             );
         }
-        let (in_pod, here) = (
-            format!("0.0.0.0:{}", self.first.port),
-            format!("127.0.0.1:{}", self.port),
-        );
+        let in_pod = format!("0.0.0.0:{}", self.first.port);
+        let here = format!("127.0.0.1:{}", self.port);
         for variable in &self.first.env {
             if let Some(value) = &variable.value {
                 all.set(&variable.name, if *value == in_pod { &here } else { value });
@@ -129,14 +128,15 @@ impl<'a> Debugged<'a> {
         messages: &Messages,
         session: impl Future<Output = anyhow::Result<()>>,
     ) -> anyhow::Result<()> {
-        let (name, port) = (&self.first.chaincode, self.port);
+        let name = &self.first.chaincode;
+        let port = self.port;
         let org = &self.local.network.org(self.local.org).short_name;
         let report = |event| match event {
             RelayEvent::Ready => report::line(format!(
                 "the peers of {org} now call `{name}` at {LOCALHOST}:{port}"
             )),
             RelayEvent::Stuck(reason) => {
-                messages.say(format!("warning: the relay does not start: {reason}"))
+                messages.say(format!("warning: the relay does not start: {reason}"));
             }
             RelayEvent::Refused => messages.say(format!(
                 "warning: a peer calls `{name}`, but nothing listens at {LOCALHOST}:{port}, so \

@@ -56,22 +56,25 @@ impl Args {
         };
         let local = args.quietly(|problems| wanted.select(project, problems))?;
         let network = &local.network;
-        let debugged = self.debug.as_ref();
-        let debugged = debugged
-            .map(|wanted| args.reported(|problems| Debugged::new(&local, wanted, problems)));
-        let debugged = debugged.transpose()?;
+        let debugged = match &self.debug {
+            Some(wanted) => {
+                Some(args.reported(|problems| Debugged::new(&local, wanted, problems))?)
+            }
+            None => None,
+        };
 
         self.cluster.access(network).run(args, async |cluster| {
             let found = cluster.workloads(&network.org(local.org).namespace).await?;
             let mut servers = debugged.iter().flat_map(Debugged::servers);
-            let missing = match found
+            let is_deployed = found
                 .values()
-                .any(|workload| workload.network == network.name)
-            {
-                true => servers
+                .any(|workload| workload.network == network.name);
+            let missing = if is_deployed {
+                servers
                     .find(|server| !found.contains_key(server))
-                    .map(|server| &server.name),
-                false => Some(&network.name),
+                    .map(|server| &server.name)
+            } else {
+                Some(&network.name)
             };
             if let Some(name) = missing {
                 let deploy = live_args::commands(args, &cluster).deploy();
@@ -149,16 +152,15 @@ impl Args {
 
 /// Opens the ports, and replaces those that are taken.
 async fn listen(forwards: &mut [Forward]) -> anyhow::Result<Vec<TcpListener>> {
-    let (mut listeners, mut taken) = (Vec::new(), Vec::new());
+    let mut listeners = Vec::new();
+    let mut taken = Vec::new();
     for Forward { port, .. } in forwards {
-        let listener = match TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).await {
-            Ok(listener) => listener,
-            Err(_) => {
-                taken.push(port.to_string());
-                let any = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await;
-                any.context("cannot listen on localhost")?
-            }
-        };
+        let mut bound = TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).await;
+        if bound.is_err() {
+            taken.push(port.to_string());
+            bound = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await;
+        }
+        let listener = bound.context("cannot listen on localhost")?;
         *port = listener.local_addr()?.port();
         listeners.push(listener);
     }

@@ -2,7 +2,6 @@
 
 use fabkube_generate::pipeline::LocalUser;
 use fabkube_model::network::{Forward, LOCALHOST, Role, Tls};
-use std::fmt::Write;
 use std::path::Path;
 
 /// Groups of variables, each with the programs that read it.
@@ -17,7 +16,8 @@ struct Group {
 impl Variables {
     /// Paths are absolute, because applications run in their own folders.
     pub fn new(local: &LocalUser, forwards: &[Forward]) -> Self {
-        let (network, org) = (&local.network, local.network.org(local.org));
+        let network = &local.network;
+        let org = local.network.org(local.org);
         let address = |forward: &Forward| format!("{LOCALHOST}:{}", forward.port);
         let own = |role| {
             forwards
@@ -25,7 +25,8 @@ impl Variables {
                 .find(|forward| forward.org == org.id && forward.role == role)
         };
         let file = |below: &str| text(&local.dir.join(below));
-        let (gateway, roots) = (own(Some(Role::Peer)).map(address), file("tls/ca.crt"));
+        let gateway = own(Some(Role::Peer)).map(address);
+        let roots = file("tls/ca.crt");
         let mut all = Self::default();
 
         all.begin("Fabric's `peer`");
@@ -94,12 +95,13 @@ impl Variables {
         let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:@".contains(c);
         let mut text = String::new();
         for Group { readers, variables } in &self.0 {
-            let _ = writeln!(text, "# For {readers}");
+            text += &format!("# For {readers}\n");
             for (name, value) in variables {
-                let _ = match value.chars().all(is_plain) {
-                    true => writeln!(text, "export {name}={value}"),
-                    false => writeln!(text, "export {name}='{}'", value.replace('\'', r"'\''")),
-                };
+                if value.chars().all(is_plain) {
+                    text += &format!("export {name}={value}\n");
+                } else {
+                    text += &format!("export {name}='{}'\n", value.replace('\'', r"'\''"));
+                }
             }
         }
         text

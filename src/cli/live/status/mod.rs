@@ -6,11 +6,11 @@ pub use text::{headline, problem};
 
 use super::live_args;
 use crate::cli::cluster_args::ClusterArgs;
+use crate::cli::formats::TextOrJson;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{duration, print, report};
 use anyhow::anyhow;
-use clap::ValueEnum;
 use fabkube_generate::desired::Desired;
 use fabkube_live::cluster;
 use fabkube_live::live::Live;
@@ -37,23 +37,17 @@ pub struct Args {
     #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::timeout, requires = "wait")]
     timeout: Duration,
     /// The output format
-    #[arg(short, long, value_enum, default_value_t = Format::Text)]
-    output: Format,
+    #[arg(short, long, value_enum, default_value_t = TextOrJson::Text)]
+    output: TextOrJson,
     #[command(flatten)]
     cluster: ClusterArgs,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Format {
-    Text,
-    Json,
 }
 
 /// Computes the status of one network, as often as needed.
 struct Monitor {
     live: Live,
     commands: Commands,
-    format: Format,
+    format: TextOrJson,
 }
 
 impl Args {
@@ -141,7 +135,7 @@ impl Monitor {
         loop {
             let text = self.text(&status)?;
             if text != shown {
-                if self.format == Format::Text {
+                if self.format == TextOrJson::Text {
                     terminal::clear()?;
                 }
                 print(text.clone())?;
@@ -169,8 +163,8 @@ impl Monitor {
 
         let context = &self.live.cluster.context;
         Ok(match self.format {
-            Format::Text => text::text(status, context),
-            Format::Json => {
+            TextOrJson::Text => text::text(status, context),
+            TextOrJson::Json => {
                 (serde_json::to_string_pretty(&Json { context, status })? + "\n").into()
             }
         })

@@ -54,12 +54,12 @@ pub fn problem(finding: &Finding) -> Text {
         Severity::Unknown => paint(AnsiColor::Yellow, "unknown"),
         Severity::Warning => paint(AnsiColor::Yellow, "warning"),
     };
-    let details: String = finding
-        .details
-        .iter()
-        .map(|line| format!("  | {:.400}\n", one_line(line)))
-        .collect();
-    let (headline, help) = (headline(finding), one_line(&finding.help));
+    let mut details = String::new();
+    for line in &finding.details {
+        details += &format!("  | {:.400}\n", one_line(line));
+    }
+    let headline = headline(finding);
+    let help = one_line(&finding.help);
     text.push(format!(": {headline}\n{details}  help: {help}\n"));
     text
 }
@@ -84,14 +84,10 @@ fn nodes(status: &Status) -> Table {
             cell(node.version.as_ref()),
             node.restarts.to_string(),
             cell(node.outdated.then_some("yes")),
-            match is_large || ledgers.len() > MOST_CHANNELS {
-                true => lags(&ledgers),
-                false => first(
-                    MOST_CHANNELS,
-                    ledgers
-                        .iter()
-                        .map(|(channel, ledger)| height(channel, ledger)),
-                ),
+            if is_large || ledgers.len() > MOST_CHANNELS {
+                lags(&ledgers)
+            } else {
+                heights(&ledgers)
             },
         ];
         match rows
@@ -111,39 +107,33 @@ fn nodes(status: &Status) -> Table {
     table
 }
 
-fn height(channel: &str, ledger: &LedgerStatus) -> String {
-    match ledger.lag {
+fn heights(ledgers: &[(&str, &LedgerStatus)]) -> String {
+    let heights = ledgers.iter().map(|(channel, ledger)| match ledger.lag {
         Some(lag @ 1..) => format!("{channel} {} ({lag} behind)", cell(ledger.height)),
         _ => format!("{channel} {}", cell(ledger.height)),
-    }
+    });
+    first(MOST_CHANNELS, heights)
 }
 
 fn lags(ledgers: &[(&str, &LedgerStatus)]) -> String {
-    let behind: Vec<_> = ledgers
-        .iter()
-        .filter(|(_, ledger)| ledger.lag != Some(0))
-        .collect();
-    match behind[..] {
-        [] => format!("up to date in {}", count(ledgers.len(), "channel")),
-        _ => first(
-            MOST_CHANNELS,
-            behind
-                .iter()
-                .map(|(channel, ledger)| height(channel, ledger)),
-        ),
+    let mut behind = ledgers.to_vec();
+    behind.retain(|(_, ledger)| ledger.lag != Some(0));
+    if behind.is_empty() {
+        format!("up to date in {}", count(ledgers.len(), "channel"))
+    } else {
+        heights(&behind)
+    }
+}
+
+fn quorum(quorum: Quorum) -> String {
+    let up = format!("{} of {} up", quorum.up, quorum.consenters);
+    match quorum.unknown {
+        0 => format!("{up}, {} needed", quorum.needed),
+        unknown => format!("{up}, {unknown} not visible, {} needed", quorum.needed),
     }
 }
 
 fn channels(status: &Status) -> Table {
-    let quorum = |Quorum {
-                      consenters,
-                      needed,
-                      up,
-                      unknown,
-                  }| match unknown {
-        0 => format!("{up} of {consenters} up, {needed} needed"),
-        _ => format!("{up} of {consenters} up, {unknown} not visible, {needed} needed"),
-    };
     let mut table = Table::new(&["CHANNEL", "HEIGHT", "CONSENSUS", "LEADER", "QUORUM"]);
     for channel in &status.channels {
         table.row(&[
@@ -157,11 +147,13 @@ fn channels(status: &Status) -> Table {
     table
 }
 
+/// How many entries are true, such as `1 of 2`.
+fn share(all: &BTreeMap<String, bool>) -> Option<String> {
+    let yes = all.values().filter(|is_yes| **is_yes).count();
+    (!all.is_empty()).then(|| format!("{yes} of {}", all.len()))
+}
+
 fn chaincodes(status: &Status) -> Table {
-    let share = |all: &BTreeMap<String, bool>| {
-        let yes = all.values().filter(|is_yes| **is_yes).count();
-        (!all.is_empty()).then(|| format!("{yes} of {}", all.len()))
-    };
     let mut table = Table::new(&[
         "CHAINCODE",
         "CHANNEL",
@@ -185,14 +177,12 @@ fn chaincodes(status: &Status) -> Table {
         };
         // The servers belong to the definition in the files.
         let servers = share(&chaincode.servers);
-        if chaincode.committed.is_some() || chaincode.pending.is_none() {
-            row(
-                chaincode.committed.as_ref(),
-                "",
-                servers.clone().filter(|_| chaincode.pending.is_none()),
-            );
-        }
-        if chaincode.pending.is_some() {
+        if chaincode.pending.is_none() {
+            row(chaincode.committed.as_ref(), "", servers);
+        } else {
+            if chaincode.committed.is_some() {
+                row(chaincode.committed.as_ref(), "", None);
+            }
             row(chaincode.pending.as_ref(), " (pending)", servers);
         }
     }
