@@ -54,7 +54,8 @@ fn checksum(cluster: &Cluster) -> &str {
 fn manifests_match_golden_files_and_pods_are_restricted() {
     let monitoring = "monitoring.serviceMonitor.enabled=true,monitoring.prometheusRule.\
                       enabled=true,networkPolicies.enabled=true";
-    let (job, pod) = (["flow", "channels", "--run", "1"], "/spec/template/spec");
+    let job = ["flow", "channels", "--run", "1"];
+    let pod = "/spec/template/spec";
     let workflow = [
         "flow",
         "chaincodes",
@@ -274,7 +275,8 @@ fn a_large_bundle_is_split() {
 
 /// 20 orgs in 10 channels.
 pub fn large_network() -> Project {
-    let (orgs, channels) = (20, 10);
+    let orgs = 20;
+    let channels = 10;
     let project = Project::empty();
     let list =
         |one: &dyn Fn(usize) -> String, count: usize| (1..=count).map(one).collect::<String>();
@@ -348,6 +350,6 @@ pub fn large_network() -> Project {
             list(&profile, channels)
         ),
     );
-    project.run(&["channel", "genesis"]).ok();
+    project.ok("channel genesis");
     project
 }

@@ -1,8 +1,8 @@
 //! Checks the alert rules with the `promtool` that `FABKUBE_PROMTOOL` points to: they must parse,
 //! and fire as expected on synthetic time series.
 
+use crate::cluster::Cluster;
 use crate::support::{Project, path_from, read, root};
-use crate::variants::parsed;
 use serde_json::{Value, json};
 use std::process::Command;
 
@@ -32,20 +32,11 @@ fn alert_fires_for_expired_certificates() {
 /// Runs a promtool test file against the sample's rules.
 fn run_promtool(tests: &str, change: impl Fn(Value) -> Value) {
     let promtool = path_from("FABKUBE_PROMTOOL");
-    let project = Project::sample_with_stores();
-    project.write("own.yaml", WATCHED);
-    let stream = project
-        .run(&["render", "--frozen", "-f", "values.yaml", "-f", "own.yaml"])
-        .ok()
-        .stdout;
-    let rules = parsed(&stream)
-        .into_iter()
-        .filter(|(name, _)| name.starts_with("PrometheusRule/"));
-    let groups: Vec<Value> = rules
-        .flat_map(|(_, text)| {
-            let rule: Value = serde_yaml::from_str(&text).unwrap();
-            rule["spec"]["groups"].as_array().unwrap().clone()
-        })
+    let project = Project::sample_with_stores().with_values(WATCHED);
+    let cluster = Cluster::read(&project.stdout("render --frozen -f own.yaml"));
+    let groups: Vec<&Value> = cluster
+        .of_kind("PrometheusRule")
+        .flat_map(|rule| rule["spec"]["groups"].as_array().unwrap())
         .collect();
     assert_eq!(groups.len(), 4);
     project.write(
@@ -60,17 +51,7 @@ fn run_promtool(tests: &str, change: impl Fn(Value) -> Value) {
         ["check", "rules", "rules.yaml"],
         ["test", "rules", "tests.yaml"],
     ] {
-        let output = Command::new(&promtool)
-            .args(args)
-            .current_dir(project.path())
-            .output()
-            .expect("failed to run promtool");
-        let said = [output.stdout, output.stderr].concat();
-        assert!(
-            output.status.success(),
-            "{}",
-            String::from_utf8_lossy(&said)
-        );
+        project.execute(Command::new(&promtool).args(args));
     }
 }
 

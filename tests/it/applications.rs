@@ -9,8 +9,8 @@ fn named_user_gets_a_secret_in_the_applications_namespace() {
     let project = Project::sample_with_stores();
     let values = "orgs: {org2.example.com: {users: {Shop: {secretNamespace: web}, other: {}}}}";
     project.write("values.yaml", values);
-    let only = ["render", "--show-only", "org/secret-user*"];
-    let secret: Value = serde_yaml::from_str(&project.run(&only).ok().stdout).unwrap();
+    let secret: Value =
+        serde_yaml::from_str(&project.stdout("render --show-only org/secret-user*")).unwrap();
     assert_eq!(secret["metadata"]["name"], "org2-user-shop");
     assert_eq!(secret["metadata"]["namespace"], "web");
 
@@ -33,10 +33,7 @@ fn named_user_gets_a_secret_in_the_applications_namespace() {
 #[test]
 fn local_profile_has_the_ports_of_test_network() {
     let project = Project::sample_with_stores();
-    let profile = project
-        .run(&["profile", "--org", "Org2", "--local"])
-        .ok()
-        .stdout;
+    let profile = project.stdout("profile --org Org2 --local");
     let profile: Value = serde_json::from_str(&profile).unwrap();
     let peer = &profile["peers"]["peer1.org2.example.com"];
     assert_eq!(peer["url"], "grpcs://localhost:9051");
@@ -64,14 +61,9 @@ fn first_keys_of_test_network_go_to_its_organizations_folder() {
     project.remove("configtx.yaml");
     project.remove("crypto-config.yaml");
 
-    project.run(&["render"]).ok();
-    assert!(
-        project
-            .path()
-            .join("organizations/peerOrganizations")
-            .is_dir()
-    );
-    assert!(!project.path().join("crypto-config").exists());
+    project.ok("render");
+    assert!(project.join("organizations/peerOrganizations").is_dir());
+    assert!(!project.join("crypto-config").exists());
 }
 
 #[test]
@@ -81,7 +73,7 @@ fn discovery_port_is_advertised_and_offered_by_the_service() {
         "values.yaml",
         "orgs: {org2.example.com: {nodes: {peer1: {discoveryPort: 9051}}}}",
     );
-    let manifests = project.run(&["render"]).ok().stdout;
+    let manifests = project.stdout("render");
     for expected in ["org2-peer1.fabric.svc.cluster.local:9051", "grpc-9051"] {
         assert_eq!(manifests.matches(expected).count(), 1, "{expected}");
     }

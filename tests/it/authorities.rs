@@ -1,6 +1,6 @@
 //! CAs that differ from cryptogen's default. openssl verifies the certificates they issue.
 
-use crate::support::Project;
+use crate::support::{Project, stdout_of, words};
 use std::path::Path;
 use std::process::Command;
 
@@ -14,17 +14,7 @@ fn openssl_verifies(leaf: &Path, ca: &Path) {
 
 /// Runs openssl in a folder.
 pub fn openssl(dir: &Path, args: &[&str]) -> String {
-    let output = Command::new("openssl")
-        .args(args)
-        .current_dir(dir)
-        .output()
-        .expect("failed to run `openssl`");
-    assert!(
-        output.status.success(),
-        "{args:?} {}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    String::from_utf8(output.stdout).unwrap()
+    stdout_of(Command::new("openssl").args(args).current_dir(dir))
 }
 
 /// The openssl arguments that generate one type of key.
@@ -66,22 +56,13 @@ fn company_ca_below(dir: &Path, root_key: Key<'_>, key: Key<'_>) {
     ]
     .concat();
     openssl(dir, &of_ca);
-    let sign = ["x509", "-req", "-days", "1000", "-extfile", "extensions"];
-    openssl(
-        dir,
-        &[
-            &sign[..],
-            &[
-                "-in", "root.csr", "-signkey", "root.key", "-out", "root.pem",
-            ],
-        ]
-        .concat(),
-    );
-    let issuer = ["-CA", "root.pem", "-CAkey", "root.key", "-CAcreateserial"];
-    openssl(
-        dir,
-        &[&sign[..], &["-in", "ca.csr", "-out", "ca.pem"], &issuer].concat(),
-    );
+    for options in [
+        "-in root.csr -signkey root.key -out root.pem",
+        "-in ca.csr -out ca.pem -CA root.pem -CAkey root.key -CAcreateserial",
+    ] {
+        let sign = format!("x509 -req -days 1000 -extfile extensions {options}");
+        openssl(dir, &words(&sign));
+    }
 }
 
 const COMPANY_ORG: &str = "PeerOrgs:\n\
@@ -97,15 +78,11 @@ fn copy(project: &Project, from: &Path, to: &str) {
 
 /// Asserts that both fabkube and openssl accept the certificates issued by a company CA.
 fn assert_valid(project: &Project, chain: &str) {
-    let verified = project.run(&["crypto", "verify", "--fabric-version", "3.1"]);
-    assert_eq!(
-        (verified.code, verified.stderr.contains("error[")),
-        (0, false),
-        "{}{}",
-        verified.stdout,
-        verified.stderr
+    assert_lacks!(
+        project.stderr("crypto verify --fabric-version 3.1"),
+        "error["
     );
-    let at = |path: &str| project.path().join(ORG).join(path);
+    let at = |path: &str| project.join(ORG).join(path);
     for (leaf, folder) in [
         (
             format!("{PEER}/msp/signcerts/peer0.org1.example.com-cert.pem"),
@@ -113,58 +90,25 @@ fn assert_valid(project: &Project, chain: &str) {
         ),
         (format!("{PEER}/tls/server.crt"), "tls"),
     ] {
-        let (root, between) = (
-            format!("msp/{folder}cacerts/{chain}"),
-            format!("msp/{folder}intermediatecerts"),
-        );
+        let root = format!("msp/{folder}cacerts/{chain}");
+        let between = format!("msp/{folder}intermediatecerts");
         let between = std::fs::read_dir(at(&between))
             .unwrap()
             .next()
             .unwrap()
             .unwrap()
             .path();
-        let untrusted = [
-            "verify",
-            "-CAfile",
-            at(&root).to_str().unwrap(),
-            "-untrusted",
-            between.to_str().unwrap(),
-        ]
-        .map(str::to_owned);
-        let args: Vec<&str> = untrusted.iter().map(String::as_str).collect();
-        openssl(
-            &at(""),
-            &[&args[..], &[at(&leaf).to_str().unwrap()]].concat(),
-        );
-        let text = openssl(
-            &at(""),
-            &[
-                "x509",
-                "-noout",
-                "-enddate",
-                "-in",
-                at(&leaf).to_str().unwrap(),
-            ],
-        );
-        let of_ca = openssl(
-            &at(""),
-            &[
-                "x509",
-                "-noout",
-                "-enddate",
-                "-in",
-                between.to_str().unwrap(),
-            ],
-        );
+        let between = between.to_str().unwrap();
+        let verify = ["verify", "-CAfile", &root, "-untrusted", between, &leaf];
+        openssl(&at(""), &verify);
+        let [text, of_ca] = [&leaf, between]
+            .map(|file| openssl(&at(""), &["x509", "-noout", "-enddate", "-in", file]));
         assert_eq!(text, of_ca, "the certificate must expire with its CA");
     }
     let before = project.tree("crypto-config");
-    assert!(
-        project
-            .run(&["crypto", "generate", "--fabric-version", "3.1"])
-            .ok()
-            .stderr
-            .contains("generated 0, ")
+    assert_contains!(
+        project.stderr("crypto generate --fabric-version 3.1"),
+        "generated 0, "
     );
     assert_eq!(project.tree("crypto-config"), before);
 }
@@ -179,7 +123,7 @@ fn company_ca_uses_the_chain_in_its_folder_with_openssl() {
             ("ca", "company-ca.pem"),
             ("tlsca", "tlsca.org1.example.com-cert.pem"),
         ] {
-            let company = project.path().join(format!("company-{ca}"));
+            let company = project.join(format!("company-{ca}"));
             company_ca(&company, key);
             copy(
                 &project,
@@ -198,9 +142,7 @@ fn company_ca_uses_the_chain_in_its_folder_with_openssl() {
             );
         }
         let before = project.tree("crypto-config");
-        project
-            .run(&["crypto", "generate", "--fabric-version", "3.1"])
-            .ok();
+        project.ok("crypto generate --fabric-version 3.1");
         let after = project.tree("crypto-config");
         assert!(
             before
@@ -209,9 +151,9 @@ fn company_ca_uses_the_chain_in_its_folder_with_openssl() {
         );
         assert_valid(&project, "root.pem");
         let config = project.read(&format!("{ORG}/{PEER}/msp/config.yaml"));
-        assert!(
-            config.contains("Certificate: intermediatecerts/ca.org1.example.com-cert.pem\n"),
-            "{config}"
+        assert_contains!(
+            config,
+            "Certificate: intermediatecerts/ca.org1.example.com-cert.pem\n"
         );
         assert_eq!(
             project
@@ -229,7 +171,7 @@ fn company_ca_supports_a_hand_built_msp_with_openssl() {
     let project = Project::empty();
     project.write("crypto-config.yaml", COMPANY_ORG);
     for (ca, tls) in [("ca", ""), ("tlsca", "tls")] {
-        let company = project.path().join(format!("company-{ca}"));
+        let company = project.join(format!("company-{ca}"));
         company_ca(&company, P384);
         // A full-chain file, as CAs provide it, and a SEC1 key, as older tools write it.
         let chain = ["ca.pem", "root.pem"]
@@ -256,13 +198,10 @@ fn company_ca_supports_a_hand_built_msp_with_openssl() {
             &format!("msp/{tls}intermediatecerts/issuing.pem"),
         );
     }
-    project.run(&["crypto", "generate"]).ok();
+    project.ok("crypto generate");
     assert_valid(&project, "company.pem");
     let config = project.read(&format!("{ORG}/msp/config.yaml"));
-    assert!(
-        config.contains("Certificate: intermediatecerts/issuing.pem\n"),
-        "{config}"
-    );
+    assert_contains!(config, "Certificate: intermediatecerts/issuing.pem\n");
 }
 
 #[test]
@@ -270,18 +209,15 @@ fn company_ca_supports_a_hand_built_msp_with_openssl() {
 fn ca_without_its_root_is_rejected_before_writing_with_openssl() {
     let project = Project::empty();
     project.write("crypto-config.yaml", COMPANY_ORG);
-    let company = project.path().join("company");
+    let company = project.join("company");
     company_ca_below(&company, P256, P256);
     copy(&project, &company.join("ca.pem"), "ca/ca.pem");
     copy(&project, &company.join("ca.key"), "ca/priv_sk");
     let before = project.tree(".");
-    let ran = project.run(&["crypto", "generate"]).wrong();
-    assert!(
-        ran.stderr.contains(
-            "error[FK0350]: `K\u{f6}ln Issuing CA` is used as a root CA, but is not self-signed"
-        ),
-        "{}",
-        ran.stderr
+    let ran = project.fabkube("crypto generate").wrong();
+    assert_contains!(
+        ran.stderr,
+        "error[FK0350]: `K\u{f6}ln Issuing CA` is used as a root CA, but is not self-signed"
     );
     assert!(
         ran.stderr.contains("/ca/ca.pem\n") && project.tree(".") == before,
@@ -289,7 +225,7 @@ fn ca_without_its_root_is_rejected_before_writing_with_openssl() {
         ran.stderr
     );
     copy(&project, &company.join("root.pem"), "ca/root.pem");
-    project.run(&["crypto", "generate"]).ok();
+    project.ok("crypto generate");
 }
 
 #[test]
@@ -298,10 +234,8 @@ fn fabric_3_supports_ed25519_with_openssl() {
     let project = Project::empty();
     let org = |more: &str| {
         let algorithm = "PublicKeyAlgorithm: ed25519";
-        let (template, users) = (
-            format!("{{Count: 1, {algorithm}}}"),
-            format!("{{Count: 1, {algorithm}}}"),
-        );
+        let template = format!("{{Count: 1, {algorithm}}}");
+        let users = format!("{{Count: 1, {algorithm}}}");
         format!(
             "PeerOrgs:\n\
              - {{Name: Org1, Domain: org1.example.com, Template: {template}, Users: \
@@ -334,10 +268,8 @@ fn fabric_3_supports_ed25519_with_openssl() {
     assert!(!is_ed25519(
         "users/Admin@org1.example.com/msp/keystore/priv_sk"
     ));
-    project
-        .run(&["crypto", "verify", "--fabric-version", "3.1"])
-        .ok();
-    let at = |path: &str| project.path().join(ORG).join(path);
+    project.ok("crypto verify --fabric-version 3.1");
+    let at = |path: &str| project.join(ORG).join(path);
     openssl_verifies(
         &at(&format!("{PEER}/tls/server.crt")),
         &at("tlsca/tlsca.org1.example.com-cert.pem"),
@@ -351,7 +283,5 @@ fn fabric_3_supports_ed25519_with_openssl() {
     project.write("crypto-config.yaml", &org(""));
     project.run(&generate).ok();
     assert!(!is_ed25519("ca/priv_sk") && is_ed25519(&format!("{PEER}/tls/server.key")));
-    project
-        .run(&["crypto", "verify", "--fabric-version", "3.1"])
-        .ok();
+    project.ok("crypto verify --fabric-version 3.1");
 }

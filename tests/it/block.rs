@@ -23,6 +23,12 @@ pub fn addresses(block: &[u8]) -> Vec<Dialled> {
     found
 }
 
+/// The addresses in a block of a project.
+pub fn addresses_in(project: &crate::support::Project, file: &str) -> Vec<String> {
+    let all = addresses(&project.bytes(file));
+    all.into_iter().map(|dialled| dialled.address).collect()
+}
+
 fn collect(group: &ConfigGroup, found: &mut Vec<Dialled>) {
     for (name, value) in &group.values {
         let bytes = value.value.as_slice();

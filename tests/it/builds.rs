@@ -1,20 +1,20 @@
 //! Chaincodes that fabkube builds from source. Scripts stand in for Docker and kind.
 
-use crate::support::{Project, root, write_program};
+use crate::support::{Project, write_program};
 use std::process::Command;
 
 fn project() -> Project {
     let project = Project::sample_with_stores();
     let chaincodes = "  chaincodes: [{name: Assets, path: code, channels: [{name: mychannel}]}]\n";
-    project.write("network.yaml", &(project.read("network.yaml") + chaincodes));
+    project.append("network.yaml", chaincodes);
     project.write("code/go.mod", "module assets");
     project.write("code/main.go", "package main");
     project
 }
 
 fn image(project: &Project) -> String {
-    let images = project.run(&["images"]).ok().stdout;
-    images
+    project
+        .stdout("images")
         .lines()
         .find(|image| image.contains("/assets:"))
         .unwrap()
@@ -23,7 +23,7 @@ fn image(project: &Project) -> String {
 
 /// Runs `chaincode build`, and returns its exit code, its stderr, and the calls of the stand-ins.
 fn build(project: &Project, context: &str, docker: &str) -> String {
-    let bin = project.path().join("bin");
+    let bin = project.join("bin");
     std::fs::create_dir_all(&bin).unwrap();
     let log = r#"echo "${0##*/} $*" >> calls; [ "$1" != build ] || /bin/ls -A "$4" >> calls"#;
     write_program(&bin.join("docker"), &format!("#!/bin/sh\n{log}\n{docker}"));
@@ -52,7 +52,8 @@ clusters: \
 
 #[test]
 fn tag_depends_only_on_the_sources() {
-    let (project, elsewhere) = (project(), project());
+    let elsewhere = project();
+    let project = project();
     project.write("code/.gitignore", "wallet/");
     elsewhere.write("code/.gitignore", "wallet/");
     for ignored in [
@@ -73,13 +74,7 @@ fn tag_depends_only_on_the_sources() {
 #[test]
 fn changed_code_keeps_its_package_and_its_server() {
     let project = project();
-    let render = || {
-        project
-            .run(&["render"])
-            .ok()
-            .stdout
-            .replace(&image(&project), "IMAGE")
-    };
+    let render = || project.stdout("render").replace(&image(&project), "IMAGE");
     let before = render();
     project.write("code/main.go", "package main\n");
     assert!(before.contains("image: IMAGE") || before.contains("image: \"IMAGE\""));
@@ -93,12 +88,9 @@ fn image_is_built_once_and_loaded_into_kind() {
     let ran = build(&project, "kind-dev", "");
     assert!(ran.starts_with('0'), "{ran}");
     let built = format!("docker build --tag {}", image(&project));
-    assert_eq!(ran.matches(&built).count(), 1, "{ran}");
-    assert!(
-        ran.contains("Assets\nDockerfile\ngo.mod\nmain.go\ndocker save"),
-        "{ran}"
-    );
-    assert!(ran.contains("kind load image-archive --name dev"), "{ran}");
+    assert_count!(ran, &built, 1);
+    assert_contains!(ran, "Assets\nDockerfile\ngo.mod\nmain.go\ndocker save");
+    assert_contains!(ran, "kind load image-archive --name dev");
 }
 
 #[test]
@@ -112,10 +104,7 @@ fn other_clusters_need_a_registry() {
         "chaincode: {registry: registry.example.com/team}",
     );
     let ran = build(&project, "cloud", "");
-    assert!(
-        ran.contains("docker push registry.example.com/team/assets:"),
-        "{ran}"
-    );
+    assert_contains!(ran, "docker push registry.example.com/team/assets:");
 }
 
 #[test]
@@ -126,15 +115,15 @@ fn failed_build_shows_its_output_and_delivers_nothing() {
         ran.starts_with('1') && ran.contains("undefined: x"),
         "{ran}"
     );
-    assert!(!ran.contains("kind load"), "{ran}");
+    assert_lacks!(ran, "kind load");
 }
 
 #[test]
 fn init_writes_the_path_relative_to_the_project() {
-    let folder = Project::copy_of(&root().join("samples/app"));
+    let folder = Project::other_sample("app");
     let args = "init net/dev --chaincode assets=chaincode -n shop --registry example.com/a";
     folder.write(".git/HEAD", "");
-    folder.run(&args.split(' ').collect::<Vec<_>>()).ok();
-    let manifests = folder.run(&["render", "-C", "net/dev"]).ok().stdout;
+    folder.ok(args);
+    let manifests = folder.stdout("render -C net/dev");
     assert!(manifests.contains("example.com/a/assets:") && manifests.contains("namespace: shop"));
 }

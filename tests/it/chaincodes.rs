@@ -8,13 +8,7 @@ use std::path::Path;
 /// The sample with chaincodes and extra values.
 fn with(chaincodes: &str, values: &str) -> Project {
     let project = Project::sample_with_stores();
-    project.write(
-        "network.yaml",
-        &format!(
-            "{}  chaincodes:\n{chaincodes}",
-            project.read("network.yaml")
-        ),
-    );
+    project.append("network.yaml", &format!("  chaincodes:\n{chaincodes}"));
     project.write("own.yaml", values);
     project
 }
@@ -28,11 +22,8 @@ fn deployments(objects: &Objects) -> String {
 }
 
 fn changed(project: &Project) -> String {
-    let own = ["-f", "values.yaml", "-f", "own.yaml"];
-    project
-        .run(&[&["crypto", "generate"], &own[..]].concat())
-        .ok();
-    changes(sample(), &render(project, &own))
+    project.ok("crypto generate -f own.yaml");
+    changes(sample(), &render(project, &["-f", "own.yaml"]))
 }
 
 const BASIC: &str =
@@ -53,11 +44,9 @@ fn new_chaincode_or_version_adds_objects_without_changing_pods() {
         (new)
         ",
     );
-    let own = ["-f", "values.yaml", "-f", "own.yaml"];
-    let (before, after) = (
-        render(&with(BASIC, ""), &own),
-        render(&with(&[BASIC, NEXT].concat(), ""), &own),
-    );
+    let own = ["-f", "own.yaml"];
+    let before = render(&with(BASIC, ""), &own);
+    let after = render(&with(&[BASIC, NEXT].concat(), ""), &own);
     expect(
         &changes(&before, &after),
         "
@@ -73,17 +62,17 @@ fn new_chaincode_or_version_adds_objects_without_changing_pods() {
 fn removed_version_is_left_to_apply() {
     let project = with(BASIC, "");
     let render = || {
-        let ran = project.run(&["render", "--secrets", "omit"]).ok();
+        let ran = project.ok("render --secrets omit");
         (deployments(&parsed(&ran.stdout)), ran.stderr)
     };
     let (names, said) = render();
     assert_eq!(names, "org1-cc-basic-1-0 org2-cc-basic-1-0");
-    assert!(said.contains("commit `fabkube.lock`"), "{said}");
+    assert_contains!(said, "commit `fabkube.lock`");
 
     project.replace("network.yaml", BASIC, NEXT);
     let (names, said) = render();
     assert_eq!(names, "org1-cc-basic-2-0 org2-cc-basic-2-0");
-    assert!(said.contains("use `fabkube apply`"), "{said}");
+    assert_contains!(said, "use `fabkube apply`");
 }
 
 /// The ID of the package that Org1 installs.
@@ -123,7 +112,7 @@ fn a_changed_package_gets_a_new_server() {
 #[test]
 fn server_names_are_stable_for_versions_not_in_the_lock_file() {
     let project = with(BASIC, "");
-    project.run(&["render"]).ok();
+    project.ok("render");
     project.replace("network.yaml", BASIC, NEXT);
     let servers = |args: &[&str]| deployments(&parsed(&project.run(args).ok().stdout));
     let before = servers(&["render", "--frozen"]);
@@ -140,7 +129,7 @@ fn server_names_are_stable_for_versions_not_in_the_lock_file() {
 
 /// The manifest of a server's Deployment.
 fn server(project: &Project, name: &str) -> String {
-    let objects = render(project, &["-f", "values.yaml", "-f", "own.yaml"]);
+    let objects = render(project, &["-f", "own.yaml"]);
     let name = format!("Deployment/{name}");
     let (_, yaml) = objects.iter().find(|(id, _)| *id == name).unwrap();
     yaml.clone()
@@ -188,7 +177,7 @@ fn per_peer_servers_combine_global_and_org_settings() {
           org2.example.com: {chaincode: {runtime: none}}
         ",
     );
-    let objects = render(&project, &["-f", "values.yaml", "-f", "own.yaml"]);
+    let objects = render(&project, &["-f", "own.yaml"]);
     let servers: Vec<&(String, String)> = objects
         .iter()
         .filter(|(name, _)| name.starts_with("Deployment/"))
@@ -224,8 +213,7 @@ fn tls_adds_a_server_key_pair_and_changes_the_package() {
     let plain = with(BASIC, "");
     let project = with(BASIC, "chaincode: {tls: {enabled: true}}\n");
     let shown = changed(&project);
-    assert!(shown.contains("Deployment/org1-cc-basic-1-0"), "{shown}");
-    let own = ["-f", "values.yaml", "-f", "own.yaml"];
+    assert_contains!(shown, "Deployment/org1-cc-basic-1-0");
     assert_ne!(package_id(&plain), package_id(&project));
     let server = "crypto-config/peerOrganizations/org1.example.com/chaincodes/org1-cc-basic-1-0.\
                   org1.example.com/tls";
@@ -235,10 +223,7 @@ fn tls_adds_a_server_key_pair_and_changes_the_package() {
         .map(|path| path.display().to_string())
         .collect();
     assert_eq!(files, ["ca.crt", "server.crt", "server.key"]);
-    let secrets = project
-        .run(&[&["render", "--frozen", "--secrets", "only"], &own[..]].concat())
-        .ok()
-        .stdout;
+    let secrets = project.stdout("render --frozen --secrets only -f own.yaml");
     assert!(secrets.contains("name: org1-cc-basic-1-0-tls"));
 }
 
@@ -258,7 +243,7 @@ fn packages_are_reproducible_and_never_overwritten() {
         (&["--org", "Orderer", "-o", "c.tgz"], "FK0816"),
     ] {
         let said = package(options).wrong().stderr;
-        assert!(said.contains(reason), "{said}");
+        assert_contains!(said, reason);
     }
     assert!(project.tree(".") == files);
 }
@@ -271,11 +256,7 @@ fn all_orgs_share_one_source_package() {
     );
     project.write("chaincode/basic/go.mod", "module example.com/basic\n");
     project.write("chaincode/basic/main.go", "package main\n");
-    let own = ["-f", "values.yaml", "-f", "own.yaml"];
-    let id = project
-        .run(&[&["chaincode", "package", "basic", "-o", "b.tgz"], &own[..]].concat())
-        .ok()
-        .stdout;
+    let id = project.stdout("chaincode package basic -o b.tgz -f own.yaml");
     // This must never change: orgs approve the package ID.
     assert_eq!(
         id,
@@ -288,13 +269,10 @@ fn all_orgs_share_one_source_package() {
 fn check_warns_about_missing_sources() {
     let missing = "  - {name: basic, language: golang, channels: [{name: mychannel}]}\n";
     let project = with(missing, "chaincode: {runtime: dind}\n");
-    let own = ["-f", "values.yaml", "-f", "own.yaml"];
-    let check = || project.run(&[&["check"], &own[..]].concat()).ok().stdout;
-    assert!(
-        check()
-            .contains("warning[FK0806]: the chaincode's folder `chaincode/basic` does not exist"),
-        "{}",
-        check()
+    let check = || project.stdout("check -f own.yaml");
+    assert_contains!(
+        check(),
+        "warning[FK0806]: the chaincode's folder `chaincode/basic` does not exist"
     );
     project.write("chaincode/basic/go.mod", "module example.com/basic\n");
     assert!(!check().contains("FK0806"));
@@ -303,29 +281,17 @@ fn check_warns_about_missing_sources() {
 #[test]
 fn server_certificate_is_renewed_with_the_same_key() {
     let project = with(BASIC, "chaincode: {tls: {enabled: true}}\n");
-    let own = ["-f", "values.yaml", "-f", "own.yaml"];
-    project
-        .run(&[&["crypto", "generate"], &own[..]].concat())
-        .ok();
+    project.ok("crypto generate -f own.yaml");
     let server = "org1-cc-basic-1-0.org1.example.com";
     let folder =
         format!("crypto-config/peerOrganizations/org1.example.com/chaincodes/{server}/tls");
     let before = project.tree(&folder);
-    let renewed = project
-        .run(&[&["crypto", "renew", "--node", server], &own[..]].concat())
-        .ok()
-        .stderr;
-    assert_eq!(
-        renewed.matches("renewed crypto-config").count(),
-        1,
-        "{renewed}"
-    );
+    let renewed = project.stderr(&format!("crypto renew --node {server} -f own.yaml"));
+    assert_count!(renewed, "renewed crypto-config", 1);
     let after = project.tree(&folder);
     assert!(after[Path::new("server.key")] == before[Path::new("server.key")]);
     assert!(after[Path::new("server.crt")] != before[Path::new("server.crt")]);
-    project
-        .run(&[&["crypto", "verify"], &own[..]].concat())
-        .ok();
+    project.ok("crypto verify -f own.yaml");
 }
 
 /// Running peers do not rebuild chaincode images.
@@ -336,12 +302,10 @@ fn shared_docker_daemon_persists_its_images() {
         "own.yaml",
         "chaincode: {runtime: dind, dind: {servers: org, storage: {className: fast}}}\n",
     );
-    let objects = render(&project, &["-f", "values.yaml", "-f", "own.yaml"]);
+    let objects = render(&project, &["-f", "own.yaml"]);
     let of = |name: &str| &objects.iter().find(|(other, _)| other == name).unwrap().1;
     let claim = of("PersistentVolumeClaim/org1-docker");
-    assert!(
-        claim.contains("storage: 10Gi") && claim.contains("storageClassName: fast"),
-        "{claim}"
-    );
+    assert_contains!(claim, "storage: 10Gi");
+    assert_contains!(claim, "storageClassName: fast");
     assert!(of("Deployment/org1-docker").contains("claimName: org1-docker"));
 }

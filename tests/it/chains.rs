@@ -94,13 +94,9 @@ fn codes(case: &str, version: &str) -> BTreeSet<String> {
             project.write(&format!("{ORG}/{msp}/config.yaml"), &config);
         }
     }
-    let ran = project.run(&[
-        "crypto",
-        "verify",
-        "--without-keys",
-        "--fabric-version",
-        version,
-    ]);
+    let ran = project.fabkube(&format!(
+        "crypto verify --without-keys --fabric-version {version}"
+    ));
     let code = |line: &str| Some(line.strip_prefix("error[")?.split(']').next()?.to_owned());
     ran.stderr
         .lines()

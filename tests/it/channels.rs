@@ -2,47 +2,28 @@
 //! which Fabric version. The tests in `src/channel` cover block contents.
 
 use crate::block;
-use crate::support::{Project, root};
-
-/// A fixture's input files, without the output of Fabric's tools.
-fn fixture(name: &str) -> Project {
-    let project = Project::empty();
-    for file in ["crypto-config.yaml", "configtx.yaml"] {
-        project.write(
-            file,
-            &crate::support::read(&root().join("tests/fixtures").join(name).join(file)),
-        );
-    }
-    project
-}
+use crate::support::Project;
 
 const SYSTEM_CHANNEL: &str = "network:\n  genesisProfile: SystemChannelGenesis\n  \
                               systemChannelID: ordering\n  channels:\n    - name: mychannel\n";
 
 #[test]
 fn system_channel_gets_a_block_and_other_channels_get_transactions() {
-    let project = fixture("raft-two-orgs");
+    let project = Project::fixture("raft-two-orgs");
     project.write("network.yaml", SYSTEM_CHANNEL);
-    let made = project.run(&["channel", "genesis"]).ok();
-    assert!(
-        made.stderr
-            .contains("generated channel-artifacts/genesis.block"),
-        "{}",
-        made.stderr
-    );
+    let made = project.ok("channel genesis");
+    assert_contains!(made.stderr, "generated channel-artifacts/genesis.block");
     assert!(
         project
             .read("fabkube.lock")
             .contains("ordering:\n    block: sha256:")
     );
-    let hosts = block::addresses(
-        &std::fs::read(project.path().join("channel-artifacts/genesis.block")).unwrap(),
-    );
+    let hosts = block::addresses(&project.bytes("channel-artifacts/genesis.block"));
     assert!(hosts.iter().any(|host| host.address
         == "orderer-orderer0.fabric.svc.cluster.local:7050"
         && host.certificate.is_some()));
-    project.run(&["channel", "tx"]).ok();
-    project.run(&["channel", "anchors", "--org", "Org1"]).ok();
+    project.ok("channel tx");
+    project.ok("channel anchors --org Org1");
     let made = project.tree("channel-artifacts");
     let names: Vec<_> = made.keys().map(|path| path.to_str().unwrap()).collect();
     assert_eq!(
@@ -58,70 +39,43 @@ fn system_channel_gets_a_block_and_other_channels_get_transactions() {
     assert!(anchors.windows(host.len()).any(|part| part == host));
 
     // Nothing is regenerated or overwritten.
-    let again = project.run(&["channel", "genesis"]).ok();
-    assert!(
-        again.stderr.contains("`--replace` generates a new one"),
-        "{}",
-        again.stderr
-    );
-    let again = project.run(&["channel", "tx"]).ok();
-    assert!(
-        again.stderr.contains("have their transactions already"),
-        "{}",
-        again.stderr
-    );
+    let again = project.ok("channel genesis");
+    assert_contains!(again.stderr, "`--replace` generates a new one");
+    let again = project.ok("channel tx");
+    assert_contains!(again.stderr, "have their transactions already");
+    project.fabkube("channel anchors --org Org1MSP").wrong();
     project
-        .run(&["channel", "anchors", "--org", "Org1MSP"])
-        .wrong();
-    project
-        .run(&["channel", "tx", "-o", "channel-artifacts/mychannel.tx"])
+        .fabkube("channel tx -o channel-artifacts/mychannel.tx")
         .wrong();
     assert_eq!(project.tree("channel-artifacts"), made);
 }
 
 #[test]
 fn any_profile_works_without_network_yaml() {
-    let project = fixture("raft-two-orgs");
-    let of = |command: &'static str, profile: &'static str, file: &'static str| {
-        [
-            "channel",
-            command,
-            "--profile",
-            profile,
-            "--channel",
-            "one",
-            "-o",
-            file,
-        ]
-    };
-    project
-        .run(&of("genesis", "SystemChannelGenesis", "system.block"))
-        .ok();
-    project
-        .run(&of(
-            "genesis",
-            "TwoOrgsApplicationGenesis",
-            "application.block",
-        ))
-        .ok();
-    project.run(&of("tx", "mychannel", "one.tx")).ok();
+    let project = Project::fixture("raft-two-orgs");
+    for (command, profile, file) in [
+        ("genesis", "SystemChannelGenesis", "system.block"),
+        ("genesis", "TwoOrgsApplicationGenesis", "application.block"),
+        ("tx", "mychannel", "one.tx"),
+    ] {
+        project.ok(&format!(
+            "channel {command} --profile {profile} --channel one -o {file}"
+        ));
+    }
     // Transactions need no keys.
     project.remove("crypto-config");
-    project.run(&of("tx", "mychannel", "two.tx")).ok();
-    let anchors = [
-        &of("anchors", "mychannel", "anchors.tx")[..],
-        &["--org", "org2.example.com"],
-    ]
-    .concat();
-    project.run(&anchors).ok();
-    assert!(!project.path().join("crypto-config").exists());
+    project.ok("channel tx --profile mychannel --channel one -o two.tx");
+    project.ok(
+        "channel anchors --profile mychannel --channel one -o anchors.tx --org org2.example.com",
+    );
+    assert!(!project.join("crypto-config").exists());
 }
 
 #[test]
 fn bft_network_infers_its_fabric_version() {
-    let project = fixture("bft-four-orgs");
-    project.run(&["channel", "genesis"]).ok();
-    let made = std::fs::read(project.path().join("channel-artifacts/trade.block")).unwrap();
+    let project = Project::fixture("bft-four-orgs");
+    project.ok("channel genesis");
+    let made = project.bytes("channel-artifacts/trade.block");
     let text = |wanted: &str| {
         made.windows(wanted.len())
             .any(|part| part == wanted.as_bytes())
@@ -135,7 +89,7 @@ fn bft_network_infers_its_fabric_version() {
                      example.org/msp/signcerts";
     let folder =
         "crypto-config/ordererOrganizations/beta.example.org/orderers/orderer.beta.example.org/msp";
-    assert!(project.path().join(signcerts).exists());
+    assert!(project.join(signcerts).exists());
     // So does the lock file. An older lock file without them is updated.
     let lock = project.read("fabkube.lock");
     let before = lock.split_inclusive('\n').scan(false, |inside, line| {
@@ -144,23 +98,17 @@ fn bft_network_infers_its_fabric_version() {
     });
     project.write("fabkube.lock", &before.collect::<String>());
     assert_ne!(project.read("fabkube.lock"), lock);
-    project.run(&["channel", "genesis"]).ok();
+    project.ok("channel genesis");
     assert_eq!(project.read("fabkube.lock"), lock);
     project.remove(folder);
-    let refused = project.run(&["channel", "genesis"]).wrong();
-    assert!(
-        refused.stderr.contains("FK0304") && refused.stderr.contains("the signing key"),
-        "{}",
-        refused.stderr
+    let refused = project.fabkube("channel genesis").wrong();
+    assert_contains!(refused.stderr, "FK0304");
+    assert_contains!(refused.stderr, "the signing key");
+    assert_contains!(
+        refused.stderr,
+        "[FK0304]: the signing key of the consenter `orderer.beta.example.org`"
     );
-    assert!(
-        refused
-            .stderr
-            .contains("[FK0304]: the signing key of the consenter `orderer.beta.example.org`"),
-        "{}",
-        refused.stderr
-    );
-    assert!(!project.path().join(signcerts).exists());
+    assert!(!project.join(signcerts).exists());
 }
 
 fn with_capabilities_of_1_4(project: &Project) {
@@ -180,29 +128,21 @@ fn with_capabilities_of_1_4(project: &Project) {
 
 #[test]
 fn fabric_1_4_is_inferred_from_system_channel_capabilities() {
-    let project = fixture("raft-two-orgs");
+    let project = Project::fixture("raft-two-orgs");
     project.write("network.yaml", SYSTEM_CHANNEL);
     with_capabilities_of_1_4(&project);
-    project.run(&["channel", "genesis"]).ok();
-    let block = std::fs::read(project.path().join("channel-artifacts/genesis.block")).unwrap();
+    project.ok("channel genesis");
+    let block = project.bytes("channel-artifacts/genesis.block");
     // Five empty metadata entries: only later versions fill in the first.
     assert!(
         block.ends_with(&[0x1a, 10, 10, 0, 10, 0, 10, 0, 10, 0, 10, 0]),
         "{:?}",
         &block[block.len() - 20..]
     );
-    let later = project.run(&[
-        "channel",
-        "genesis",
-        "--fabric-version",
-        "2.5",
-        "--channel",
-        "ordering",
-        "-o",
-        "later.block",
-    ]);
+    let later =
+        project.fabkube("channel genesis --fabric-version 2.5 --channel ordering -o later.block");
     later.ok();
-    let block = std::fs::read(project.path().join("later.block")).unwrap();
+    let block = project.bytes("later.block");
     assert!(
         block.ends_with(&[0x1a, 14, 10, 4, 10, 2, 10, 0, 10, 0, 10, 0, 10, 0, 10, 0]),
         "{:?}",
@@ -212,7 +152,7 @@ fn fabric_1_4_is_inferred_from_system_channel_capabilities() {
 
 #[test]
 fn fabric_1_4_treats_an_empty_address_list_as_unset() {
-    let project = fixture("raft-two-orgs");
+    let project = Project::fixture("raft-two-orgs");
     let text = project.read("configtx.yaml");
     let (before, rest) = text.split_once("  Addresses:\n").unwrap();
     let (_, after) = rest.split_once("  BatchTimeout:").unwrap();
@@ -221,27 +161,13 @@ fn fabric_1_4_treats_an_empty_address_list_as_unset() {
         &format!("{before}  Addresses: []\n  BatchTimeout:{after}"),
     );
     with_capabilities_of_1_4(&project);
+    let genesis = "channel genesis --profile SystemChannelGenesis --channel one";
     for (version, filled_in) in [("1.4", true), ("2.5", false)] {
         let file = format!("{version}.block");
-        let profile = ["--profile", "SystemChannelGenesis", "--channel", "one"];
-        project
-            .run(
-                &[
-                    &[
-                        "channel",
-                        "genesis",
-                        "--as-written",
-                        "--fabric-version",
-                        version,
-                        "-o",
-                        &file,
-                    ][..],
-                    &profile,
-                ]
-                .concat(),
-            )
-            .ok();
-        let block = std::fs::read(project.path().join(&file)).unwrap();
+        project.ok(&format!(
+            "{genesis} --as-written --fabric-version {version} -o {file}"
+        ));
+        let block = project.bytes(&file);
         assert_eq!(
             block.windows(14).any(|part| part == b"127.0.0.1:7050"),
             filled_in,
@@ -249,23 +175,7 @@ fn fabric_1_4_treats_an_empty_address_list_as_unset() {
         );
     }
     // Without `--as-written`, the default loopback address is not added.
-    let deployed = [
-        "--profile",
-        "SystemChannelGenesis",
-        "--channel",
-        "one",
-        "-o",
-        "deployed.block",
-    ];
-    project
-        .run(
-            &[
-                &["channel", "genesis", "--fabric-version", "1.4"][..],
-                &deployed,
-            ]
-            .concat(),
-        )
-        .ok();
-    let block = std::fs::read(project.path().join("deployed.block")).unwrap();
+    project.ok(&format!("{genesis} --fabric-version 1.4 -o deployed.block"));
+    let block = project.bytes("deployed.block");
     assert!(!block.windows(14).any(|part| part == b"127.0.0.1:7050"));
 }

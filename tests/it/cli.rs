@@ -49,7 +49,7 @@ fn usage_errors_exit_with_2_and_point_to_help() {
 fn unwritable_folder_exits_with_2_and_names_the_path() {
     let project = Project::sample();
     project.write("channel-artifacts", "a file where a folder belongs");
-    let ran = project.run(&["render"]);
+    let ran = project.fabkube("render");
     assert_eq!(ran.code, 2, "{}", ran.stderr);
     assert!(
         ran.stdout.is_empty() && ran.stderr.contains("channel-artifacts"),
@@ -67,57 +67,14 @@ fn global_options_work_before_or_after_the_command() {
             std::str::from_utf8(&bytes).unwrap(),
         );
     }
-    let before = project
-        .run(&[
-            "-C",
-            "sub",
-            "-n",
-            "trade",
-            "--fabric-version",
-            "2.5.9",
-            "show",
-        ])
-        .ok()
-        .stdout;
-    let after = project
-        .run(&[
-            "show",
-            "-C",
-            "sub",
-            "--namespace",
-            "trade",
-            "--fabric-version",
-            "2.5.9",
-        ])
-        .ok()
-        .stdout;
+    let before = project.stdout("-C sub -n trade --fabric-version 2.5.9 show");
+    let after = project.stdout("show -C sub --namespace trade --fabric-version 2.5.9");
     assert_eq!(before, after);
-    assert!(
-        before.contains("namespace trade") && before.contains("Fabric 2.5.9"),
-        "{before}"
-    );
-    let elsewhere = [
-        "--crypto-config",
-        "sub/crypto-config.yaml",
-        "--configtx",
-        "sub/configtx.yaml",
-        "--network",
-        "sub/network.yaml",
-    ];
-    let ran = project.run(
-        &[
-            &elsewhere[..],
-            &[
-                "-f",
-                "sub/values.yaml",
-                "show",
-                "-n",
-                "trade",
-                "--fabric-version",
-                "2.5.9",
-            ],
-        ]
-        .concat(),
+    assert_contains!(before, "namespace trade");
+    assert_contains!(before, "Fabric 2.5.9");
+    let ran = project.fabkube(
+        "--crypto-config sub/crypto-config.yaml --configtx sub/configtx.yaml \
+         --network sub/network.yaml -f sub/values.yaml show -n trade --fabric-version 2.5.9",
     );
     assert_eq!(ran.ok().stdout, before);
 }
@@ -153,17 +110,12 @@ fn closed_pipe_is_not_an_error() {
 #[test]
 fn manifests_go_to_stdout_and_messages_to_stderr() {
     let project = Project::sample();
-    let ran = project.run(&["render"]).ok();
+    let ran = project.ok("render");
     for document in ran.stdout.split("---\n").skip(1) {
         let value: serde_yaml::Value = serde_yaml::from_str(document).unwrap();
         assert!(value["kind"].is_string() && value["metadata"]["name"].is_string());
     }
-    assert!(
-        ran.stderr
-            .contains("generated channel-artifacts/mychannel.block\n"),
-        "{}",
-        ran.stderr
-    );
+    assert_contains!(ran.stderr, "generated channel-artifacts/mychannel.block\n");
     assert!(
         next(&ran).is_some_and(|next| next.contains("fabkube.lock")),
         "{}",
@@ -176,7 +128,7 @@ fn render_points_to_apply_after_the_first_run() {
     let project = Project::sample();
     let stderr = |args: &[&str]| project.run(args).ok().stderr;
     let first = stderr(&["render"]);
-    assert!(!first.contains("kubectl cannot"), "{first}");
+    assert_lacks!(first, "kubectl cannot");
 
     let hint = "next: if the network is running, use `fabkube apply`: kubectl cannot restart \
                 nodes in order, update channels or chaincodes, or remove anything\n";
@@ -189,21 +141,17 @@ fn render_points_to_apply_after_the_first_run() {
 #[test]
 fn render_check_compares_the_output_folder() {
     let project = Project::sample_with_stores();
-    let check = || project.run(&["render", "--output-dir", "out", "--check"]);
+    let check = || project.fabkube("render --output-dir out --check");
     let before = project.tree(".");
     let ran = check().wrong();
-    assert!(
-        ran.stderr.contains("files differ in `out`"),
-        "{}",
-        ran.stderr
-    );
+    assert_contains!(ran.stderr, "files differ in `out`");
     assert_eq!(
         project.tree("."),
         before,
         "`--check` must not write anything"
     );
 
-    let ran = project.run(&["render", "--output-dir", "out"]).ok();
+    let ran = project.ok("render --output-dir out");
     assert!(
         next(&ran).is_some_and(|next| next.contains("kubectl apply -k out")),
         "{}",
@@ -216,22 +164,17 @@ fn render_check_compares_the_output_folder() {
 
     project.replace("values.yaml", "cpu: 250m", "cpu: 300m");
     let ran = check().wrong();
-    assert!(
-        ran.stdout.contains(
-            "--- out/fabric/org1-peer0.statefulset.yaml\n\
+    assert_contains!(
+        ran.stdout,
+        "--- out/fabric/org1-peer0.statefulset.yaml\n\
              +++ out/fabric/org1-peer0.statefulset.yaml\n"
-        ),
-        "{}",
-        ran.stdout
     );
-    assert!(
-        ran.stdout
-            .contains("\n-              cpu: 250m\n+              cpu: 300m\n"),
-        "{}",
-        ran.stdout
+    assert_contains!(
+        ran.stdout,
+        "\n-              cpu: 250m\n+              cpu: 300m\n"
     );
-    assert!(ran.stderr.contains("2 files differ"), "{}", ran.stderr);
-    project.run(&["render", "--output-dir", "out"]).ok();
+    assert_contains!(ran.stderr, "2 files differ");
+    project.ok("render --output-dir out");
 
     project.replace(
         "out/fabric/org1-peer0-tls.secret.yaml",
@@ -239,12 +182,9 @@ fn render_check_compares_the_output_folder() {
         "tls.key: eA==",
     );
     let ran = check().wrong();
-    assert!(
-        ran.stdout.contains("org1-peer0-tls.secret.yaml") && !ran.stdout.contains("tls.key"),
-        "{}",
-        ran.stdout
-    );
-    project.run(&["render", "--output-dir", "out"]).ok();
+    assert_contains!(ran.stdout, "org1-peer0-tls.secret.yaml");
+    assert_lacks!(ran.stdout, "tls.key");
+    project.ok("render --output-dir out");
 
     project.write("out/fabric/mine.yaml", "a: user's own\n");
     assert_eq!(
@@ -258,63 +198,34 @@ fn render_check_compares_the_output_folder() {
          data: {key: c2VjcmV0}\n",
     );
     let ran = check().wrong();
-    assert!(
-        ran.stdout.contains("old.secret.yaml") && !ran.stdout.contains("c2VjcmV0"),
-        "{}",
-        ran.stdout
-    );
+    assert_contains!(ran.stdout, "old.secret.yaml");
+    assert_lacks!(ran.stdout, "c2VjcmV0");
     assert!(
         next(&ran).is_some_and(|next| next.contains("delete the manifests")),
         "{}",
         ran.stderr
     );
-    let ran = project.run(&["render", "--output-dir", "out"]).ok();
-    assert!(
-        ran.stderr
-            .contains("`out/fabric/old.secret.yaml` is no longer rendered"),
-        "{}",
-        ran.stderr
+    let ran = project.ok("render --output-dir out");
+    assert_contains!(
+        ran.stderr,
+        "`out/fabric/old.secret.yaml` is no longer rendered"
     );
-    assert!(project.path().join("out/fabric/old.secret.yaml").exists());
+    assert!(project.join("out/fabric/old.secret.yaml").exists());
 }
 
 #[test]
 fn a_redacted_folder_is_checked_without_keys() {
     let project = Project::sample_with_stores();
-    project
-        .run(&["render", "--secrets", "redact", "--output-dir", "out"])
-        .ok();
-    for path in project
-        .tree("crypto-config")
-        .into_keys()
-        .filter(|path| path.ends_with("priv_sk") || path.extension().is_some_and(|e| e == "key"))
-    {
-        project.remove(&format!("crypto-config/{}", path.display()));
-    }
-    project
-        .run(&[
-            "render",
-            "--secrets",
-            "redact",
-            "--output-dir",
-            "out",
-            "--check",
-        ])
-        .ok();
+    project.ok("render --secrets redact --output-dir out");
+    project.remove_private_keys("crypto-config");
+    project.ok("render --secrets redact --output-dir out --check");
     project.replace(
         "out/fabric/org1-peer0-tls.secret.yaml",
         "tls.key: ",
         "tls.key: eA==",
     );
     let ran = project
-        .run(&[
-            "render",
-            "--secrets",
-            "redact",
-            "--output-dir",
-            "out",
-            "--check",
-        ])
+        .fabkube("render --secrets redact --output-dir out --check")
         .wrong();
     assert!(
         ran.stdout.contains("\n-  tls.key: eA==") && ran.stdout.contains("\n+  tls.key: "),
@@ -333,19 +244,8 @@ fn render_prints_only_selected_objects() {
             .run(&[&["render", "--frozen"], args].concat())
             .ok()
             .stdout;
-        let documents = stream
-            .split("---\n")
-            .skip(1)
-            .map(|text| serde_yaml::from_str::<serde_yaml::Value>(text).unwrap());
-        documents
-            .map(|v| {
-                format!(
-                    "{}/{}",
-                    v["kind"].as_str().unwrap(),
-                    v["metadata"]["name"].as_str().unwrap()
-                )
-            })
-            .collect()
+        let objects = crate::variants::parsed(&stream);
+        objects.into_iter().map(|(name, _)| name).collect()
     };
     assert_eq!(
         shown(&["-s", "StatefulSet/org1-*"]),
@@ -375,7 +275,7 @@ fn only_the_missing_peer_key_pair_is_regenerated() {
     let tls = "crypto-config/peerOrganizations/org2.example.com/peers/peer1.org2.example.com/tls";
     project.remove(&format!("{tls}/server.crt"));
     project.remove(&format!("{tls}/server.key"));
-    let ran = project.run(&["render"]).ok();
+    let ran = project.ok("render");
     assert_eq!(
         changed(&before, &project.tree(".")),
         [format!("{tls}/server.crt"), format!("{tls}/server.key")].into()
@@ -389,12 +289,8 @@ fn only_the_missing_peer_key_pair_is_regenerated() {
         "{}",
         ran.stderr
     );
-    assert!(
-        ran.stderr.contains("peer1.org2.example.com"),
-        "{}",
-        ran.stderr
-    );
-    project.run(&["render", "--frozen"]).ok();
+    assert_contains!(ran.stderr, "peer1.org2.example.com");
+    project.ok("render --frozen");
 }
 
 #[test]
@@ -416,7 +312,7 @@ fn lock_file_without_its_keys_requires_new_network() {
         );
     }
     assert_eq!(project.tree(".").len(), 5, "nothing must be generated");
-    project.run(&["render", "--new-network"]).ok();
+    project.ok("render --new-network");
     let new = project.read("fabkube.lock");
     let fingerprints = |text: &str| {
         text.lines()
@@ -427,13 +323,13 @@ fn lock_file_without_its_keys_requires_new_network() {
     };
     assert!(fingerprints(&new).is_disjoint(&fingerprints(&old)), "{new}");
     assert_eq!(fingerprints(&new).len(), fingerprints(&old).len());
-    project.run(&["render", "--frozen"]).ok();
+    project.ok("render --frozen");
 }
 
 #[test]
 fn keys_can_be_generated_before_blocks() {
     let project = Project::sample();
-    let ran = project.run(&["crypto", "generate"]).ok();
+    let ran = project.ok("crypto generate");
     assert!(
         ran.stdout.is_empty() && ran.stderr.contains("is complete"),
         "{}",
@@ -441,13 +337,9 @@ fn keys_can_be_generated_before_blocks() {
     );
     assert!(project.tree("channel-artifacts").is_empty());
     let keys = project.tree("crypto-config");
-    let again = project.run(&["crypto", "generate"]).ok();
-    assert!(
-        !again.stderr.contains("generated crypto-config"),
-        "{}",
-        again.stderr
-    );
-    let ran = project.run(&["render"]).ok();
+    let again = project.ok("crypto generate");
+    assert_lacks!(again.stderr, "generated crypto-config");
+    let ran = project.ok("render");
     assert!(
         ran.stderr
             .starts_with("generated channel-artifacts/mychannel.block\n"),
@@ -461,22 +353,20 @@ fn keys_can_be_generated_before_blocks() {
 fn genesis_keeps_replaces_or_exports_a_block() {
     let project = Project::sample();
     let addresses = |file: &str| -> BTreeSet<String> {
-        let block = std::fs::read(project.path().join(file)).unwrap();
-        crate::block::addresses(&block)
+        crate::block::addresses_in(&project, file)
             .into_iter()
-            .map(|dialled| dialled.address)
             .collect()
     };
-    project.run(&["channel", "genesis"]).ok();
+    project.ok("channel genesis");
     let stored = project.tree("channel-artifacts");
     assert!(
         addresses("channel-artifacts/mychannel.block")
             .contains("org1-peer0.fabric.svc.cluster.local:7051")
     );
-    project.run(&["channel", "genesis"]).ok();
+    project.ok("channel genesis");
     assert_eq!(project.tree("channel-artifacts"), stored);
 
-    project.run(&["channel", "genesis", "--replace"]).ok();
+    project.ok("channel genesis --replace");
     let replaced = project.tree("channel-artifacts");
     let (kept, old) = replaced
         .iter()
@@ -492,21 +382,9 @@ fn genesis_keeps_replaces_or_exports_a_block() {
         addresses("channel-artifacts/mychannel.block")
     );
     // fabkube.lock records the new block.
-    project.run(&["render", "--frozen"]).ok();
+    project.ok("render --frozen");
 
-    project
-        .run(&[
-            "channel",
-            "genesis",
-            "--profile",
-            "TwoOrgs",
-            "--channel",
-            "other",
-            "--as-written",
-            "-o",
-            "other.block",
-        ])
-        .ok();
+    project.ok("channel genesis --profile TwoOrgs --channel other --as-written -o other.block");
     let written = addresses("other.block");
     assert!(
         written.contains("orderer2.example.com:7050")
@@ -517,22 +395,21 @@ fn genesis_keeps_replaces_or_exports_a_block() {
         written.iter().all(|address| !address.contains("svc")),
         "{written:?}"
     );
-    project.run(&["render", "--frozen"]).ok();
+    project.ok("render --frozen");
 }
 
 #[test]
 fn a_guide_is_printed_without_comments() {
-    let said = Project::empty().run(&["explain", "channels"]).ok().stdout;
-    assert!(
-        !said.contains("<!--") && !said.contains("-->") && said.contains("current.block"),
-        "{said}"
-    );
+    let said = Project::empty().stdout("explain channels");
+    assert_lacks!(said, "<!--");
+    assert_lacks!(said, "-->");
+    assert_contains!(said, "current.block");
 }
 
 #[test]
 fn every_code_is_explained() {
     let project = Project::empty();
-    let all = project.run(&["explain"]).ok().stdout;
+    let all = project.stdout("explain");
     assert_eq!(all.matches(" FK").count(), Code::ALL.len());
     for code in Code::ALL.iter().step_by(9) {
         let one = project
@@ -551,17 +428,13 @@ fn every_code_is_explained() {
 fn show_prints_network_and_template_context_without_secrets() {
     let project = Project::sample();
     let before = project.tree(".");
-    let tree = project.run(&["show"]).ok().stdout;
-    assert!(
-        tree.contains(
-            "\n  org1-peer0  peer0.org1.example.com  org1-peer0.fabric.svc.cluster.local:7051  ["
-        ),
-        "{tree}"
+    let tree = project.stdout("show");
+    assert_contains!(
+        tree,
+        "\n  org1-peer0  peer0.org1.example.com  org1-peer0.fabric.svc.cluster.local:7051  ["
     );
-    let yaml: serde_json::Value =
-        serde_yaml::from_str(&project.run(&["show", "-o", "yaml"]).ok().stdout).unwrap();
-    let json: serde_json::Value =
-        serde_json::from_str(&project.run(&["show", "-o", "json"]).ok().stdout).unwrap();
+    let yaml: serde_json::Value = serde_yaml::from_str(&project.stdout("show -o yaml")).unwrap();
+    let json: serde_json::Value = serde_json::from_str(&project.stdout("show -o json")).unwrap();
     assert_eq!(yaml, json);
     assert_eq!(json["peer"]["org1-peer0"]["peer"]["name"], "org1-peer0");
     assert_eq!(
@@ -575,21 +448,9 @@ fn show_prints_network_and_template_context_without_secrets() {
 fn check_reports_warnings_and_writes_nothing() {
     let project = Project::sample();
     let before = project.tree(".");
-    assert!(
-        project
-            .run(&["check"])
-            .ok()
-            .stdout
-            .starts_with("no problem")
-    );
+    assert!(project.stdout("check").starts_with("no problem"));
     project.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 2");
-    assert!(
-        project
-            .run(&["check"])
-            .ok()
-            .stdout
-            .contains("warning[FK0260]")
-    );
+    assert_contains!(project.stdout("check"), "warning[FK0260]");
     project.replace("configtx.yaml", "BatchTimeout: 2", "BatchTimeout: 2s");
     assert_eq!(project.tree("."), before);
 }
@@ -597,12 +458,9 @@ fn check_reports_warnings_and_writes_nothing() {
 #[test]
 fn values_and_version_are_printed() {
     let project = Project::empty();
+    assert_eq!(project.stdout("values"), read(&root().join("values.yaml")));
     assert_eq!(
-        project.run(&["values"]).ok().stdout,
-        read(&root().join("values.yaml"))
-    );
-    assert_eq!(
-        project.run(&["version"]).ok().stdout,
+        project.stdout("version"),
         format!("fabkube {}\n", env!("CARGO_PKG_VERSION"))
     );
 }
@@ -610,40 +468,29 @@ fn values_and_version_are_printed() {
 #[test]
 fn ejected_templates_match_built_in_ones_until_edited() {
     let project = Project::sample_with_stores();
-    let list = project.run(&["templates", "list"]).ok().stdout;
+    let list = project.stdout("templates list");
     assert!(
         list.lines()
             .any(|line| line.starts_with("peer/statefulset.yaml.j2") && line.contains("one peer")),
         "{list}"
     );
-    project
-        .run(&["templates", "eject", "--output-dir", "own"])
-        .ok();
+    project.ok("templates eject --output-dir own");
     assert_eq!(project.tree("own").len(), list.lines().count());
     assert_eq!(
         project
-            .run(&["templates", "eject", "peer/*", "--output-dir", "own"])
+            .fabkube("templates eject peer/* --output-dir own")
             .wrong()
             .stdout,
         ""
     );
-    let usual = project.run(&["render", "--frozen"]).ok().stdout;
-    assert_eq!(
-        project
-            .run(&["render", "--frozen", "--templates", "own"])
-            .ok()
-            .stdout,
-        usual
-    );
+    let usual = project.stdout("render --frozen");
+    assert_eq!(project.stdout("render --frozen --templates own"), usual);
     project.replace(
         "own/peer/serviceaccount.yaml.j2",
         "automountServiceAccountToken: false",
         "automountServiceAccountToken: true",
     );
-    let other = project
-        .run(&["render", "--frozen", "--templates", "own"])
-        .ok()
-        .stdout;
+    let other = project.stdout("render --frozen --templates own");
     let lines = usual
         .lines()
         .zip(other.lines())
@@ -656,11 +503,8 @@ fn ejected_templates_match_built_in_ones_until_edited() {
         )]
         .into()
     );
-    assert!(
-        project
-            .run(&["templates", "list", "--templates", "own"])
-            .ok()
-            .stdout
-            .contains("own/peer/serviceaccount.yaml.j2")
+    assert_contains!(
+        project.stdout("templates list --templates own"),
+        "own/peer/serviceaccount.yaml.j2"
     );
 }

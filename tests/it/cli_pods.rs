@@ -1,15 +1,13 @@
 //! An org's CLI pod: the objects it adds, and that it keeps running when the network grows.
 
 use crate::support::Project;
-use crate::variants::{Objects, changes, expect, parsed};
+use crate::variants::{Objects, changes, expect, find, parsed};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::Value;
 
 /// The sample with these values instead of its own.
 fn with(values: &str) -> Project {
-    let project = Project::sample_with_stores();
-    project.write("own.yaml", values);
-    project
+    Project::sample_with_stores().with_values(values)
 }
 
 fn render(project: &Project, more: &[&str]) -> Objects {
@@ -25,10 +23,8 @@ const ON: &str = "orgs: {org1.example.com: {cli: {enabled: true}}}\n";
 
 #[test]
 fn enabling_a_cli_pod_changes_nothing_else() {
-    let (before, after) = (
-        render(&with(""), &["--frozen"]),
-        render(&with(ON), &["--frozen"]),
-    );
+    let before = render(&with(""), &["--frozen"]);
+    let after = render(&with(ON), &["--frozen"]);
     expect(
         &changes(&before, &after),
         "
@@ -150,17 +146,13 @@ fn orgs_with_the_same_name_are_qualified_by_namespace() {
 #[test]
 fn image_is_fabric_tools_where_available() {
     let deployment = |version: &str| {
-        let project = Project::sample();
-        project.write("own.yaml", "cli: {enabled: true}\n");
+        let project = Project::sample().with_values("cli: {enabled: true}\n");
         let args = ["--secrets", "omit", "--fabric-version", version];
         let objects = render(&project, &args);
-        objects
-            .into_iter()
-            .find(|(name, _)| name == "Deployment/orderer-cli")
-            .unwrap()
-            .1
+        find(&objects, "Deployment/orderer-cli").to_owned()
     };
-    let (older, newer) = (deployment("2.5"), deployment("3.1"));
+    let older = deployment("2.5");
+    let newer = deployment("3.1");
     assert!(older.contains("fabric-tools:2.5.16") && newer.contains("fabric-peer:3.1.5"));
     assert!(older.contains("ORDERER_ADMIN_ADDRESS") && newer.contains("ORDERER_ADMIN_ADDRESS"));
 }

@@ -168,10 +168,8 @@ impl Cluster {
     /// Services share one namespace.
     fn names(&self, service: &Value) -> Vec<String> {
         let text = |value: &Value| value.as_str().unwrap().to_owned();
-        let (name, namespace) = (
-            text(&service["metadata"]["name"]),
-            text(&service["metadata"]["namespace"]),
-        );
+        let name = text(&service["metadata"]["name"]);
+        let namespace = text(&service["metadata"]["namespace"]);
         let is_only = self
             .of_kind("Service")
             .all(|other| other["metadata"]["namespace"] == namespace.as_str());
@@ -246,11 +244,7 @@ pub fn selects(selector: &Value, labels: &Value) -> bool {
         .into_iter()
         .flatten()
         .all(equal)
-        && selector["matchExpressions"]
-            .as_array()
-            .into_iter()
-            .flatten()
-            .all(expression)
+        && entries(&selector["matchExpressions"]).all(expression)
 }
 
 /// The Services that a ServiceMonitor scrapes: those in its namespace that match its selector and
@@ -260,23 +254,12 @@ pub fn services_of_monitor<'a>(cluster: &'a Cluster, monitor: &'a Value) -> Vec<
     let [endpoint] = monitor["spec"]["endpoints"].as_array().unwrap().as_slice() else {
         panic!("{monitor}")
     };
-    let beside =
-        |service: &&Value| service["metadata"]["namespace"] == monitor["metadata"]["namespace"];
-    let fits =
-        |service: &&Value| selects(&monitor["spec"]["selector"], &service["metadata"]["labels"]);
-    let has_port = |service: &&Value| {
-        service["spec"]["ports"]
-            .as_array()
-            .unwrap()
-            .iter()
-            .any(|port| port["name"] == endpoint["port"])
-    };
-    cluster
-        .of_kind("Service")
-        .filter(beside)
-        .filter(fits)
-        .filter(has_port)
-        .collect()
+    let services = cluster.of_kind("Service").filter(|service| {
+        service["metadata"]["namespace"] == monitor["metadata"]["namespace"]
+            && selects(&monitor["spec"]["selector"], &service["metadata"]["labels"])
+            && entries(&service["spec"]["ports"]).any(|port| port["name"] == endpoint["port"])
+    });
+    services.collect()
 }
 
 /// The environment variables with literal values in a node's main container.
@@ -306,5 +289,10 @@ pub fn containers(set: &Value) -> impl Iterator<Item = &Value> {
     let pod = &set["spec"]["template"]["spec"];
     ["initContainers", "containers"]
         .into_iter()
-        .flat_map(|key| pod[key].as_array().into_iter().flatten())
+        .flat_map(|key| entries(&pod[key]))
+}
+
+/// The entries of a list that may be absent.
+pub fn entries(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
 }

@@ -4,19 +4,11 @@ use crate::support::{Project, Ran};
 
 /// A project whose hosts need DNS rewrites.
 fn project() -> Project {
-    let project = Project::sample();
-    project.write("own.yaml", "{addressing: domain}");
-    project
+    Project::sample().with_values("{addressing: domain}")
 }
 
 fn coredns(project: &Project, more: &[&str]) -> Ran {
-    project.run(
-        &[
-            &["cluster", "coredns", "-f", "values.yaml", "-f", "own.yaml"],
-            more,
-        ]
-        .concat(),
-    )
+    project.run(&[&["cluster", "coredns", "-f", "own.yaml"], more].concat())
 }
 
 fn lines(project: &Project) -> String {
@@ -42,10 +34,8 @@ rewrite name exact peer1.org2.example.com org2-peer1.fabric.svc.cluster.local
 
 #[test]
 fn hosts_resolve_to_their_orgs_namespace() {
-    let project = Project::copy_of(&crate::support::root().join("samples/namespaces"));
-    let ran = project
-        .run(&["cluster", "coredns", "--set", "addressing=domain"])
-        .ok();
+    let project = Project::other_sample("namespaces");
+    let ran = project.ok("cluster coredns --set addressing=domain");
     let rules: Vec<&str> = ran
         .stdout
         .lines()
@@ -60,7 +50,7 @@ fn hosts_resolve_to_their_orgs_namespace() {
 
 #[test]
 fn service_addressing_needs_no_rules() {
-    let ran = Project::sample().run(&["cluster", "coredns"]).ok();
+    let ran = Project::sample().ok("cluster coredns");
     assert_eq!(
         (ran.stdout.as_str(), ran.stderr.contains("no rules needed")),
         ("", true)
@@ -110,15 +100,12 @@ rewrite name exact org2-peer1.example.net org2-peer1.fabric.svc.cluster.local
 # fabkube: end of the hosts of the network sample
 "
     );
-    assert!(
-        !with.stderr.contains("set in `expose`") && with.stderr.contains("machine.example.net"),
-        "{}",
-        with.stderr
-    );
+    assert_lacks!(with.stderr, "set in `expose`");
+    assert_contains!(with.stderr, "machine.example.net");
     // Hostnames from the project files get rules in addition to the exposed ones.
     project.write("own.yaml", &format!("addressing: domain\n{EXPOSED}"));
     let both = coredns(&project, &["--outside"]).ok().stdout;
-    assert_eq!(both.matches("rewrite name exact ").count(), 7 + 4, "{both}");
+    assert_count!(both, "rewrite name exact ", 7 + 4);
 }
 
 #[test]
@@ -131,13 +118,11 @@ fn external_hosts_are_reported_but_not_rewritten() {
          - {Host: 203.0.113.9, Port: 7051}\n      - Host: peer0.org1.example.com\n",
     );
     let ran = coredns(&project, &[]).ok();
-    assert!(
-        ran.stderr
-            .contains("note: no rules for hosts outside the cluster: peer9.partner.example.org\n"),
-        "{}",
-        ran.stderr
+    assert_contains!(
+        ran.stderr,
+        "note: no rules for hosts outside the cluster: peer9.partner.example.org\n"
     );
-    assert!(!ran.stdout.contains("partner"), "{}", ran.stdout);
+    assert_lacks!(ran.stdout, "partner");
     // A host alias puts the host in the pods' hosts files.
     project.write(
         "own.yaml",

@@ -40,7 +40,7 @@ fn generated(case: &Path) -> Project {
             project.write(name, &read(&case.join(name)));
         }
     }
-    project.run(&["crypto", "generate"]).ok();
+    project.ok("crypto generate");
     project
 }
 
@@ -55,7 +55,7 @@ fn file_tree_matches_cryptogen() {
             .map(|path| {
                 (
                     format!("crypto-config/{}", path.display()),
-                    mode(&project.path().join("crypto-config").join(path)),
+                    mode(&project.join("crypto-config").join(path)),
                 )
             })
             .collect();
@@ -72,7 +72,7 @@ fn file_tree_matches_cryptogen() {
 fn certificates_match_cryptogen() {
     for case in cases() {
         let project = generated(&case);
-        let ours = facts_of_tree(&project.path().join("crypto-config"));
+        let ours = facts_of_tree(&project.join("crypto-config"));
         for (path, theirs) in facts_of_text(&read(&case.join("certs.txt"))) {
             let ours = ours
                 .get(&path)
@@ -123,10 +123,10 @@ fn facts_of_text(text: &str) -> BTreeMap<String, Facts> {
     let mut lines = text.lines();
     while let Some(line) = lines.next() {
         if let Some(next) = line.strip_prefix("== ") {
-            path = next.to_owned();
+            next.clone_into(&mut path);
         } else if line.starts_with("X509v3 Subject Alternative Name") {
-            all.entry(path.clone()).or_default().names =
-                lines.next().unwrap_or_default().trim().to_owned();
+            let names = lines.next().unwrap_or_default().trim();
+            names.clone_into(&mut all.entry(path.clone()).or_default().names);
         } else {
             // Go encodes several OUs as one multi-valued RDN, fabkube as several RDNs. Fabric only
             // compares the set.
@@ -170,29 +170,15 @@ fn facts_of_certificate(pem: &[u8]) -> Facts {
             .iter()
             .find_map(|extension| Some((wanted(extension.parsed_extension())?, extension.critical)))
     };
-    if let Some((uses, critical)) = extension(key_usage) {
-        writeln!(
-            said,
-            "X509v3 Key Usage:{}\n{uses}",
-            if critical { " critical" } else { "" }
-        )
-        .unwrap();
-    }
-    if let Some((uses, critical)) = extension(extended_key_usage) {
-        writeln!(
-            said,
-            "X509v3 Extended Key Usage:{}\n{uses}",
-            if critical { " critical" } else { "" }
-        )
-        .unwrap();
-    }
-    if let Some((constraints, critical)) = extension(basic_constraints) {
-        writeln!(
-            said,
-            "X509v3 Basic Constraints:{}\n{constraints}",
-            if critical { " critical" } else { "" }
-        )
-        .unwrap();
+    for (title, found) in [
+        ("Key Usage", extension(key_usage)),
+        ("Extended Key Usage", extension(extended_key_usage)),
+        ("Basic Constraints", extension(basic_constraints)),
+    ] {
+        if let Some((text, is_critical)) = found {
+            let critical = if is_critical { " critical" } else { "" };
+            writeln!(said, "X509v3 {title}:{critical}\n{text}").unwrap();
+        }
     }
     facts.names = extension(names).map(|(names, _)| names).unwrap_or_default();
     let algorithm = match certificate
@@ -237,7 +223,7 @@ fn name(name: &X509Name<'_>) -> String {
         "2.5.4.17" => "postalCode",
         other => panic!("unexpected attribute {other}"),
     };
-    let attributes: Vec<_> = name.iter().flat_map(|rdn| rdn.iter()).collect();
+    let attributes: Vec<_> = name.iter_attributes().collect();
     let parts = attributes.iter().rev().map(|a| {
         format!(
             "{}={}",

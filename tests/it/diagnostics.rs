@@ -2,7 +2,7 @@
 //! report the user sees. `tests/diagnostics/README.md` documents the format; `just bless` updates
 //! the reports.
 
-use crate::support::{Project, blessing, files, read, root};
+use crate::support::{Project, blessing, files, read, root, unlines};
 use fabkube_model::diag::Code;
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
@@ -77,9 +77,9 @@ fn following_the_help_fixes_the_problem() {
                 return None;
             }
             let project = case.project();
-            remedies
-                .iter()
-                .for_each(|(heading, body)| change(&project, heading, body));
+            for (heading, body) in remedies {
+                change(&project, heading, body);
+            }
             let ran = project.run(&case.args);
             let is_fixed = ran.code == 0 && !ran.stderr.contains(code);
             (!is_fixed).then(|| format!("{}:\n{}{}", path.display(), ran.stdout, ran.stderr))
@@ -179,12 +179,11 @@ impl<'a> Case<'a> {
         } else {
             Project::sample()
         };
-        let is_wrong =
-            |(heading, _): &&(&str, &str)| *heading != "stores" && !heading.starts_with(REMEDY);
-        self.sections
-            .iter()
-            .filter(is_wrong)
-            .for_each(|(heading, body)| change(&project, heading, body));
+        for (heading, body) in &self.sections {
+            if *heading != "stores" && !heading.starts_with(REMEDY) {
+                change(&project, heading, body);
+            }
+        }
         project
     }
 
@@ -209,15 +208,12 @@ fn change(project: &Project, heading: &str, body: &str) {
             let (from, to) = paths
                 .split_once(" to ")
                 .expect("expected `copy FROM to TO`");
-            let (from, to) = (project.path().join(from), project.path().join(to));
+            let from = project.join(from);
+            let to = project.join(to);
             std::fs::create_dir_all(to.parent().unwrap()).unwrap();
             std::fs::copy(from, to).unwrap();
         }
-        Some(("run", args)) => drop(
-            project
-                .run(&args.split_whitespace().collect::<Vec<_>>())
-                .ok(),
-        ),
+        Some(("run", args)) => drop(project.ok(args)),
         Some(("cut", path)) => cut(
             project,
             path,
@@ -233,9 +229,10 @@ fn patch(project: &Project, file: &str, body: &str) {
     for hunk in body.split("\n\n").filter(|hunk| !hunk.trim().is_empty()) {
         let side = |other: char| -> String {
             let lines = hunk.lines().filter(|line| !line.starts_with(other));
-            lines.map(|line| format!("{}\n", &line[1..])).collect()
+            unlines(lines.map(|line| &line[1..]))
         };
-        let (old, new) = (side('+'), side('-'));
+        let old = side('+');
+        let new = side('-');
         let count = project.read(file).matches(&old).count();
         assert_eq!(
             count, 1,
@@ -247,8 +244,8 @@ fn patch(project: &Project, file: &str, body: &str) {
 
 /// Truncates a file to `length` bytes.
 fn cut(project: &Project, file: &str, length: usize) {
-    let bytes = std::fs::read(project.path().join(file)).unwrap();
-    std::fs::write(project.path().join(file), &bytes[..length]).unwrap();
+    let bytes = project.bytes(file);
+    std::fs::write(project.join(file), &bytes[..length]).unwrap();
 }
 
 fn run(path: &Path, text: &str) -> Result<(), String> {

@@ -3,58 +3,41 @@
 
 use crate::block;
 use crate::schemas;
-use crate::support::Project;
-use crate::variants::{Objects, changes, expect, parsed, sample};
+use crate::support::{Project, unlines};
+use crate::variants::{Objects, changes, expect, find, objects_without, parsed, sample};
 use std::collections::BTreeSet;
 
 /// The sample with other values and fresh keys.
 pub fn project(values: &str) -> Project {
-    let project = Project::sample();
-    project.write("own.yaml", values);
-    project
+    Project::sample().with_values(values)
 }
 
-pub const WITH_OWN: &[&str] = &["--secrets", "omit", "-f", "values.yaml", "-f", "own.yaml"];
+pub const WITH_OWN: &[&str] = &["--secrets", "omit", "-f", "own.yaml"];
 
 pub fn rendered(project: &Project) -> Objects {
-    parsed(&project.run(&[&["render"], WITH_OWN].concat()).ok().stdout)
+    parsed(&project.stdout("render --secrets omit -f own.yaml"))
 }
 
 /// The manifest changes these values cause, ignoring key checksums. New objects are listed by name.
 fn with(values: &str) -> (Project, String) {
     let project = project(values);
-    let without_keys = |objects: &Objects| -> Objects {
-        let line = |line: &&str| !line.trim_start().starts_with("checksum/material:");
-        let text = |text: &String| {
-            text.lines()
-                .filter(line)
-                .map(|line| format!("{line}\n"))
-                .collect()
-        };
-        objects
-            .iter()
-            .map(|(name, object)| (name.clone(), text(object)))
-            .collect()
-    };
     let objects = rendered(&project);
-    for (name, text) in objects
-        .iter()
-        .filter(|(name, _)| !name.starts_with("TLSRoute/"))
-    {
-        let manifest = serde_yaml::from_str(text).unwrap();
-        schemas::check(&manifest).unwrap_or_else(|reason| panic!("{name}: {reason}"));
+    for (name, text) in &objects {
+        if !name.starts_with("TLSRoute/") {
+            let manifest = serde_yaml::from_str(text).unwrap();
+            schemas::check(&manifest).unwrap_or_else(|reason| panic!("{name}: {reason}"));
+        }
     }
-    let text = changes(&without_keys(sample()), &without_keys(&objects));
+    let [old, new] =
+        [sample(), &objects].map(|objects| objects_without(objects, "checksum/material:"));
+    let text = changes(&old, &new);
     (project, text)
 }
 
 /// A rendered object without its labels, which are the same as its node's.
 pub fn object(project: &Project, name: &str) -> String {
     let objects = rendered(project);
-    let (_, text) = objects
-        .iter()
-        .find(|(known, _)| known == name)
-        .unwrap_or_else(|| panic!("no {name}"));
+    let text = find(&objects, name);
     let mut lines: Vec<&str> = text.lines().filter(|line| !line.starts_with('#')).collect();
     let labels = lines.iter().position(|line| *line == "  labels:").unwrap();
     let after = lines[labels + 1..]
@@ -62,19 +45,13 @@ pub fn object(project: &Project, name: &str) -> String {
         .take_while(|line| line.starts_with("    "))
         .count();
     lines.drain(labels..=labels + after);
-    lines
-        .iter()
-        .map(|line| format!("{}\n", line.trim()))
-        .collect()
+    unlines(lines.into_iter().map(str::trim))
 }
 
 /// The addresses in the channel's block.
 pub fn addresses(project: &Project) -> BTreeSet<String> {
-    let block = std::fs::read(project.path().join("channel-artifacts/mychannel.block")).unwrap();
-    block::addresses(&block)
-        .into_iter()
-        .map(|dialled| dialled.address)
-        .collect()
+    let all = block::addresses_in(project, "channel-artifacts/mychannel.block");
+    all.into_iter().collect()
 }
 
 #[test]
@@ -208,14 +185,8 @@ fn peers_advertise_their_load_balancers() {
     );
     assert!(addresses(&project).contains("org1-peer0.fabric.example.net:7051"));
     assert!(addresses(&project).contains("org2-peer0.fabric.svc.cluster.local:7051"));
-    let shown = project
-        .run(&["show", "-f", "values.yaml", "-f", "own.yaml"])
-        .ok()
-        .stdout;
-    assert!(
-        shown.contains("exposed by loadBalancer [grpc 203.0.113.7:17051]"),
-        "{shown}"
-    );
+    let shown = project.stdout("show -f own.yaml");
+    assert_contains!(shown, "exposed by loadBalancer [grpc 203.0.113.7:17051]");
 }
 
 #[test]
@@ -279,10 +250,7 @@ fn ingress_passes_tls_through_to_node_and_gateway_hosts() {
         ",
     );
     let of_gateway = object(&project, "Ingress/org1-peer-gateway-svc-external");
-    assert!(
-        of_gateway.contains("ssl-passthrough: \"false\"\n"),
-        "{of_gateway}"
-    );
+    assert_contains!(of_gateway, "ssl-passthrough: \"false\"\n");
     assert!(
         of_gateway.contains("ingressClassName: nginx\n")
             && of_gateway.contains("name: org1-peer-gateway-svc\n")
@@ -344,38 +312,17 @@ fn exposing_later_requires_new_certificates_and_a_channel_update() {
         "{peer: {expose: &by {type: loadBalancer, domain: example.net}}, orderer: {expose: *by}, \
          gateway: {expose: *by}}",
     );
-    let own = ["-f", "values.yaml", "-f", "own.yaml"];
-    let ran = project
-        .run(&[&["render", "--frozen"][..], &own].concat())
-        .wrong();
-    assert_eq!(
-        ran.stderr.matches("error[FK0312]").count(),
-        3,
-        "{}",
-        ran.stderr
-    );
+    let ran = project.fabkube("render --frozen -f own.yaml").wrong();
+    assert_count!(ran.stderr, "error[FK0312]", 3);
     let of_peer = "is not valid for `org1-peer0.example.net`, `org1-peer-gateway-svc.example.net`";
-    assert!(
-        ran.stderr.contains(of_peer) && ran.stderr.contains("crypto renew --missing-sans"),
-        "{}",
-        ran.stderr
-    );
+    assert_contains!(ran.stderr, of_peer);
+    assert_contains!(ran.stderr, "crypto renew --missing-sans");
 
-    project
-        .run(&[&["crypto", "renew", "--missing-sans"][..], &own].concat())
-        .ok();
-    let ran = project
-        .run(&[&["render", "--frozen"][..], &own].concat())
-        .ok();
-    let update = [
-        "channel",
-        "update",
-        "--from",
-        "channel-artifacts/mychannel.block",
-    ];
-    let said = project.run(&[&update[..], &own].concat()).ok();
+    project.ok("crypto renew --missing-sans -f own.yaml");
+    let ran = project.ok("render --frozen -f own.yaml");
+    let said = project.ok("channel update --from channel-artifacts/mychannel.block -f own.yaml");
     assert!((said.stdout + &said.stderr).contains("org1-peer0.example.net"));
-    assert!(ran.stdout.contains("value: org1-peer0.example.net:7051\n"));
+    assert_contains!(ran.stdout, "value: org1-peer0.example.net:7051\n");
 }
 
 #[test]
@@ -387,8 +334,8 @@ fn exposed_host_in_configtx_resolves_to_its_node() {
         "Host: peer0.org1.example.com",
         "Host: org1-peer0.org1.example.com",
     );
-    let ran = project.run(&[&["render"], WITH_OWN].concat()).ok();
-    assert!(!ran.stderr.contains("[FK02"), "{}", ran.stderr);
+    let ran = project.ok("render --secrets omit -f own.yaml");
+    assert_lacks!(ran.stderr, "[FK02");
     assert!(
         addresses(&project).contains("org1-peer0.org1.example.com:17051"),
         "{:?}",
@@ -408,10 +355,10 @@ fn session_affinity_applies_to_internal_and_external_services() {
             let service = object(&project, &format!("Service/{service}"));
             let affinity = "sessionAffinity: ClientIP\nsessionAffinityConfig:\nclientIP:\n\
                             timeoutSeconds: 600\n";
-            assert!(service.contains(affinity), "{service}");
+            assert_contains!(service, affinity);
         }
         let other = object(&project, "Service/org2-peer-gateway-svc-external");
-        assert!(!other.contains("sessionAffinity"), "{other}");
+        assert_lacks!(other, "sessionAffinity");
     }
 }
 

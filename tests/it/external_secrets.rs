@@ -7,10 +7,9 @@ use std::collections::BTreeMap;
 
 fn rendered(project: &Project, secrets: &str) -> String {
     let store = "externalSecrets.store=vault,externalSecrets.prefix=fabric/";
-    project
-        .run(&["render", "--frozen", "--secrets", secrets, "--set", store])
-        .ok()
-        .stdout
+    project.stdout(&format!(
+        "render --frozen --secrets {secrets} --set {store}"
+    ))
 }
 
 /// The objects of one kind, by namespace and name.
@@ -56,9 +55,7 @@ fn store_has_an_entry_for_every_external_secret() {
 fn renewal_updates_the_external_secret_and_the_pod() {
     let project = Project::sample_with_stores();
     let before = rendered(&project, "external");
-    project
-        .run(&["crypto", "renew", "--node", "org1-peer0"])
-        .ok();
+    project.ok("crypto renew --node org1-peer0");
     let after = rendered(&project, "external");
     for (kind, changed) in [
         ("StatefulSet", vec!["fabric-org1-peer0"]),
@@ -67,7 +64,8 @@ fn renewal_updates_the_external_secret_and_the_pod() {
             vec!["fabric-org1-peer0-msp", "fabric-org1-peer0-tls"],
         ),
     ] {
-        let (before, after) = (of_kind(&before, kind), of_kind(&after, kind));
+        let before = of_kind(&before, kind);
+        let after = of_kind(&after, kind);
         let differ = before
             .iter()
             .filter(|(name, object)| after[*name] != **object);

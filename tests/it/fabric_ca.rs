@@ -12,9 +12,7 @@ const ON: &str = "orgs: {org1.example.com: {ca: {enabled: true}}}\n";
 
 /// The sample with these values in `own.yaml`.
 fn with(values: &str) -> Project {
-    let project = Project::sample_with_stores();
-    project.write("own.yaml", values);
-    project
+    Project::sample_with_stores().with_values(values)
 }
 
 fn render(project: &Project, more: &[&str]) -> Objects {
@@ -117,14 +115,7 @@ fn settings_cascade_from_global_to_an_orgs_ca() {
         + storage: 2Gi
         + storageClassName: fast
         ";
-    let lines = |text: &str| {
-        text.trim()
-            .lines()
-            .map(|line| line.trim().to_owned())
-            .collect::<Vec<_>>()
-            .join("\n")
-    };
-    assert_eq!(lines(&shown), lines(expected));
+    crate::variants::expect(&shown, expected);
 }
 
 #[test]
@@ -189,25 +180,19 @@ fn decoded(value: &Value) -> String {
 
 /// The text of every object and its decoded Secret values, each paired with `kind/namespace/name`.
 fn texts(objects: &[Value]) -> Vec<(String, String)> {
-    let all = objects.iter().flat_map(|object| {
+    let mut texts = Vec::new();
+    for object in objects {
         let metadata = &object["metadata"];
-        let name = format!(
-            "{}/{}/{}",
-            object["kind"], metadata["namespace"], metadata["name"]
-        )
-        .replace('"', "");
-        let data = object["data"].as_object().cloned().unwrap_or_default();
-        let secrets = data
-            .values()
-            .filter(|_| object["kind"] == "Secret")
-            .map(decoded)
-            .collect::<Vec<_>>();
-        secrets
-            .into_iter()
-            .chain([object.to_string()])
-            .map(move |text| (name.clone(), text))
-    });
-    all.collect()
+        let name = [&object["kind"], &metadata["namespace"], &metadata["name"]]
+            .map(|part| part.as_str().unwrap_or_default())
+            .join("/");
+        if object["kind"] == "Secret" {
+            let values = object["data"].as_object().unwrap().values();
+            texts.extend(values.map(|value| (name.clone(), decoded(value))));
+        }
+        texts.push((name, object.to_string()));
+    }
+    texts
 }
 
 #[test]
@@ -216,8 +201,7 @@ fn keys_and_password_appear_only_in_the_orgs_ca_secrets() {
         ("", ["fabric"; 3]),
         ("namespaces: {mode: per-org}\n", ["orderer", "org1", "org2"]),
     ] {
-        let project = Project::sample();
-        project.write("own.yaml", &format!("ca: {{enabled: true}}\n{values}"));
+        let project = Project::sample().with_values(&format!("ca: {{enabled: true}}\n{values}"));
         let objects = objects(&project, &[]);
         let texts = texts(&objects);
         let holders = |part: &str| {
@@ -278,19 +262,12 @@ fn redacted_output_is_the_same_without_keys() {
             && !text.contains(&password)
             && !text.contains(&BASE64_STANDARD.encode(&password))
     );
-    for path in project.tree("crypto-config").into_keys() {
-        if path.to_string_lossy().ends_with("_sk") || path.to_string_lossy().ends_with(".key") {
-            project.remove(&format!("crypto-config/{}", path.display()));
-        }
-    }
+    project.remove_private_keys("crypto-config");
     assert_eq!(
         render(&project, &["--frozen", "--secrets", "redact"]),
         redacted
     );
-    let shown = project
-        .run(&["show", "-o", "yaml", "-f", "own.yaml"])
-        .ok()
-        .stdout;
+    let shown = project.stdout("show -o yaml -f own.yaml");
     assert!(shown.contains("<secret>") && !shown.contains(&password));
 }
 
@@ -304,25 +281,16 @@ fn password_survives_ca_certificate_renewal() {
         decoded(&secret.unwrap()["data"]["password"])
     };
     let before = password(&project);
-    project
-        .run(&[
-            "crypto",
-            "renew",
-            "--ca",
-            "ca.org1.example.com",
-            "-f",
-            "own.yaml",
-        ])
-        .ok();
+    project.ok("crypto renew --ca ca.org1.example.com -f own.yaml");
     assert_eq!(password(&project), before);
 }
 
 #[test]
 fn tls_certificate_is_reused_renewed_and_kept_when_disabled() {
-    let project = with(ON);
-    render(&project, &[]);
     const PAIR: &str =
         "crypto-config/peerOrganizations/org1.example.com/fabric-ca/fabric-ca.org1.example.com/tls";
+    let project = with(ON);
+    render(&project, &[]);
     let first = project.tree(PAIR);
     assert_eq!(
         first
@@ -333,51 +301,19 @@ fn tls_certificate_is_reused_renewed_and_kept_when_disabled() {
     );
     render(&project, &["--frozen"]);
     assert_eq!(project.tree(PAIR), first);
-    let listed = project
-        .run(&["crypto", "list", "-f", "own.yaml"])
-        .ok()
-        .stdout;
-    assert!(listed.contains("fabric-ca.org1.example.com"), "{listed}");
-    project.run(&["crypto", "verify", "-f", "own.yaml"]).ok();
+    let listed = project.stdout("crypto list -f own.yaml");
+    assert_contains!(listed, "fabric-ca.org1.example.com");
+    project.ok("crypto verify -f own.yaml");
 
     // In another namespace, the CA has a different DNS name.
-    let moved = ["--set", "namespaces.name=elsewhere,addressing=domain"];
-    let warned = project
-        .run(
-            &[
-                &["render", "--secrets", "omit", "-f", "own.yaml"],
-                &moved[..],
-            ]
-            .concat(),
-        )
-        .ok()
-        .stderr;
+    let moved = "-f own.yaml --set namespaces.name=elsewhere,addressing=domain";
+    let warned = project.stderr(&format!("render --secrets omit {moved}"));
     let message = "the TLS certificate of `fabric-ca.org1.example.com` is not valid for \
                    `org1-ca.elsewhere.svc.cluster.local`";
-    assert!(
-        warned.contains(&format!("warning[FK0313]: {message}")),
-        "{warned}"
-    );
-    project
-        .run(
-            &[
-                &["crypto", "renew", "--missing-sans", "-f", "own.yaml"],
-                &moved[..],
-            ]
-            .concat(),
-        )
-        .ok();
-    let warned = project
-        .run(
-            &[
-                &["render", "--secrets", "omit", "-f", "own.yaml"],
-                &moved[..],
-            ]
-            .concat(),
-        )
-        .ok()
-        .stderr;
-    assert!(!warned.contains("org1-ca.elsewhere"), "{warned}");
+    assert_contains!(warned, &format!("warning[FK0313]: {message}"));
+    project.ok(&format!("crypto renew --missing-sans {moved}"));
+    let warned = project.stderr(&format!("render --secrets omit {moved}"));
+    assert_lacks!(warned, "org1-ca.elsewhere");
     let again = project.tree(PAIR);
     assert!(
         again[&std::path::PathBuf::from("server.crt")]
@@ -388,11 +324,7 @@ fn tls_certificate_is_reused_renewed_and_kept_when_disabled() {
             == first[&std::path::PathBuf::from("server.key")]
     );
 
-    let off = project.run(&["crypto", "verify"]).ok();
-    assert!(
-        off.stderr.contains("note[FK0343]")
-            && off.stderr.contains("fabric-ca/fabric-ca.org1.example.com"),
-        "{}",
-        off.stderr
-    );
+    let off = project.ok("crypto verify");
+    assert_contains!(off.stderr, "note[FK0343]");
+    assert_contains!(off.stderr, "fabric-ca/fabric-ca.org1.example.com");
 }

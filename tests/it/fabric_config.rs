@@ -96,8 +96,8 @@ peer:
       gossip: {useLeaderElection: true, aliveTimeInterval: 30s}
 ";
     project.write("own.yaml", own);
-    let ran = project.run(&["render", "-f", "own.yaml"]).ok();
-    assert!(!ran.stderr.contains("FK0774"), "{}", ran.stderr);
+    let ran = project.ok("render -f own.yaml");
+    assert_lacks!(ran.stderr, "FK0774");
     for line in [
         "endorsementTimeout: 50s",
         "minInterval: 20s",

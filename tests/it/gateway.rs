@@ -1,16 +1,6 @@
 //! How gateway Service settings and host aliases change the sample's manifests.
 
-use crate::support::Project;
-use crate::variants::{changes, expect, render, sample};
-
-fn with_values(values: &str) -> String {
-    let project = Project::sample_with_stores();
-    project.write("own.yaml", values);
-    changes(
-        sample(),
-        &render(&project, &["-f", "values.yaml", "-f", "own.yaml"]),
-    )
-}
+use crate::variants::{expect, with_values};
 
 #[test]
 fn session_affinity_timeout_can_be_set_per_org() {

@@ -66,7 +66,7 @@ pub fn network(seed: u64) -> Generated {
     let dice = &mut Dice::new(seed);
     let mut orgs: Vec<Org> = Vec::new();
     for ordering in [true, false] {
-        for _ in 0..1 + dice.below(if ordering { 2 } else { 4 }) {
+        for _ in 0..=dice.below(if ordering { 2 } else { 4 }) {
             let org = org(orgs.len(), ordering, dice);
             orgs.push(org);
         }
@@ -95,7 +95,7 @@ fn org(index: usize, ordering: bool, dice: &mut Dice) -> Org {
         if ordering { "ord" } else { "org" },
         dice.pick(&["com", "co.uk", "test"])
     );
-    let nodes = (0..1 + dice.below(4)).map(|i| {
+    let nodes = (0..=dice.below(4)).map(|i| {
         let hostname = format!("{}{i}", dice.pick(HOSTNAMES));
         let common_name = if dice.one_in(4) {
             format!("{}-of.{domain}", hostname.to_lowercase())
@@ -165,7 +165,8 @@ fn crypto_config(orgs: &[Org], dice: &mut Dice) -> String {
 fn values(orgs: &[Org], dice: &mut Dice) -> String {
     let addressing = dice.pick(&["service", "service", "domain"]);
     let mut text = format!("addressing: {addressing}\n");
-    if dice.one_in(2) {
+    let has_one_namespace = dice.one_in(2);
+    if has_one_namespace {
         text.push_str("namespaces: {name: some-namespace}\nclusterDomain: k8s.example\n");
     } else if dice.one_in(2) {
         // Some orgs share a namespace; the others each get one named after them.
@@ -204,7 +205,11 @@ fn values(orgs: &[Org], dice: &mut Dice) -> String {
         };
         // An external CouchDB for each peer.
         let external = database == "external" && !org.ordering;
-        let nodes: Vec<String> = org.nodes.iter().filter(|_| external).map(own).collect();
+        let nodes: Vec<String> = if external {
+            org.nodes.iter().map(own).collect()
+        } else {
+            Vec::new()
+        };
         let _ = writeln!(
             text,
             "  {}: {{{name}nodes: {{{}}}}}",
@@ -304,33 +309,16 @@ fn monitoring(dice: &mut Dice) -> String {
     text
 }
 
-fn configtx(orgs: &[Org], generated: &mut Generated, dice: &mut Dice) {
-    let policies = |text: &mut String, indent: &str, more: &str| {
-        for name in ["Admins", "Readers", "Writers", more]
-            .into_iter()
-            .filter(|name| !name.is_empty())
-        {
-            let _ = writeln!(
-                text,
-                "{indent}  {name}: {{Type: ImplicitMeta, Rule: \"ANY Admins\"}}"
-            );
-        }
-    };
-    let capabilities = "{V2_0: true}";
+fn policies(text: &mut String, indent: &str, more: &[&str]) {
+    for name in ["Admins", "Readers", "Writers"].iter().chain(more) {
+        *text += &format!("{indent}  {name}: {{Type: ImplicitMeta, Rule: \"ANY Admins\"}}\n");
+    }
+}
+
+/// Writes the consenters. Returns an endpoint for each, with the index of its organization.
+fn consenters(text: &mut String, orgs: &[Org], dice: &mut Dice) -> Vec<(usize, String)> {
     // A network first run on a single machine, with one port per node.
     let loopback = dice.one_in(3);
-    let mut text = String::from("Profiles:\n  The_Profile:\n    Policies:\n");
-    policies(&mut text, "    ", "");
-    let _ = writeln!(
-        text,
-        "    Capabilities: {capabilities}\n    Orderer:\n      OrdererType: etcdraft\n      \
-         Policies:"
-    );
-    policies(&mut text, "      ", "BlockValidation");
-    let _ = writeln!(
-        text,
-        "      Capabilities: {capabilities}\n      EtcdRaft:\n        Consenters:"
-    );
     let mut endpoints: Vec<(usize, String)> = Vec::new();
     for (i, org) in orgs.iter().enumerate().filter(|(_, org)| org.ordering) {
         for (j, node) in org.nodes.iter().enumerate() {
@@ -368,6 +356,18 @@ fn configtx(orgs: &[Org], generated: &mut Generated, dice: &mut Dice) {
             endpoints.push((i, format!("{name}:{port}")));
         }
     }
+    endpoints
+}
+
+fn configtx(orgs: &[Org], generated: &mut Generated, dice: &mut Dice) {
+    let capabilities = "{V2_0: true}";
+    let mut text = String::from("Profiles:\n  The_Profile:\n    Policies:\n");
+    policies(&mut text, "    ", &[]);
+    text += &format!("    Capabilities: {capabilities}\n");
+    text += "    Orderer:\n      OrdererType: etcdraft\n      Policies:\n";
+    policies(&mut text, "      ", &["BlockValidation"]);
+    text += &format!("      Capabilities: {capabilities}\n      EtcdRaft:\n        Consenters:\n");
+    let mut endpoints = consenters(&mut text, orgs, dice);
     if dice.one_in(4) {
         let external = format!("orderer.elsewhere.net:{}", PORTS[dice.below(PORTS.len())]);
         endpoints.push((0, external.clone()));
@@ -376,7 +376,7 @@ fn configtx(orgs: &[Org], generated: &mut Generated, dice: &mut Dice) {
     for ordering in [true, false] {
         if !ordering {
             let _ = writeln!(text, "    Application:\n      Policies:");
-            policies(&mut text, "      ", "Endorsement");
+            policies(&mut text, "      ", &["Endorsement"]);
             let _ = writeln!(text, "      Capabilities: {capabilities}");
         }
         text.push_str("      Organizations:\n");

@@ -4,8 +4,8 @@ use crate::support::{Project, compare_with_file, root};
 
 #[test]
 fn graph_shows_orgs_nodes_channels_and_addresses() {
-    let project = Project::copy_of(&root().join("samples/founders/harbor"));
-    let picture = project.run(&["graph"]).ok().stdout;
+    let project = Project::other_sample("founders/harbor");
+    let picture = project.stdout("graph");
     for name in [
         "Harbor",
         "peer1",
@@ -20,7 +20,7 @@ fn graph_shows_orgs_nodes_channels_and_addresses() {
 #[test]
 fn picture_in_the_readme_is_current() {
     let project = Project::empty();
-    project.run(&["init", "trade"]).ok();
+    project.ok("init trade");
     let picture = project.run_in("trade", &["graph"]).ok().stdout;
     compare_with_file(&root().join("docs/network.svg"), &picture);
 }

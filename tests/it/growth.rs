@@ -13,7 +13,7 @@ fn grown(change: impl Fn(&Project)) -> String {
         project.tree("channel-artifacts"),
     );
     change(&project);
-    let after = parsed(&project.run(&["render", "--secrets", "omit"]).ok().stdout);
+    let after = parsed(&project.stdout("render --secrets omit"));
     for (old, new) in [
         (before.1, project.tree("crypto-config")),
         (before.2, project.tree("channel-artifacts")),
@@ -33,7 +33,7 @@ fn adding_a_peer_changes_no_existing_object() {
             "crypto-config.yaml",
             "      Count: 2\n    Users:",
             "      Count: 3\n    Users:",
-        )
+        );
     };
     expect(
         &grown(change),
@@ -71,7 +71,7 @@ fn prepending_a_peer_keeps_the_bootstrap_peer() {
 #[test]
 fn adding_a_peer_keeps_anchor_peers() {
     let project = Project::sample_with_stores();
-    project.run(&["render"]).ok();
+    project.ok("render");
     project.replace(
         "configtx.yaml",
         "Host: peer0.org1.example.com",
@@ -82,12 +82,9 @@ fn adding_a_peer_keeps_anchor_peers() {
         "    Template:\n",
         "    Specs: [{Hostname: alpha}]\n    Template:\n",
     );
-    let said = project.run(&["render"]).ok().stderr;
-    assert!(
-        said.contains("`127.0.0.1:7051` as `peer0.org1.example.com`")
-            && !said.contains("channel mychannel"),
-        "{said}"
-    );
+    let said = project.stderr("render");
+    assert_contains!(said, "`127.0.0.1:7051` as `peer0.org1.example.com`");
+    assert_lacks!(said, "channel mychannel");
 }
 
 #[test]
@@ -113,10 +110,7 @@ fn adding_an_org_changes_no_existing_object() {
     let change = |project: &Project| {
         let org = "  - Name: Org3\n    Domain: org3.example.com\n    EnableNodeOUs: true\n    \
                    Template: {Count: 1}\n";
-        project.write(
-            "crypto-config.yaml",
-            &(project.read("crypto-config.yaml") + org),
-        );
+        project.append("crypto-config.yaml", org);
     };
     expect(
         &grown(change),
@@ -133,7 +127,7 @@ fn adding_a_channel_and_a_chaincode_restarts_no_node() {
     let change = |project: &Project| {
         let more = "    - name: second\n      profile: TwoOrgs\n  chaincodes:\n    \
                     - {name: basic, image: 'a/b:1', channels: [{name: mychannel}]}\n";
-        project.write("network.yaml", &(project.read("network.yaml") + more));
+        project.append("network.yaml", more);
     };
     expect(
         &grown(change),
@@ -152,7 +146,7 @@ fn adding_a_channel_and_a_chaincode_restarts_no_node() {
 fn removed_nodes_are_no_longer_rendered() {
     let project = Project::sample();
     let rendered = || {
-        let ran = project.run(&["render", "--secrets", "omit"]).ok();
+        let ran = project.ok("render --secrets omit");
         (parsed(&ran.stdout), ran.stderr)
     };
     let before = rendered().0;
@@ -167,7 +161,7 @@ fn removed_nodes_are_no_longer_rendered() {
     project.replace("network.yaml", "[Org1, Org2]", "[Org1]");
 
     let (after, said) = rendered();
-    assert!(said.contains("use `fabkube apply`"), "{said}");
+    assert_contains!(said, "use `fabkube apply`");
     expect(
         &changes(&before, &after),
         "
@@ -188,8 +182,8 @@ fn removed_nodes_are_no_longer_rendered() {
         "Count: 1\n    Users",
         "Count: 2\n    Users",
     );
-    let said = project.run(&["render"]).ok().stderr;
-    assert!(said.contains("join the channels"), "{said}");
+    let said = project.stderr("render");
+    assert_contains!(said, "join the channels");
 }
 
 #[test]
@@ -201,8 +195,8 @@ fn removed_orderers_are_left_to_apply() {
         .map(|(a, b)| (a.to_owned(), b.to_owned()))
         .unwrap();
     project.write("crypto-config.yaml", &format!("PeerOrgs:{peers}"));
-    let said = project.run(&["render", "--secrets", "omit"]).ok().stderr;
-    assert!(said.contains("use `fabkube apply`"), "{said}");
+    let said = project.stderr("render --secrets omit");
+    assert_contains!(said, "use `fabkube apply`");
 }
 
 /// The user has to delete the old nodes and their volumes.
@@ -211,40 +205,28 @@ fn renaming_an_org_causes_a_warning() {
     let project = Project::sample_with_stores();
     project.replace("crypto-config.yaml", "Name: Org2", "Name: Second");
     project.replace("network.yaml", "Org2", "Second");
-    let said = project.run(&["render"]).ok().stderr;
-    assert!(
-        said.contains("warning[FK0903]")
-            && said.contains("`orgs: {org2.example.com: {name: org2}}`"),
-        "{said}"
-    );
+    let said = project.stderr("render");
+    assert_contains!(said, "warning[FK0903]");
+    assert_contains!(said, "`orgs: {org2.example.com: {name: org2}}`");
 }
 
 /// Kubernetes rejects such changes, so fabkube warns in advance, once.
 #[test]
 fn volume_changes_of_deployed_nodes_are_reported() {
     let project = Project::sample_with_stores();
-    project.write(
-        "values.yaml",
-        &(project.read("values.yaml") + "peer: {storage: {size: 90Gi}}\n"),
-    );
-    let said = project
-        .run(&["check", "--set", "peer.stateDatabase=leveldb"])
-        .ok()
-        .stdout;
-    assert!(said.contains("`peer: {stateDatabase: couchdb}`"), "{said}");
+    project.append("values.yaml", "peer: {storage: {size: 90Gi}}\n");
+    let said = project.stdout("check --set peer.stateDatabase=leveldb");
+    assert_contains!(said, "`peer: {stateDatabase: couchdb}`");
     for args in [&["check"][..], &["render"]] {
         let ran = project.run(args).ok();
         let said = ran.stdout + &ran.stderr;
-        assert!(
-            said.contains("warning[FK0905]")
-                && said.contains("from `data 10Gi, couchdb 10Gi` to `data 90Gi, couchdb 10Gi`"),
-            "{said}"
+        assert_contains!(said, "warning[FK0905]");
+        assert_contains!(
+            said,
+            "from `data 10Gi, couchdb 10Gi` to `data 90Gi, couchdb 10Gi`"
         );
-        assert!(
-            said.contains("to enlarge them, run `fabkube apply`"),
-            "{said}"
-        );
+        assert_contains!(said, "to enlarge them, run `fabkube apply`");
     }
-    let said = project.run(&["check"]).ok().stdout;
-    assert!(!said.contains("FK0905"), "{said}");
+    let said = project.stdout("check");
+    assert_lacks!(said, "FK0905");
 }

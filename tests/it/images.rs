@@ -5,7 +5,7 @@ use crate::support::Project;
 fn images(project: &Project, values: &str) -> Vec<String> {
     project.write("own.yaml", values);
     let before = project.tree(".");
-    let listed = project.run(&["images", "-f", "own.yaml"]).ok().stdout;
+    let listed = project.stdout("images -f own.yaml");
     assert_eq!(
         project.tree("."),
         before,
@@ -98,7 +98,7 @@ peer:
   config: {chaincode: {Node: {runtime: '$(DOCKER_NS)/fabric-nodeenv:2.4'}}}
 ";
     let listed = images(&project, own);
-    let rendered = project.run(&["render", "-f", "own.yaml"]).ok().stdout;
+    let rendered = project.stdout("render -f own.yaml");
     assert!(
         listed.iter().all(|image| image.starts_with("mirror.corp/")),
         "{listed:?}"

@@ -23,11 +23,11 @@ fn new_project_passes_check_and_is_not_overwritten() {
     ] {
         let folder = Project::empty();
         folder.run(&[&["init", "net"], args].concat()).ok();
-        let checked = folder.run(&["check", "-C", "net"]).ok().stdout;
+        let checked = folder.stdout("check -C net");
         assert!(checked.starts_with("no problems;"), "{args:?}: {checked}");
         let written = folder.tree("net");
-        let again = folder.run(&["init", "net"]).wrong().stderr;
-        assert!(again.contains("already exists"), "{again}");
+        let again = folder.refusal("init net");
+        assert_contains!(again, "already exists");
         assert_eq!(folder.tree("net"), written);
     }
 }
@@ -35,15 +35,13 @@ fn new_project_passes_check_and_is_not_overwritten() {
 #[test]
 fn a_joining_company_is_named_after_its_folder() {
     let folder = Project::empty();
-    folder.run(&["init", "mill", "--join"]).ok();
+    folder.ok("init mill --join");
     let export = folder
         .run_in("mill", &["export", "--same-cluster"])
         .ok()
         .stdout;
-    assert!(
-        export.contains("mill-peer0.mill.svc") && !export.contains("orderer0"),
-        "{export}"
-    );
+    assert_contains!(export, "mill-peer0.mill.svc");
+    assert_lacks!(export, "orderer0");
 }
 
 #[test]
@@ -69,23 +67,12 @@ fn invalid_names_are_rejected_before_writing() {
 
 #[test]
 fn render_in_an_empty_folder_suggests_init() {
-    let said = Project::empty().run(&["render"]).wrong().stderr;
-    assert!(said.contains("`fabkube init`"), "{said}");
+    let said = Project::empty().refusal("render");
+    assert_contains!(said, "`fabkube init`");
 }
 
 #[test]
 fn next_step_names_the_folder() {
-    let args = [
-        "init",
-        "net",
-        "-n",
-        "trade",
-        "--chaincode",
-        "basic=a/basic:1",
-    ];
-    let said = Project::empty().run(&args).ok().stderr;
-    assert!(
-        said.contains("next: deploy the network: `fabkube apply -C net`"),
-        "{said}"
-    );
+    let said = Project::empty().stderr("init net -n trade --chaincode basic=a/basic:1");
+    assert_contains!(said, "next: deploy the network: `fabkube apply -C net`");
 }

@@ -75,17 +75,9 @@ fn org_matches_configtxgen_byte_for_byte() {
         ("Org1MSP", "3.1.5"),
         ("OrdererOrg", "2.5.16"),
     ] {
-        let printed = project
-            .run(&[
-                "channel",
-                "org",
-                name,
-                "--as-written",
-                "--fabric-version",
-                version,
-            ])
-            .ok()
-            .stdout;
+        let printed = project.stdout(&format!(
+            "channel org {name} --as-written --fabric-version {version}"
+        ));
         assert!(
             printed == read(&fixture.join(format!("org.{name}.{version}.json"))),
             "{name} of {version} differs"
@@ -111,16 +103,13 @@ fn org_is_found_by_any_name_even_outside_profiles() {
     }
     assert!(printed(&["OrdererOrg", "--profile", "TwoOrgsApplicationGenesis"]) == by_name);
     // Endpoints match what `render` deploys, unless `--as-written` is set.
-    assert!(
-        by_name.contains(".svc.cluster.local:7050\"")
-            && !by_name.contains("orderer0.example.com:7050"),
-        "{by_name}"
-    );
+    assert_contains!(by_name, ".svc.cluster.local:7050\"");
+    assert_lacks!(by_name, "orderer0.example.com:7050");
     assert!(printed(&["OrdererOrg", "--as-written"]).contains("\"orderer0.example.com:7050\""));
 
     // An org that is in no profile and whose MSP belongs to another company.
     let msp = "crypto-config/peerOrganizations/org2.example.com/msp";
-    copy_tree(&project.path().join(msp), &project.path().join("elsewhere"));
+    copy_tree(&project.join(msp), &project.join("elsewhere"));
     let third = "  - Name: Third\n    ID: ThirdMSP\n    MSPDir: elsewhere\n    \
                  Policies: *OrdererOrgPolicies\n";
     project.replace(
@@ -139,8 +128,7 @@ fn a_foreign_organization_is_an_empty_group() {
         "    ID: Org2MSP\n",
         "    ID: Org2MSP\n    SkipAsForeign: true\n",
     );
-    let printed: Value =
-        serde_json::from_str(&project.run(&["channel", "org", "Org2MSP"]).ok().stdout).unwrap();
+    let printed: Value = serde_json::from_str(&project.stdout("channel org Org2MSP")).unwrap();
     assert_eq!(
         printed,
         serde_json::json!({"groups": {}, "mod_policy": "Admins", "policies": {}, "values": {}, "version": "0"})

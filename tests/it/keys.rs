@@ -10,7 +10,7 @@ use std::process::Command;
 #[test]
 fn list_prints_every_expected_certificate() {
     let project = Project::sample_with_stores();
-    let ran = project.run(&["crypto", "list"]).ok();
+    let ran = project.ok("crypto list");
     let lines: Vec<&str> = ran.stdout.lines().collect();
     assert!(
         lines.iter().all(|line| line.len() <= 80) && ran.stderr.is_empty(),
@@ -35,9 +35,9 @@ fn list_prints_every_expected_certificate() {
 #[test]
 fn list_needs_no_private_keys_and_reports_missing_certificates() {
     let project = Project::sample_with_stores();
-    remove_keys(&project, "crypto-config");
+    project.remove_private_keys("crypto-config");
     project.remove("crypto-config/peerOrganizations/org2.example.com/users");
-    let ran = project.run(&["crypto", "list", "-o", "json"]).ok();
+    let ran = project.ok("crypto list -o json");
     let list: Vec<Value> = serde_json::from_str(&ran.stdout).unwrap();
     assert_eq!(
         (
@@ -76,11 +76,9 @@ fn list_needs_no_private_keys_and_reports_missing_certificates() {
 #[test]
 fn list_exits_with_1_if_certificates_are_expiring() {
     let project = Project::sample_with_stores();
-    let none = project.run(&["crypto", "list", "--expiring", "30d"]).ok();
+    let none = project.ok("crypto list --expiring 30d");
     assert_eq!(none.stdout.lines().count(), 1);
-    let all = project
-        .run(&["crypto", "list", "--expiring", "50y"])
-        .wrong();
+    let all = project.fabkube("crypto list --expiring 50y").wrong();
     assert!(
         all.stdout.lines().count() == 31 && all.stderr.starts_with("30 expire within"),
         "{all:?}"
@@ -99,7 +97,7 @@ fn list_continues_after_an_unreadable_certificate() {
     let path = "crypto-config/peerOrganizations/org1.example.com/peers/peer0.org1.example.com/tls/\
                 server.crt";
     project.write(path, "garbage");
-    let ran = project.run(&["crypto", "list"]).wrong();
+    let ran = project.fabkube("crypto list").wrong();
     assert!(
         ran.stdout.lines().count() == 30 && ran.stderr.contains("error[FK0306]"),
         "{ran:?}"
@@ -120,20 +118,9 @@ fn assert_reports(ran: &Ran, code: &str, path: &str) {
     );
 }
 
-fn remove_keys(project: &Project, below: &str) {
-    for path in project.tree(below).into_keys() {
-        let name = path.file_name().unwrap().to_string_lossy();
-        if name == "priv_sk" || name.ends_with(".key") {
-            project.remove(&format!("{below}/{}", path.display()));
-        }
-    }
-}
-
 #[test]
 fn verify_checks_every_certificate() {
-    let ran = Project::sample_with_stores()
-        .run(&["crypto", "verify"])
-        .ok();
+    let ran = Project::sample_with_stores().ok("crypto verify");
     assert_eq!(ran.stderr, "checked 30 certificates\n");
 }
 
@@ -147,7 +134,7 @@ fn verify_reports_all_problems_with_their_files() {
     project.write(&format!("{PEER}/msp/keystore/priv_sk"), &key);
     project.remove(&format!("{org}/peers/peer1.org1.example.com"));
     let before = project.tree(".");
-    let ran = project.run(&["crypto", "verify"]).wrong();
+    let ran = project.fabkube("crypto verify").wrong();
     for (code, path) in [
         ("error[FK0306]", "peer0.org1.example.com/tls/ca.crt"),
         ("error[FK0306]", "org1.example.com/msp/tlscacerts/other.pem"),
@@ -169,32 +156,30 @@ fn verify_fails_on_missing_files_only_if_they_cannot_be_generated() {
     let peer = format!("{org}/peers/peer1.org1.example.com");
     project.remove(&format!("{org}/msp"));
     project.remove(&format!("{peer}/tls"));
-    let ran = project.run(&["crypto", "verify"]).ok();
+    let ran = project.ok("crypto verify");
     assert_reports(&ran, "note[FK0342]", &format!("{org}/msp"));
     assert_reports(&ran, "note[FK0342]", &peer);
     project.remove(&format!("{org}/tlsca/priv_sk"));
-    let ran = project.run(&["crypto", "verify"]).wrong();
+    let ran = project.fabkube("crypto verify").wrong();
     assert_reports(&ran, "error[FK0308]", &format!("{peer}/tls/server.crt"));
 }
 
 #[test]
 fn verify_requires_private_keys_only_if_the_org_has_some() {
     let project = Project::sample_with_stores();
-    remove_keys(&project, "crypto-config/peerOrganizations/org1.example.com");
-    let ran = project.run(&["crypto", "verify"]).ok();
-    assert!(
-        ran.stderr
-            .contains("note[FK0344]: 10 of 10 certificates of `org1.example.com`"),
-        "{}",
-        ran.stderr
+    project.remove_private_keys("crypto-config/peerOrganizations/org1.example.com");
+    let ran = project.ok("crypto verify");
+    assert_contains!(
+        ran.stderr,
+        "note[FK0344]: 10 of 10 certificates of `org1.example.com`"
     );
     project.remove(
         "crypto-config/peerOrganizations/org2.example.com/peers/peer0.org2.example.com/tls/server.\
          key",
     );
-    let ran = project.run(&["crypto", "verify"]).wrong();
-    assert!(ran.stderr.contains("error[FK0307]"), "{}", ran.stderr);
-    project.run(&["crypto", "verify", "--without-keys"]).ok();
+    let ran = project.fabkube("crypto verify").wrong();
+    assert_contains!(ran.stderr, "error[FK0307]");
+    project.ok("crypto verify --without-keys");
 }
 
 #[test]
@@ -202,14 +187,14 @@ fn check_reports_missing_keys_that_render_needs() {
     let project = Project::sample_with_stores();
     let own = project.read("values.yaml") + "\nca: {enabled: true}\n";
     project.write("values.yaml", &own);
-    project.run(&["crypto", "generate"]).ok();
+    project.ok("crypto generate");
     project.remove("crypto-config/peerOrganizations/org1.example.com/ca/priv_sk");
     project.remove(
         "crypto-config/peerOrganizations/org2.example.com/peers/peer0.org2.example.com/tls/server.\
          key",
     );
-    let render = project.run(&["render"]).wrong().stderr;
-    let check = project.run(&["check"]).wrong().stdout;
+    let render = project.refusal("render");
+    let check = project.fabkube("check").wrong().stdout;
     for code in ["error[FK0720]", "error[FK0307]"] {
         assert!(
             render.contains(code) && check.contains(code),
@@ -217,37 +202,21 @@ fn check_reports_missing_keys_that_render_needs() {
         );
     }
     // A checkout for review has no private keys at all.
-    remove_keys(&project, "crypto-config");
-    project.run(&["check"]).ok();
+    project.remove_private_keys("crypto-config");
+    project.ok("check");
 }
 
 #[test]
 fn renew_reuses_keys_and_keeps_old_certificates() {
     let project = Project::sample_with_stores();
-    let (lock, old) = (
-        project.read("fabkube.lock"),
-        project.read(&format!("{PEER}/tls/server.crt")),
-    );
-    let ran = project
-        .run(&["crypto", "renew", "--missing-sans", "-n", "other"])
-        .ok();
-    assert_eq!(
-        ran.stderr.matches("renewed crypto-config/").count(),
-        7,
-        "{}",
-        ran.stderr
-    );
-    assert!(
-        ran.stderr
-            .contains("server.crt; now names `org1-peer0.other` and "),
-        "{}",
-        ran.stderr
-    );
-    assert!(
-        ran.stderr
-            .contains("\nnext: deploy them: `fabkube apply -n other`, which restarts"),
-        "{}",
-        ran.stderr
+    let lock = project.read("fabkube.lock");
+    let old = project.read(&format!("{PEER}/tls/server.crt"));
+    let ran = project.ok("crypto renew --missing-sans -n other");
+    assert_count!(ran.stderr, "renewed crypto-config/", 7);
+    assert_contains!(ran.stderr, "server.crt; now names `org1-peer0.other` and ");
+    assert_contains!(
+        ran.stderr,
+        "\nnext: deploy them: `fabkube apply -n other`, which restarts"
     );
     assert!(ran.stdout.is_empty());
     let kept = project
@@ -256,38 +225,25 @@ fn renew_reuses_keys_and_keeps_old_certificates() {
         .find(|(path, _)| path.to_str().unwrap().starts_with("renewed-"));
     assert_eq!(kept.unwrap().1, old.as_bytes());
     assert_eq!(project.read("fabkube.lock"), lock);
-    project.run(&["render", "--frozen", "-n", "other"]).ok();
-    let again = project
-        .run(&["crypto", "renew", "--missing-sans", "-n", "other"])
-        .ok();
+    project.ok("render --frozen -n other");
+    let again = project.ok("crypto renew --missing-sans -n other");
     assert_eq!(again.stderr, "nothing to renew\n");
-    assert_eq!(project.run(&["crypto", "renew"]).code, 2);
+    assert_eq!(project.fabkube("crypto renew").code, 2);
 }
 
 #[test]
 fn verify_rejects_a_folder_without_the_networks_certificates() {
     let project = Project::sample();
     let ran = project
-        .run(&["crypto", "verify", "--crypto-dir", "nowhere"])
+        .fabkube("crypto verify --crypto-dir nowhere")
         .wrong();
-    assert!(
-        ran.stderr
-            .contains("error[FK0301]: `nowhere` contains no certificates of this network"),
-        "{}",
-        ran.stderr
+    assert_contains!(
+        ran.stderr,
+        "error[FK0301]: `nowhere` contains no certificates of this network"
     );
+    project.ok("crypto list --crypto-dir nowhere");
     project
-        .run(&["crypto", "list", "--crypto-dir", "nowhere"])
-        .ok();
-    project
-        .run(&[
-            "crypto",
-            "list",
-            "--expiring",
-            "1d",
-            "--crypto-dir",
-            "nowhere",
-        ])
+        .fabkube("crypto list --expiring 1d --crypto-dir nowhere")
         .wrong();
 }
 
@@ -299,9 +255,7 @@ fn renew_keeps_other_certificates_in_the_same_file() {
     let ca = project.read(&format!("{org}/tlsca/tlsca.org1.example.com-cert.pem"));
     let old = project.read(&path);
     project.write(&path, &format!("{old}{ca}"));
-    project
-        .run(&["crypto", "renew", "--node", "peer0.org1.example.com"])
-        .ok();
+    project.ok("crypto renew --node peer0.org1.example.com");
     let new = project.read(&path);
     assert!(new.ends_with(&ca) && !new.contains(&old), "{new}");
 }
@@ -314,11 +268,8 @@ fn renew_drops_names_only_on_request_and_reports_them() {
         project.run(&[&args[..], more].concat()).ok().stderr
     };
     let said = renew(&["-n", "other"]);
-    assert!(
-        said.contains("server.crt; now names `org1-peer0.other` and ")
-            && !said.contains("no longer names"),
-        "{said}"
-    );
+    assert_contains!(said, "server.crt; now names `org1-peer0.other` and ");
+    assert_lacks!(said, "no longer names");
     let said = renew(&["-n", "third", "--drop-names"]);
     for namespace in ["fabric", "other"] {
         for name in [
@@ -329,13 +280,14 @@ fn renew_drops_names_only_on_request_and_reports_them() {
         }
     }
     let said = renew(&["-n", "third", "--drop-names"]);
-    assert!(!said.contains("names"), "{said}");
+    assert_lacks!(said, "names");
 }
 
 #[test]
 fn renewing_a_ca_extends_validity_and_keeps_lock_and_blocks_valid() {
     let project = Project::sample_with_stores();
-    let (lock, before) = (project.read("fabkube.lock"), not_after(&project));
+    let lock = project.read("fabkube.lock");
+    let before = not_after(&project);
     let cas = [
         "--ca",
         "ca.org1.example.com",
@@ -348,10 +300,7 @@ fn renewing_a_ca_extends_validity_and_keeps_lock_and_blocks_valid() {
         .run(&[&["crypto", "renew", "--node", "org1-peer0"], &cas[..]].concat())
         .ok()
         .stderr;
-    assert!(
-        said.contains("ca.org1.example.com-cert.pem and 5 copies of it\n"),
-        "{said}"
-    );
+    assert_contains!(said, "ca.org1.example.com-cert.pem and 5 copies of it\n");
     assert!(
         said.matches("warning[FK0360]").count() == 3
             && said.contains("next: deploy them: `fabkube apply`"),
@@ -373,15 +322,14 @@ fn renewing_a_ca_extends_validity_and_keeps_lock_and_blocks_valid() {
             == 2,
         "{longer:?}"
     );
-    let said = project.run(&["render", "--frozen", "--quiet"]).ok().stderr;
+    let said = project.stderr("render --frozen --quiet");
     assert_eq!(said, "");
-    project.run(&["crypto", "verify"]).ok();
+    project.ok("crypto verify");
 }
 
 /// The expiry time of each certificate, by path.
 fn not_after(project: &Project) -> BTreeMap<String, String> {
-    let list: Vec<Value> =
-        serde_json::from_str(&project.run(&["crypto", "list", "-o", "json"]).ok().stdout).unwrap();
+    let list: Vec<Value> = serde_json::from_str(&project.stdout("crypto list -o json")).unwrap();
     let text = |line: &Value, key: &str| line[key].as_str().unwrap().to_owned();
     list.iter()
         .map(|line| (text(line, "path"), text(line, "notAfter")))
@@ -416,7 +364,7 @@ fn run_unprivileged(project: &Project, args: &[&str]) -> Ran {
 #[test]
 fn renew_lists_remaining_certificates_after_a_write_error() {
     let project = Project::sample_with_stores();
-    let tls = project.path().join(PEER).join("tls");
+    let tls = project.join(PEER).join("tls");
     let set =
         |mode: u32| std::fs::set_permissions(&tls, std::fs::Permissions::from_mode(mode)).unwrap();
     set(0o500);
@@ -431,12 +379,7 @@ fn renew_lists_remaining_certificates_after_a_write_error() {
     let said = "renewed 3 of 7 certificates; fix the error, then run the same command again for \
                 the others:\n";
     assert!(ran.code == 2 && ran.stderr.contains(said), "{ran:?}");
-    assert_eq!(
-        ran.stderr.matches("\n  crypto-config/").count(),
-        4,
-        "{}",
-        ran.stderr
-    );
+    assert_count!(ran.stderr, "\n  crypto-config/", 4);
     assert_eq!(
         renew()
             .ok()
@@ -452,14 +395,14 @@ fn renew_lists_remaining_certificates_after_a_write_error() {
 #[test]
 fn unreadable_keys_are_an_error_only_when_needed() {
     let project = Project::sample_with_stores();
-    let key = project.path().join(
+    let key = project.join(
         "crypto-config/peerOrganizations/org1.example.com/peers/peer0.org1.example.com/tls/server.\
          key",
     );
     std::fs::set_permissions(&key, std::fs::Permissions::from_mode(0o000)).unwrap();
     run_unprivileged(&project, &["render", "--secrets", "redact"]).ok();
     let ran = run_unprivileged(&project, &["render"]).wrong();
-    assert!(ran.stderr.contains("error[FK0307]"), "{}", ran.stderr);
+    assert_contains!(ran.stderr, "error[FK0307]");
     // `check` reports what would stop `render`. It only assumes a review checkout if none of the
     // org's keys is readable.
     assert!(
@@ -482,7 +425,7 @@ fn inaccessible_folders_are_not_regenerated() {
     ] {
         let project = Project::sample_with_stores();
         let before = project.tree("");
-        let folder = project.path().join(format!("crypto-config{place}"));
+        let folder = project.join(format!("crypto-config{place}"));
         let says = |reason: &str| {
             for args in [
                 &["crypto", "generate"][..],
@@ -500,12 +443,12 @@ fn inaccessible_folders_are_not_regenerated() {
             }
         };
         let permit = |mode| {
-            std::fs::set_permissions(&folder, std::fs::Permissions::from_mode(mode)).unwrap()
+            std::fs::set_permissions(&folder, std::fs::Permissions::from_mode(mode)).unwrap();
         };
         permit(0o600);
         says("ermission denied");
         permit(0o755);
-        let aside = project.path().join("aside");
+        let aside = project.join("aside");
         std::fs::rename(&folder, &aside).unwrap();
         symlink("/gone/keys", &folder).unwrap();
         says("it points to `/gone/keys`, which does not exist");
@@ -523,17 +466,9 @@ fn keys_are_found_through_paths_in_configtx_yaml() {
     let there = configtx.replace("crypto-config/", "../organizations/");
     project.write("configtx/configtx.yaml", &there);
     project.remove("configtx.yaml");
-    let at = |name: &str| project.path().join(name);
+    let at = |name: &str| project.join(name);
     std::fs::rename(at("crypto-config"), at("organizations")).unwrap();
-    let args = [
-        "render",
-        "--frozen",
-        "--secrets",
-        "redact",
-        "-s",
-        "Secret/*",
-    ];
-    let ran = project.run(&args);
+    let ran = project.fabkube("render --frozen --secrets redact -s Secret/*");
     assert!(
         ran.stderr
             .starts_with("note: using the keys in `organizations`")
@@ -546,9 +481,9 @@ fn keys_are_found_through_paths_in_configtx_yaml() {
 #[test]
 fn gitignore_excludes_exactly_the_private_keys() {
     let project = Project::sample();
-    project.run(&["render", "--set", "ca.enabled=true"]).ok();
+    project.ok("render --set ca.enabled=true");
     let rules = project.read("crypto-config/.gitignore");
-    for (path, bytes) in crate::support::files(&project.path().join("crypto-config")) {
+    for (path, bytes) in crate::support::files(&project.join("crypto-config")) {
         let mut endings = rules.lines().filter_map(|rule| rule.strip_prefix('*'));
         let is_ignored = endings.any(|ending| path.to_str().unwrap().ends_with(ending));
         let is_private = String::from_utf8_lossy(&bytes).contains("PRIVATE KEY");

@@ -4,7 +4,7 @@ use crate::support::Project;
 
 #[test]
 fn defaults_to_ipvs_and_needs_no_project() {
-    let ran = Project::empty().run(&["cluster", "kind"]).ok();
+    let ran = Project::empty().ok("cluster kind");
     assert_eq!(
         ran.stdout,
         "kind: Cluster
@@ -21,7 +21,7 @@ nodes:
   - role: control-plane
 "
     );
-    assert!(ran.stderr.contains("ipvs is deprecated"), "{}", ran.stderr);
+    assert_contains!(ran.stderr, "ipvs is deprecated");
 }
 
 #[test]
@@ -29,10 +29,7 @@ fn options_and_cluster_domain_are_applied() {
     let project = Project::empty();
     project.write("values.yaml", "clusterDomain: k8s.example");
     assert_eq!(
-        project
-            .run(&["cluster", "kind", "--workers", "1", "--scheduler", "lc"])
-            .ok()
-            .stdout,
+        project.stdout("cluster kind --workers 1 --scheduler lc"),
         "kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 networking:
@@ -57,19 +54,9 @@ nodes:
 #[test]
 fn nftables_and_iptables_have_no_scheduler_or_warning() {
     for mode in ["nftables", "iptables"] {
-        let ran = Project::empty()
-            .run(&["cluster", "kind", "--proxy-mode", mode])
-            .ok();
-        assert!(
-            ran.stdout.contains(&format!("  kubeProxyMode: {mode}\n")),
-            "{}",
-            ran.stdout
-        );
-        assert!(
-            !ran.stdout.contains("Patches") && !ran.stderr.contains("ipvs"),
-            "{}{}",
-            ran.stdout,
-            ran.stderr
-        );
+        let ran = Project::empty().ok(&format!("cluster kind --proxy-mode {mode}"));
+        assert_contains!(ran.stdout, &format!("  kubeProxyMode: {mode}\n"));
+        assert_lacks!(ran.stdout, "Patches");
+        assert_lacks!(ran.stderr, "ipvs");
     }
 }

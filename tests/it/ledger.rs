@@ -49,13 +49,15 @@ impl Recorded {
     }
 
     fn served(&self) -> Result<&[Block], Failure> {
-        match self.is_away.get() {
-            true => Err(Failure {
+        if self.is_away.get() {
+            return Err(Failure {
                 node: "org1-peer0".into(),
                 error: fabric_client::Error::Connection("it was closed".into()),
-            }),
-            false => Ok(&self.blocks[self.first.get() as usize..self.height.get() as usize]),
+            });
         }
+        let first = usize::try_from(self.first.get()).unwrap();
+        let height = usize::try_from(self.height.get()).unwrap();
+        Ok(&self.blocks[first..height])
     }
 
     /// Those that are invalid for this reason, in order.
@@ -73,7 +75,9 @@ impl Source for Recorded {
 
     async fn config(&self) -> Result<Config, Failure> {
         let number = self.served()?.last().unwrap().last_config().unwrap();
-        Ok(self.blocks[number as usize].config().unwrap())
+        Ok(self.blocks[usize::try_from(number).unwrap()]
+            .config()
+            .unwrap())
     }
 
     async fn block(&self, number: u64) -> Result<Option<Block>, Failure> {

@@ -12,12 +12,13 @@ use std::process::Command;
 fn server(status: u16, body: &'static str) -> String {
     routed_server(move |request| {
         // No restore is in progress.
-        match status == 200 && request.contains("/configmaps/sample-restore") {
-            true => (
+        if status == 200 && request.contains("/configmaps/sample-restore") {
+            (
                 404,
                 r#"{"kind": "Status", "reason": "NotFound", "code": 404}"#,
-            ),
-            false => (status, body),
+            )
+        } else {
+            (status, body)
         }
     })
 }
@@ -137,27 +138,27 @@ fn errors_do_not_quote_secrets() {
 #[test]
 fn a_password_in_the_address_is_not_printed() {
     let ran = run(&format!("bob:hunter2@{CLOSED}"), "{}", "status");
-    assert!(ran.contains(CLOSED) && !ran.contains("hunter2"), "{ran}");
+    assert_contains!(ran, CLOSED);
+    assert_lacks!(ran, "hunter2");
 }
 
 #[test]
 fn nothing_is_written_before_a_plan_is_accepted() {
-    let (project, empty) = (Project::sample(), server(200, r#"{"items": []}"#));
+    let project = Project::sample();
+    let empty = server(200, r#"{"items": []}"#);
     let run = |arguments| run_in(&project, &empty, "{}", arguments);
     expect(&run("plan --skip-manifests"), '0', "+ join `mychannel`");
     expect(&run("plan --skip-manifests --check"), '1', "to add");
     expect(&run("apply --skip-manifests"), '1', "add `--yes`");
     for generated in ["crypto-config", "channel-artifacts", "fabkube.lock"] {
-        assert!(!project.path().join(generated).exists(), "{generated}");
+        assert!(!project.join(generated).exists(), "{generated}");
     }
 }
 
 #[test]
 fn a_revoked_default_user_is_not_replaced_silently() {
     let project = Project::sample_with_stores();
-    project
-        .run(&["crypto", "revoke", "User1@org1.example.com"])
-        .ok();
+    project.ok("crypto revoke User1@org1.example.com");
     let ran = run_in(&project, CLOSED, "{}", "chaincode query a b");
     expect(
         &ran,
@@ -253,10 +254,8 @@ fn verbose_logs_each_request_but_no_secret() {
     );
     expect(&ran, '0', "PATCH /api/v1/namespaces/fabric?");
     // `LS0tLS1CRUdJTi` is the beginning of PEM in base64.
-    assert!(
-        !ran.contains("hunter2") && !ran.contains("LS0tLS1CRUdJTi"),
-        "{ran}"
-    );
+    assert_lacks!(ran, "hunter2");
+    assert_lacks!(ran, "LS0tLS1CRUdJTi");
 }
 
 #[test]

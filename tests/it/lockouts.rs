@@ -7,20 +7,13 @@ const WRITERS: &str = r#"Writers: {Type: Signature, Rule: "OR('OrdererMSP.member
 fn update(old: &str, new: &str) -> Ran {
     let project = Project::sample_with_stores();
     project.replace("configtx.yaml", old, new);
-    project.run(&[
-        "channel",
-        "update",
-        "--from",
-        "channel-artifacts/mychannel.block",
-    ])
+    project.fabkube("channel update --from channel-artifacts/mychannel.block")
 }
 
 #[test]
 fn fatal_updates_are_refused() {
-    let (admins, acls) = (
-        "OR('Org1MSP.admin')",
-        "ApplicationDefaults\n  ACLs: {peer/Propose: X}\n  Org",
-    );
+    let admins = "OR('Org1MSP.admin')";
+    let acls = "ApplicationDefaults\n  ACLs: {peer/Propose: X}\n  Org";
     for (old, new, reason) in [
         (
             WRITERS,
@@ -50,10 +43,8 @@ fn fatal_updates_are_refused() {
         ),
     ] {
         let stderr = update(old, new).wrong().stderr;
-        assert!(
-            stderr.contains("error[FK0438]") && stderr.contains(reason),
-            "{stderr}"
-        );
+        assert_contains!(stderr, "error[FK0438]");
+        assert_contains!(stderr, reason);
     }
 }
 
@@ -75,31 +66,23 @@ fn sign_warns_of_an_update_that_would_break_the_files() {
         "OR('Org1MSP.orderer')",
     );
     let block = "channel-artifacts/mychannel.block";
-    project
-        .run(&["channel", "update", "--from", block, "-o", "update.pb"])
-        .ok();
+    project.ok(&format!("channel update --from {block} -o update.pb"));
     project.replace(
         "configtx.yaml",
         "OR('Org1MSP.orderer')",
         "OR('Org1MSP.peer')",
     );
-    assert!(
-        project
-            .run(&["channel", "sign", "update.pb"])
-            .ok()
-            .stderr
-            .contains("FK0439")
-    );
+    assert_contains!(project.stderr("channel sign update.pb"), "FK0439");
 }
 
 #[test]
 fn genesis_block_from_a_peer_replaces_a_lost_one() {
     let project = Project::sample_with_stores();
-    let before = project.run(&["render", "--frozen"]).ok().stdout;
-    let path = project.path().join("channel-artifacts/mychannel.block");
+    let before = project.stdout("render --frozen");
+    let path = project.join("channel-artifacts/mychannel.block");
     let mut block =
         fabric_proto::common::Block::from_bytes(&std::fs::read(&path).unwrap()).unwrap();
     block.metadata.as_mut().unwrap().metadata[2] = vec![0];
     std::fs::write(&path, block.to_bytes()).unwrap();
-    assert!(project.run(&["render", "--frozen"]).ok().stdout == before);
+    assert!(project.stdout("render --frozen") == before);
 }

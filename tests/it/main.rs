@@ -12,6 +12,7 @@
     reason = "tests inspect fabkube's output files directly"
 )]
 
+#[macro_use]
 mod support;
 
 mod agents;

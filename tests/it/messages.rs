@@ -15,31 +15,23 @@ fn project_with_a_warning() -> Project {
 #[test]
 fn warnings_can_be_denied_and_allowed() {
     let project = project_with_a_warning();
-    assert!(
-        project
-            .run(&["check"])
-            .ok()
-            .stdout
-            .contains("warning[FK0105]")
-    );
-    let denied = project.run(&["render", "--deny-warnings"]).wrong();
+    assert_contains!(project.stdout("check"), "warning[FK0105]");
+    let denied = project.fabkube("render --deny-warnings").wrong();
     assert!(denied.stderr.contains("error[FK0105]") && denied.stdout.is_empty());
-    let allowed = project
-        .run(&["check", "--deny-warnings", "--allow", "FK0105"])
-        .ok();
+    let allowed = project.ok("check --deny-warnings --allow FK0105");
     assert!(
         allowed.stdout.starts_with("no problems"),
         "{}",
         allowed.stdout
     );
-    let refused = project.run(&["explain", "--allow", "FK9999"]);
+    let refused = project.fabkube("explain --allow FK9999");
     assert_eq!(refused.code, 2);
 }
 
 #[test]
 fn quiet_prints_only_warnings() {
     let project = project_with_a_warning();
-    let ran = project.run(&["render", "--quiet"]).ok();
+    let ran = project.ok("render --quiet");
     let heads = ran
         .stderr
         .lines()
@@ -50,24 +42,17 @@ fn quiet_prints_only_warnings() {
 #[test]
 fn colors_are_printed_only_on_request() {
     let project = project_with_a_warning();
-    assert!(!project.run(&["check"]).ok().stdout.contains('\u{1b}'));
-    assert!(
-        project
-            .run(&["check", "--color", "always"])
-            .ok()
-            .stdout
-            .contains('\u{1b}')
-    );
+    assert_lacks!(project.stdout("check"), '\u{1b}');
+    assert_contains!(project.stdout("check --color always"), '\u{1b}');
 }
 
 #[test]
 fn problems_are_printed_in_machine_readable_formats() {
     let project = project_with_a_warning();
-    let json: Value =
-        serde_json::from_str(&project.run(&["check", "-o", "json"]).ok().stdout).unwrap();
+    let json: Value = serde_json::from_str(&project.stdout("check -o json")).unwrap();
     assert_eq!(json["problems"][0]["code"], "FK0105");
     assert_eq!(json["problems"][0]["places"][0]["line"], 1);
-    let github = project.run(&["check", "-o", "github"]).ok().stdout;
+    let github = project.stdout("check -o github");
     assert!(
         github.starts_with("::warning title=FK0105,file=crypto-config.yaml,line=1::"),
         "{github}"
@@ -77,20 +62,8 @@ fn problems_are_printed_in_machine_readable_formats() {
 #[test]
 fn completions_and_help_cover_commands() {
     let project = Project::empty();
-    assert!(
-        project
-            .run(&["completions", "bash"])
-            .ok()
-            .stdout
-            .contains("populate")
-    );
-    assert!(
-        project
-            .run(&["help", "render"])
-            .ok()
-            .stdout
-            .contains("--populate")
-    );
+    assert_contains!(project.stdout("completions bash"), "populate");
+    assert_contains!(project.stdout("help render"), "--populate");
 }
 
 #[test]
@@ -105,7 +78,7 @@ fn private_keys_in_manifests_cause_a_warning_with_git() {
     project.write("crypto-config/.gitignore", "*_sk\n*.key\n");
     let render = ["render", "--output-dir", "manifests"];
     assert!(project.run(&render).ok().stderr.contains("warning[FK0604]"));
-    let redacted = project.run(&["render", "--output-dir", "review", "--secrets", "redact"]);
+    let redacted = project.fabkube("render --output-dir review --secrets redact");
     assert!(!redacted.ok().stderr.contains("FK0604"));
     project.write(".gitignore", "*.secret.yaml\n");
     assert!(!project.run(&render).ok().stderr.contains("FK0604"));

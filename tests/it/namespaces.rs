@@ -1,29 +1,13 @@
 //! Per-org namespaces: their effect on manifests, blocks and certificates.
 
-use crate::support::Project;
+use crate::support::{Project, without_lines};
 use crate::variants::{changes, expect, parsed};
 
 /// Renders the sample with fresh keys, and drops the checksums that depend on them.
 fn rendered(values: &str) -> (Project, String) {
-    let project = Project::sample();
-    project.write("own.yaml", values);
-    let stream = project
-        .run(&[
-            "render",
-            "--secrets",
-            "omit",
-            "-f",
-            "values.yaml",
-            "-f",
-            "own.yaml",
-        ])
-        .ok()
-        .stdout;
-    let lines = stream
-        .lines()
-        .filter(|line| !line.trim_start().starts_with("checksum/material:"));
-    let stream = lines.map(|line| format!("{line}\n")).collect();
-    (project, stream)
+    let project = Project::sample().with_values(values);
+    let stream = project.stdout("render --secrets omit -f own.yaml");
+    (project, without_lines(&stream, "checksum/material:"))
 }
 
 #[test]
@@ -112,11 +96,7 @@ fn objects_and_addresses_use_per_org_namespaces() {
         (new)
         ",
     );
-    let block = std::fs::read(project.path().join("channel-artifacts/mychannel.block")).unwrap();
-    let hosts: Vec<String> = crate::block::addresses(&block)
-        .into_iter()
-        .map(|dialled| dialled.address)
-        .collect();
+    let hosts = crate::block::addresses_in(&project, "channel-artifacts/mychannel.block");
     for host in [
         "orderer-orderer2.ord.svc.cluster.local:7050",
         "org1-peer0.org1.svc.cluster.local:7051",
@@ -155,26 +135,21 @@ fn orgs_can_share_a_namespace_unless_their_names_collide() {
             "{renamed}namespaces: {{mode: per-org, of: {{Org1: one, Org2: two, Orderer: one}}}}"
         ),
     );
-    let shown = project.run(&["show", "-f", "own.yaml"]).ok().stdout;
-    assert!(
-        shown.contains(
-            "namespace one for orderer, bank (Pod Security restricted, 1 of 3 orderers can be \
+    let shown = project.stdout("show -f own.yaml");
+    assert_contains!(
+        shown,
+        "namespace one for orderer, bank (Pod Security restricted, 1 of 3 orderers can be \
              evicted at once)\n"
-        ),
-        "{shown}"
     );
-    assert!(
-        shown.contains("org1.example.com  bank-peer0.one.svc.cluster.local:7051"),
-        "{shown}"
+    assert_contains!(
+        shown,
+        "org1.example.com  bank-peer0.one.svc.cluster.local:7051"
     );
-    assert!(
-        shown.contains("org2.example.com  bank-peer0.two.svc.cluster.local:7051"),
-        "{shown}"
+    assert_contains!(
+        shown,
+        "org2.example.com  bank-peer0.two.svc.cluster.local:7051"
     );
-    let variables = project
-        .run(&["show", "-o", "json", "-f", "own.yaml"])
-        .ok()
-        .stdout;
+    let variables = project.stdout("show -o json -f own.yaml");
     let variables: serde_json::Value = serde_json::from_str(&variables).unwrap();
     let named = |kind: &str| {
         variables[kind]
@@ -199,13 +174,7 @@ fn orgs_can_share_a_namespace_unless_their_names_collide() {
         "own.yaml",
         &format!("{renamed}namespaces: {{mode: per-org}}"),
     );
-    assert!(
-        project
-            .run(&["show", "-f", "own.yaml"])
-            .wrong()
-            .stderr
-            .contains("FK0214")
-    );
+    assert_contains!(project.refusal("show -f own.yaml"), "FK0214");
 }
 
 #[test]
@@ -216,16 +185,12 @@ fn changing_namespaces_needs_new_sans_and_keeps_the_genesis_block() {
         "network:\n",
         "namespaces: {mode: per-org}\nnetwork:\n",
     );
-    let refused = project.run(&["render"]).wrong().stderr;
-    assert!(
-        refused.contains("FK0312") && refused.contains("crypto renew --missing-sans"),
-        "{refused}"
-    );
+    let refused = project.refusal("render");
+    assert_contains!(refused, "FK0312");
+    assert_contains!(refused, "crypto renew --missing-sans");
     let block = project.tree("channel-artifacts");
-    project.run(&["crypto", "renew", "--missing-sans"]).ok();
-    let ran = project
-        .run(&["render", "--frozen", "--secrets", "omit"])
-        .ok();
+    project.ok("crypto renew --missing-sans");
+    let ran = project.ok("render --frozen --secrets omit");
     let update = [
         "channel",
         "update",
@@ -234,17 +199,15 @@ fn changing_namespaces_needs_new_sans_and_keeps_the_genesis_block() {
     ];
     let update = project.run(&update).ok();
     let said = update.stdout + &update.stderr;
-    assert!(
-        said.contains("AnchorPeers") && said.contains("Endpoints"),
-        "{said}"
-    );
-    assert!(!ran.stderr.contains("FK0313"), "{}", ran.stderr);
+    assert_contains!(said, "AnchorPeers");
+    assert_contains!(said, "Endpoints");
+    assert_lacks!(ran.stderr, "FK0313");
     assert!(project.tree("channel-artifacts") == block);
 }
 
 #[test]
 fn system_namespace_is_not_created_or_labelled() {
     let project = Project::sample();
-    let manifests = project.run(&["render", "-n", "kube-system"]).ok().stdout;
+    let manifests = project.stdout("render -n kube-system");
     assert!(manifests.contains("namespace: kube-system") && !manifests.contains("kind: Namespace"));
 }

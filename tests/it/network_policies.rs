@@ -1,10 +1,9 @@
 //! Evaluates the rendered NetworkPolicies of the samples the way Kubernetes does.
 
-use crate::cluster::selects;
+use crate::cluster::{entries, selects};
 use crate::support::{OWN_IMAGE, Project};
 use crate::variants::{expect, with_values};
 use rayon::prelude::*;
-use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -53,7 +52,7 @@ operator: {enabled: true}\nbackup: {schedule: '@daily', claim: backups}";
         "own.yaml",
         &format!("{options}\nnetworkPolicies: {{{enabled}{values}}}"),
     );
-    let files = if project.path().join("values.yaml").exists() {
+    let files = if project.join("values.yaml").exists() {
         vec!["-f", "values.yaml"]
     } else {
         Vec::new()
@@ -69,9 +68,7 @@ operator: {enabled: true}\nbackup: {schedule: '@daily', claim: backups}";
         run(&["flow", "channels"]),
     ]
     .join("---\n");
-    let objects: Vec<Value> = serde_yaml::Deserializer::from_str(&stream)
-        .map(|one| Value::deserialize(one).unwrap())
-        .collect();
+    let objects = crate::cluster::Cluster::read(&stream).objects;
     let text = |value: &Value| value.as_str().unwrap().to_owned();
     let of_kind = |kind: &'static str| objects.iter().filter(move |object| object["kind"] == kind);
     let namespace_labels = |name: &str| {
@@ -89,8 +86,7 @@ operator: {enabled: true}\nbackup: {schedule: '@daily', claim: backups}";
         .map(|set| {
             let template = &set.pointer("/spec/jobTemplate").unwrap_or(set)["spec"]["template"];
             let containers = template["spec"]["containers"].as_array().unwrap().iter();
-            let ports = containers
-                .flat_map(|container| container["ports"].as_array().into_iter().flatten());
+            let ports = containers.flat_map(|container| entries(&container["ports"]));
             let namespace = text(&set["metadata"]["namespace"]);
             End {
                 name: text(&set["metadata"]["name"]),
@@ -117,34 +113,7 @@ impl Rendered {
                 && selects(&policy["spec"]["podSelector"], &to.labels)
         };
         let over: Vec<&Value> = self.policies.iter().filter(is_over).collect();
-        let rules = || {
-            over.iter().flat_map(|policy| {
-                policy["spec"]["ingress"]
-                    .as_array()
-                    .into_iter()
-                    .flatten()
-                    .map(move |rule| (policy, rule))
-            })
-        };
-        over.is_empty()
-            || rules().any(|(policy, rule)| {
-                let at_port = rule.get("ports").is_none_or(|ports| {
-                    ports
-                        .as_array()
-                        .unwrap()
-                        .iter()
-                        .any(|one| one["port"] == port)
-                });
-                let sources = rule["from"]
-                    .as_array()
-                    .filter(|sources| !sources.is_empty());
-                at_port
-                    && sources.is_none_or(|sources| {
-                        sources
-                            .iter()
-                            .any(|source| comes_from(source, policy, from))
-                    })
-            })
+        over.is_empty() || over.iter().any(|policy| admits(policy, from, port))
     }
 
     fn of<'a>(&'a self, component: &'a str) -> impl Iterator<Item = &'a End> {
@@ -152,6 +121,18 @@ impl Rendered {
             .iter()
             .filter(move |pod| pod.component() == component)
     }
+}
+
+/// Whether a rule of the policy allows this connection. A rule without sources allows all.
+fn admits(policy: &Value, from: &End, port: u64) -> bool {
+    entries(&policy["spec"]["ingress"]).any(|rule| {
+        let has_port = rule
+            .get("ports")
+            .is_none_or(|ports| entries(ports).any(|one| one["port"] == port));
+        let has_source = entries(&rule["from"]).next().is_none()
+            || entries(&rule["from"]).any(|source| comes_from(source, policy, from));
+        has_port && has_source
+    })
 }
 
 fn comes_from(source: &Value, policy: &Value, from: &End) -> bool {
@@ -294,7 +275,8 @@ fn required_internal_traffic_is_allowed() {
                     .of(to)
                     .filter_map(|pod| Some((pod, pod.port(name_of_port)?)))
                 {
-                    let (one, other) = (&dialling.name, &dialled.name);
+                    let one = &dialling.name;
+                    let other = &dialled.name;
                     assert!(
                         rendered.lets(dialling, dialled, port),
                         "`{name}`: {one} cannot reach {other}:{port}"
@@ -475,7 +457,10 @@ fn shared_docker_is_reachable_only_from_its_peers() {
             port
         ));
         // Its chaincodes connect to the org's peers.
-        for peer in rendered.of("peer").filter(|_| enabled) {
+        if !enabled {
+            continue;
+        }
+        for peer in rendered.of("peer") {
             let is_its_own = peer.name == "org2-peer0";
             assert_eq!(
                 rendered.lets(docker, peer, peer.port("chaincode").unwrap()),
@@ -501,10 +486,8 @@ fn chaincode_jobs_reach_the_chaincode_port_of_peers() {
         .into_iter()
         .map(|(label, value)| (label.to_owned(), json!(value)))
         .collect::<Value>();
-    let (job, elsewhere) = (
-        stranger("fabric-chaincode", labels.clone()),
-        stranger("elsewhere", labels),
-    );
+    let job = stranger("fabric-chaincode", labels.clone());
+    let elsewhere = stranger("elsewhere", labels);
     for peer in rendered.of("peer") {
         let port = peer.port("chaincode").unwrap();
         assert!(rendered.lets(&job, peer, port) && !rendered.lets(&elsewhere, peer, port));

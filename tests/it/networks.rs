@@ -1,51 +1,33 @@
 //! How changes to addresses, ports, names and network size affect the sample's manifests.
 
-use crate::support::Project;
-use crate::variants::{Objects, changes, expect, parsed, render, sample};
+use crate::support::{Project, without_lines};
+use crate::variants::{Objects, changes, expect, find, parsed, render, sample};
 
 #[test]
 fn domain_addressing_keeps_host_names_and_mounts_a_hosts_file() {
-    let project = Project::sample_with_stores();
-    project.write("own.yaml", "addressing: domain");
-    let ran = project
-        .run(&[
-            "render",
-            "--frozen",
-            "--secrets",
-            "omit",
-            "-f",
-            "values.yaml",
-            "-f",
-            "own.yaml",
-        ])
-        .ok();
+    let project = Project::sample_with_stores().with_values("addressing: domain");
+    let ran = project.ok("render --frozen --secrets omit -f own.yaml");
     for line in [
         "orderer2.example.com orderer-orderer2.fabric.svc.cluster.local.",
         "peer1.org2.example.com org2-peer1.fabric.svc.cluster.local.",
     ] {
-        assert!(ran.stdout.contains(line), "{}", ran.stdout);
+        assert_contains!(ran.stdout, line);
     }
-    let peer1 = |objects: Objects| {
-        let mut objects = objects.into_iter();
-        objects
-            .find(|(name, _)| name == "StatefulSet/org1-peer1")
-            .unwrap()
-            .1
-    };
+    let peer1 = |objects: Objects| find(&objects, "StatefulSet/org1-peer1").to_owned();
     let before = peer1(parsed(&ran.stdout));
     for part in [
         "value: peer1.org1.example.com:7051",
         "mountPath: /etc/hosts",
         "restartPolicy: Always",
     ] {
-        assert!(before.contains(part), "{before}");
+        assert_contains!(before, part);
     }
     // Adding an org restarts nothing, because pod specs do not contain the host list.
     let more = "PeerOrgs:\n  \
                 - {Name: Org3, Domain: org3.example.com, EnableNodeOUs: true, Template: {Count: \
                 1}}";
     project.replace("crypto-config.yaml", "PeerOrgs:", more);
-    project.run(&["crypto", "generate", "-f", "own.yaml"]).ok();
+    project.ok("crypto generate -f own.yaml");
     assert_eq!(peer1(render(&project, &["-f", "own.yaml"])), before);
 }
 
@@ -109,10 +91,7 @@ fn fresh(change: impl Fn(&Project), more: &[&str]) -> (Project, String) {
         .run(&[&["render", "--secrets", "omit"], more].concat())
         .ok()
         .stdout;
-    let lines = stream
-        .lines()
-        .filter(|line| !line.trim_start().starts_with("checksum/material:"));
-    (project, lines.map(|line| format!("{line}\n")).collect())
+    (project, without_lines(&stream, "checksum/material:"))
 }
 
 #[test]
@@ -121,7 +100,7 @@ fn names_follow_namespace_cluster_domain_and_org_name() {
     let own = "clusterDomain: k8s.test\norgs: {org1.example.com: {name: acme}}\n";
     let (project, other) = fresh(
         |project| project.write("own.yaml", own),
-        &["-n", "trade", "-f", "values.yaml", "-f", "own.yaml"],
+        &["-n", "trade", "-f", "own.yaml"],
     );
     let renamed = [
         ("org1-", "acme-"),
@@ -134,13 +113,7 @@ fn names_follow_namespace_cluster_domain_and_org_name() {
         .into_iter()
         .fold(usual, |text, (old, new)| text.replace(old, new));
     expect(&changes(&parsed(&expected), &parsed(&other)), "");
-    let addresses = crate::block::addresses(
-        &std::fs::read(project.path().join("channel-artifacts/mychannel.block")).unwrap(),
-    );
-    let hosts: Vec<String> = addresses
-        .into_iter()
-        .map(|dialled| dialled.address)
-        .collect();
+    let hosts = crate::block::addresses_in(&project, "channel-artifacts/mychannel.block");
     assert!(
         hosts.contains(&"acme-peer0.trade.svc.k8s.test:7051".to_owned()),
         "{hosts:?}"
@@ -157,10 +130,8 @@ fn names_follow_namespace_cluster_domain_and_org_name() {
 fn loopback_addresses_become_service_addresses() {
     let loopback = |project: &Project| {
         for i in 0..3 {
-            let (consenter, port) = (
-                format!("Host: orderer{i}.example.com\n        Port: 7050"),
-                7050 + 1000 * i,
-            );
+            let consenter = format!("Host: orderer{i}.example.com\n        Port: 7050");
+            let port = 7050 + 1000 * i;
             project.replace(
                 "configtx.yaml",
                 &consenter,
@@ -192,7 +163,7 @@ fn loopback_addresses_become_service_addresses() {
         + targetPort: grpc
         ",
     );
-    let block = std::fs::read(project.path().join("channel-artifacts/mychannel.block")).unwrap();
+    let block = project.bytes("channel-artifacts/mychannel.block");
     let consenters = crate::block::addresses(&block)
         .into_iter()
         .filter(|dialled| dialled.certificate.is_some());
@@ -212,9 +183,9 @@ fn loopback_addresses_become_service_addresses() {
 /// stderr.
 fn grown(change: impl Fn(&Project)) -> (String, String) {
     let project = Project::sample_with_stores();
-    let before = parsed(&project.run(&["render"]).ok().stdout);
+    let before = parsed(&project.stdout("render"));
     change(&project);
-    let ran = project.run(&["render"]).ok();
+    let ran = project.ok("render");
     (changes(&before, &parsed(&ran.stdout)), ran.stderr)
 }
 
@@ -225,7 +196,7 @@ fn adding_a_peer_changes_no_existing_object() {
             "crypto-config.yaml",
             "Count: 2\n    Users:\n      Count: 1\n  - Name: Org2",
             "Count: 3\n    Users:\n      Count: 1\n  - Name: Org2",
-        )
+        );
     });
     expect(
         &changes,
@@ -244,7 +215,7 @@ fn adding_a_non_consenter_orderer_changes_no_existing_object() {
             "crypto-config.yaml",
             "- Hostname: orderer2",
             "- Hostname: orderer2\n      - Hostname: orderer3",
-        )
+        );
     });
     expect(
         &changes,
@@ -263,14 +234,11 @@ fn adding_a_channel_only_generates_its_block() {
             "network.yaml",
             "channels:",
             "channels:\n    - {name: second, profile: TwoOrgs}",
-        )
+        );
     });
     expect(&changes, "");
-    assert!(
-        stderr.contains("generated channel-artifacts/second.block")
-            && !stderr.contains("mychannel"),
-        "{stderr}"
-    );
+    assert_contains!(stderr, "generated channel-artifacts/second.block");
+    assert_lacks!(stderr, "mychannel");
 }
 
 #[test]

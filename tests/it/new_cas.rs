@@ -25,7 +25,7 @@ fn certificate(project: &Project, file: &str) -> Certificate {
 
 /// The data of a rendered Secret.
 fn secret(project: &Project, name: &str) -> BTreeMap<String, Vec<u8>> {
-    let manifests = project.run(&["render", "--secrets", "only"]).ok().stdout;
+    let manifests = project.stdout("render --secrets only");
     let mut all = manifests.split("\n---\n");
     let text = all.find(|text| text.contains(&format!("\n  name: {name}\n")));
     let (_, data) = text.unwrap().split_once("\ndata:\n").unwrap();
@@ -38,7 +38,8 @@ fn secret(project: &Project, name: &str) -> BTreeMap<String, Vec<u8>> {
 
 fn finish(project: &Project) {
     let lock = project.read("fabkube.lock");
-    let (start, end) = (lock.find("replacing:"), lock.find("\nchannels:"));
+    let start = lock.find("replacing:");
+    let end = lock.find("\nchannels:");
     let rest = [&lock[..start.unwrap()], &lock[end.unwrap()..]];
     project.write("fabkube.lock", &rest.concat());
 }
@@ -51,7 +52,8 @@ fn nodes_change_only_what_each_stage_allows() {
         both.iter().map(|ca| ca.key_fingerprint.clone()).collect()
     };
     let node = || ["msp", "tls"].map(|part| secret(&project, &format!("org1-peer0-{part}")));
-    let (former, [old_msp, old_tls]) = (keys(&project), node());
+    let former = keys(&project);
+    let [old_msp, old_tls] = node();
     let before = secret(&project, "org1-msp");
     project.run(&REPLACE).ok();
     let stage = |secret: &_| {
@@ -74,7 +76,8 @@ fn nodes_change_only_what_each_stage_allows() {
     let chain = String::from_utf8_lossy(&tls["tls.crt"]);
     let (_, rest) = chain.split_once("-----END CERTIFICATE-----\n").unwrap();
     let [link, root] = [rest.as_bytes(), &old_tls["ca.crt"]].map(Certificate::parse);
-    let (link, new) = (link.unwrap(), certificate(&project, TLS_CA));
+    let link = link.unwrap();
+    let new = certificate(&project, TLS_CA);
     assert_eq!(link.key_fingerprint, new.key_fingerprint);
     assert_eq!(link.authority_key_id, root.unwrap().subject_key_id);
 
@@ -82,7 +85,7 @@ fn nodes_change_only_what_each_stage_allows() {
     let [msp, _] = node();
     assert!(msp["config.yaml"] == old_msp["config.yaml"] && !msp.contains_key("cacert-1.pem"));
     assert_eq!(stage(&secret(&project, "org1-msp")), None);
-    project.run(&["check", "--deny-warnings"]).ok();
+    project.ok("check --deny-warnings");
 }
 
 #[test]
@@ -98,7 +101,7 @@ fn users_keep_their_ids_and_their_revocations() {
     let msp = MspFolder::among(files.iter().map(|(path, bytes)| (&**path, &**bytes)));
     assert!(Revocations::of(&msp).has(&new));
     finish(&project);
-    project.run(&["check", "--deny-warnings"]).ok();
+    project.ok("check --deny-warnings");
 }
 
 #[test]
@@ -116,7 +119,7 @@ fn an_interrupted_replacement_is_completed_by_the_next_one() {
     );
     project.remove(&format!("{ORG}/ca"));
     project.remove(&format!("{ORG}/peers/peer0.org1.example.com/msp/keystore"));
-    assert!(project.run(&["check"]).wrong().stdout.contains("FK0378"));
+    assert_contains!(project.fabkube("check").wrong().stdout, "FK0378");
 
     project.run(&REPLACE[..4]).ok();
     assert!(secret(&project, "org1-peer0-msp")["key.pem"] == old["key.pem"]);
@@ -148,26 +151,26 @@ fn the_second_ca_can_follow_before_apply_and_after_other_renewals() {
 
 #[test]
 fn a_partner_imports_only_the_new_cas() {
-    let project = Project::copy_of(&crate::support::root().join("samples/parties"));
+    let project = Project::other_sample("parties");
     let export = || {
         let file = project.run_in("harbor", &["export"]).ok().stdout;
         project.write("mill/harbor.yaml", &file);
     };
     project.run_in("harbor", &["render"]).ok();
     export();
-    let mill = Project::copy_of(&project.path().join("mill"));
-    mill.run(&["import", "harbor.yaml"]).ok();
+    let mill = Project::copy_of(&project.join("mill"));
+    mill.ok("import harbor.yaml");
 
     let ca = "--ca=ca.harbor.example.com";
     project
         .run_in("harbor", &[&REPLACE[..3], &[ca]].concat())
         .ok();
     export();
-    let newcomer = Project::copy_of(&project.path().join("mill"));
+    let newcomer = Project::copy_of(&project.join("mill"));
     mill.write("harbor.yaml", &newcomer.read("harbor.yaml"));
     let roots = "crypto-config/peerOrganizations/harbor.example.com/msp/cacerts";
     for partner in [mill, newcomer] {
-        partner.run(&["import", "harbor.yaml"]).wrong();
+        partner.fabkube("import harbor.yaml").wrong();
         partner.import_trusting("harbor.yaml").ok();
         assert!(partner.tree(roots) == project.tree(&format!("harbor/{roots}")));
     }
@@ -176,9 +179,7 @@ fn a_partner_imports_only_the_new_cas() {
 #[test]
 fn the_lifetime_applies_to_members_but_not_to_cas() {
     let project = Project::sample();
-    project
-        .run(&["crypto", "generate", "--set", "certificates.lifetime=90d"])
-        .ok();
+    project.ok("crypto generate --set certificates.lifetime=90d");
     let days = [USER, CA].map(|file| {
         let certificate = certificate(&project, file);
         (certificate.not_after - certificate.not_before).whole_days()

@@ -12,7 +12,7 @@ pub fn switched_on() -> Project {
     let without = with.replace("    EnableNodeOUs: true\n", "");
     project.write("crypto-config.yaml", &without);
     ask_for_members(&project);
-    project.run(&["render"]).ok();
+    project.ok("render");
     project.write("crypto-config.yaml", &with);
     project
 }
@@ -29,67 +29,44 @@ fn ask_for_members(project: &Project) {
 #[test]
 fn each_command_suggests_the_next_step() {
     let project = switched_on();
-    let said = project.run(&["check"]).ok().stdout;
-    assert_eq!(
-        said.matches("run `fabkube crypto renew --node-ous`")
-            .count(),
-        3,
-        "{said}"
-    );
+    let said = project.stdout("check");
+    assert_count!(said, "run `fabkube crypto renew --node-ous`", 3);
     let old = Project::empty();
-    copy_tree(&project.path().join(ADMIN), old.path());
+    copy_tree(&project.join(ADMIN), old.path());
 
-    let said = project.run(&["crypto", "renew", "--node-ous"]).ok().stderr;
+    let said = project.stderr("crypto renew --node-ous");
     // The certificates, plus the `config.yaml` of 3 organizations.
-    assert_eq!(said.matches("\nrenewed ").count(), 14, "{said}");
-    assert!(
-        said.contains("`fabkube apply`, which restarts the nodes one by one"),
-        "{said}"
-    );
-    let said = project.run(&["crypto", "renew", "--node-ous"]).ok().stderr;
+    assert_count!(said, "\nrenewed ", 14);
+    assert_contains!(said, "`fabkube apply`, which restarts the nodes one by one");
+    let said = project.stderr("crypto renew --node-ous");
     assert_eq!(said, "nothing to renew\n");
-    let said = project.run(&["render", "--frozen"]).ok().stderr;
-    assert!(!said.contains("FK0317"), "{said}");
-    project.run(&["crypto", "verify"]).ok();
+    let said = project.stderr("render --frozen");
+    assert_lacks!(said, "FK0317");
+    project.ok("crypto verify");
 
     let update = "channel update --from channel-artifacts/mychannel.block -o update.pb";
-    let said = project
-        .run(&update.split(' ').collect::<Vec<_>>())
-        .ok()
-        .stderr;
+    let said = project.ok(update).stderr;
     for line in [
         "+ /Channel/Application/Org1MSP MSP NodeOUs client, peer, admin, orderer",
         "- /Channel/Application/Org1MSP MSP admincerts Admin@org1.example.com",
     ] {
-        assert!(said.contains(line), "{said}");
+        assert_contains!(said, line);
     }
     // In a cluster that still has the old certificates, nodes would be locked out.
     let [dir, id] = [old.path().to_str().unwrap(), "Org1MSP"];
     let of_old = ["--msp-dir", dir, "--msp-id", id, "--envelope"];
     let sign = ["channel", "sign", "update.pb"];
     let said = project.run(&[&sign[..], &of_old].concat()).wrong().stderr;
-    assert!(
-        said.contains("FK0335") && said.contains("first deploy"),
-        "{said}"
-    );
+    assert_contains!(said, "FK0335");
+    assert_contains!(said, "first deploy");
     // The channel config still has the old certificates, while the orderer has the new ones.
     let said = project
         .run(&[&sign[..], &["--envelope"]].concat())
         .ok()
         .stderr;
-    assert!(
-        said.contains("all signers: OrdererMSP, Org1MSP, Org2MSP\n"),
-        "{said}"
-    );
-    let said = project
-        .run(&["channel", "inspect", "--summary", "update.pb"])
-        .ok()
-        .stdout;
-    assert_eq!(
-        said.matches("CN=Admin@org1.example.com,").count(),
-        2,
-        "{said}"
-    );
+    assert_contains!(said, "all signers: OrdererMSP, Org1MSP, Org2MSP\n");
+    let said = project.stdout("channel inspect --summary update.pb");
+    assert_count!(said, "CN=Admin@org1.example.com,", 2);
 }
 
 const ORG: &str = "crypto-config/peerOrganizations/org1.example.com";
@@ -97,8 +74,9 @@ const ORG: &str = "crypto-config/peerOrganizations/org1.example.com";
 #[test]
 fn killed_run_is_resumed() {
     let project = switched_on();
-    let msp = project.path().join(ORG).join("msp");
-    let (listed, config) = (msp.join("admincerts"), format!("{ORG}/msp/config.yaml"));
+    let msp = project.join(ORG).join("msp");
+    let listed = msp.join("admincerts");
+    let config = format!("{ORG}/msp/config.yaml");
     let renew = ["crypto", "renew", "--node-ous"];
     // Add a second identity CA and unrelated settings.
     let other = "crypto-config/peerOrganizations/org2.example.com/msp/cacerts";
@@ -107,8 +85,8 @@ fn killed_run_is_resumed() {
     let units = "OrganizationalUnitIdentifiers:\n- OrganizationalUnitIdentifier: sales\n";
     let off = format!("NodeOUs:\n  Enable: false\n{units}");
     project.write(&config, &off);
-    let said = project.run(&["check"]).stdout;
-    assert!(said.contains("FK0317"), "{said}");
+    let said = project.fabkube("check").stdout;
+    assert_contains!(said, "FK0317");
     project.run(&renew).ok();
     let on = project.read(&config);
     assert!(
@@ -121,10 +99,8 @@ fn killed_run_is_resumed() {
     // Simulate a kill before the last step, with and without an old `config.yaml`.
     project.write(&config, &off);
     let said = project.run(&renew).ok().stderr;
-    assert!(
-        said.contains("renewed ") && said.contains("fabkube apply"),
-        "{said}"
-    );
+    assert_contains!(said, "renewed ");
+    assert_contains!(said, "fabkube apply");
     assert_eq!(project.read(&config), on);
     project.remove(&config);
     project.run(&renew).ok();
@@ -141,17 +117,12 @@ fn renewal_fails_if_an_admin_would_lose_its_rights() {
     let listed = format!("{ORG}/msp/admincerts/second.pem");
     project.write(&listed, &user);
     let before = project.tree("crypto-config");
-    let said = project
-        .run(&["crypto", "renew", "--node-ous"])
-        .wrong()
-        .stderr;
-    assert!(
-        said.contains("FK0335") && said.contains("`User1@org1.example.com` would lose its rights"),
-        "{said}"
-    );
+    let said = project.refusal("crypto renew --node-ous");
+    assert_contains!(said, "FK0335");
+    assert_contains!(said, "`User1@org1.example.com` would lose its rights");
     assert_eq!(project.tree("crypto-config"), before);
     project.remove(&listed);
-    project.run(&["crypto", "renew", "--node-ous"]).ok();
+    project.ok("crypto renew --node-ous");
 }
 
 #[test]
@@ -162,8 +133,8 @@ fn renewal_fails_with_old_channel_capabilities() {
         "configtx.yaml",
         &policies.replace("V2_0: true", "V1_1: true"),
     );
-    let said = project.run(&["crypto", "renew", "--node-ous"]).wrong();
-    assert!(said.stderr.contains("FK0411"), "{}", said.stderr);
+    let said = project.fabkube("crypto renew --node-ous").wrong();
+    assert_contains!(said.stderr, "FK0411");
 }
 
 #[test]
@@ -175,29 +146,19 @@ fn other_parties_import_the_new_msp() {
     assert_ne!(with, without);
     harbor.write("crypto-config.yaml", &without);
     ask_for_members(&harbor);
-    harbor.run(&["render"]).ok();
-    mill.write("old.yaml", &harbor.run(&["export"]).ok().stdout);
-    mill.run(&["import", "old.yaml"]).ok();
+    harbor.ok("render");
+    mill.write("old.yaml", &harbor.stdout("export"));
+    mill.ok("import old.yaml");
     harbor.write("crypto-config.yaml", &with);
-    harbor.run(&["crypto", "renew", "--node-ous"]).ok();
-    mill.write("new.yaml", &harbor.run(&["export"]).ok().stdout);
+    harbor.ok("crypto renew --node-ous");
+    mill.write("new.yaml", &harbor.stdout("export"));
     // The new `config.yaml` of each organization decides who is an administrator.
-    let said = mill.run(&["import", "new.yaml"]).wrong().stderr;
-    let trust = said
-        .split("--trust ")
-        .skip(1)
-        .flat_map(|rest| ["--trust", &rest[..71]]);
-    mill.run(
-        &["import", "new.yaml"]
-            .into_iter()
-            .chain(trust)
-            .collect::<Vec<_>>(),
-    )
-    .ok();
+    mill.refusal("import new.yaml");
+    mill.import_trusting("new.yaml").ok();
     let msp =
         |project: &Project| project.tree("crypto-config/peerOrganizations/harbor.example.com/msp");
     assert_eq!(msp(&mill), msp(&harbor));
     // The older file would bring back the listed administrators.
-    let said = mill.run(&["import", "old.yaml"]).wrong().stderr;
-    assert!(said.contains("FK0915"), "{said}");
+    let said = mill.refusal("import old.yaml");
+    assert_contains!(said, "FK0915");
 }

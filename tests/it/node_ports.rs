@@ -18,10 +18,8 @@ fn consenters_get_a_separate_node_port_without_client_tls() {
         "tlsEnabled: false\nnetwork: {channels: [{name: mychannel, profile: TwoOrgs}]}\n",
     );
     let shown = object(&project, "Service/orderer-orderer0-external");
-    assert!(
-        shown.contains("nodePort: 30000\n") && shown.contains("nodePort: 30001\n"),
-        "{shown}"
-    );
+    assert_contains!(shown, "nodePort: 30000\n");
+    assert_contains!(shown, "nodePort: 30001\n");
     let orderers = [
         "192.0.2.1:30000",
         "192.0.2.1:30001",
@@ -36,9 +34,9 @@ fn consenters_get_a_separate_node_port_without_client_tls() {
         addresses(&project)
     );
     let lock = project.read("fabkube.lock");
-    assert!(
-        lock.contains("/orderer0.example.com:\n    cluster: 30001\n    grpc: 30000\n"),
-        "{lock}"
+    assert_contains!(
+        lock,
+        "/orderer0.example.com:\n    cluster: 30001\n    grpc: 30000\n"
     );
 }
 
@@ -135,14 +133,9 @@ fn read_only_runs_do_not_allocate_ports() {
 
     // A truncated lock file is rejected, because ports could change.
     project.write("fabkube.lock", made);
-    let refused = project
-        .run(&[&["render"], WITH_OWN].concat())
-        .wrong()
-        .stderr;
-    assert!(
-        refused.contains("FK0113") && refused.contains("its last line is missing"),
-        "{refused}"
-    );
+    let refused = project.refusal("render --secrets omit -f own.yaml");
+    assert_contains!(refused, "FK0113");
+    assert_contains!(refused, "its last line is missing");
     // Simulate a lock file written before any node was exposed.
     let made = format!("{made}#{end}");
     project.write("fabkube.lock", &made);
@@ -150,12 +143,7 @@ fn read_only_runs_do_not_allocate_ports() {
         let ran = project
             .run(&[&folder[..], WITH_OWN, &[option]].concat())
             .wrong();
-        assert_eq!(
-            ran.stderr.matches("error[FK0700]").count(),
-            3,
-            "{}",
-            ran.stderr
-        );
+        assert_count!(ran.stderr, "error[FK0700]", 3);
     }
     for command in [
         &["check"][..],
@@ -163,17 +151,13 @@ fn read_only_runs_do_not_allocate_ports() {
         &["show", "-o", "yaml"],
         &["crypto", "generate"],
     ] {
-        project
-            .run(&[command, &["-f", "values.yaml", "-f", "own.yaml"]].concat())
-            .ok();
+        project.run(&[command, &["-f", "own.yaml"]].concat()).ok();
         assert_eq!(project.read("fabkube.lock"), made, "{command:?}");
     }
-    let ran = project.run(&[&["render"], WITH_OWN].concat()).ok();
-    assert!(
-        ran.stderr
-            .contains("generated node port 30000 of orderer-orderer0-external (grpc)\n"),
-        "{}",
-        ran.stderr
+    let ran = project.ok("render --secrets omit -f own.yaml");
+    assert_contains!(
+        ran.stderr,
+        "generated node port 30000 of orderer-orderer0-external (grpc)\n"
     );
     assert_eq!(project.read("fabkube.lock"), lock);
 }
@@ -181,57 +165,24 @@ fn read_only_runs_do_not_allocate_ports() {
 #[test]
 fn channel_genesis_records_its_ports_in_the_lock() {
     let project = project("{peer: {expose: {type: nodePort, host: node.example.net}}}");
-    let own = ["-f", "values.yaml", "-f", "own.yaml"];
-    project
-        .run(&[&["crypto", "generate"][..], &own].concat())
-        .ok();
-    for command in [
-        &["channel", "org", "Org1"][..],
-        &[
-            "channel",
-            "anchors",
-            "--channel",
-            "mychannel",
-            "--org",
-            "Org1",
-        ],
-    ] {
-        let ran = project.run(&[command, &own].concat()).wrong();
-        assert!(ran.stderr.contains("error[FK0700]"), "{}", ran.stderr);
+    project.ok("crypto generate -f own.yaml");
+    for command in ["org Org1", "anchors --channel mychannel --org Org1"] {
+        let ran = project
+            .fabkube(&format!("channel {command} -f own.yaml"))
+            .wrong();
+        assert_contains!(ran.stderr, "error[FK0700]");
     }
-    project
-        .run(
-            &[
-                &[
-                    "channel",
-                    "genesis",
-                    "--channel",
-                    "mychannel",
-                    "-o",
-                    "own.block",
-                ][..],
-                &own,
-            ]
-            .concat(),
-        )
-        .ok();
+    project.ok("channel genesis --channel mychannel -o own.block -f own.yaml");
     let lock = project.read("fabkube.lock");
-    assert!(
-        lock.contains("/peer0.org2.example.com:\n    grpc: 30002\n"),
-        "{lock}"
-    );
-    let block = std::fs::read(project.path().join("own.block")).unwrap();
+    assert_contains!(lock, "/peer0.org2.example.com:\n    grpc: 30002\n");
+    let block = project.bytes("own.block");
     assert!(
         block::addresses(&block)
             .iter()
             .any(|dialled| dialled.address == "node.example.net:30002")
     );
-    project
-        .run(&[&["channel", "org", "Org1", "--as-written"][..], &own].concat())
-        .ok();
-    project
-        .run(&[&["channel", "org", "Org1"][..], &own].concat())
-        .ok();
+    project.ok("channel org Org1 --as-written -f own.yaml");
+    project.ok("channel org Org1 -f own.yaml");
 }
 
 #[test]
@@ -254,7 +205,8 @@ fn ports_are_not_silently_reallocated_when_the_lock_is_lost() {
             .collect::<BTreeSet<_>>()
     };
     assert_eq!(node_ports(&project), all(gateways));
-    let (lock, keys) = (project.read("fabkube.lock"), project.tree("crypto-config"));
+    let lock = project.read("fabkube.lock");
+    let keys = project.tree("crypto-config");
     project.remove("fabkube.lock");
     for command in [
         &["render"][..],
@@ -265,7 +217,7 @@ fn ports_are_not_silently_reallocated_when_the_lock_is_lost() {
         let more = if command[0] == "render" {
             WITH_OWN
         } else {
-            &["-f", "values.yaml", "-f", "own.yaml"]
+            &["-f", "own.yaml"]
         };
         let ran = project.run(&[command, more].concat()).wrong();
         let said = ran.stdout + &ran.stderr;
@@ -277,12 +229,12 @@ fn ports_are_not_silently_reallocated_when_the_lock_is_lost() {
             (1, false),
             "{said}"
         );
-        assert!(!project.path().join("fabkube.lock").exists());
+        assert!(!project.join("fabkube.lock").exists());
     }
     // Users who know the ports can set them explicitly.
-    let orderers: String = (0..3)
-        .map(|number| format!("orderer{number}: {{expose: {{nodePort: 3000{number}}}}}, "))
-        .collect();
+    let orderers = [0, 1, 2]
+        .map(|number| format!("orderer{number}: {{expose: {{nodePort: 3000{number}}}}}"))
+        .join(", ");
     project.write(
         "own.yaml",
         &format!(
@@ -298,9 +250,7 @@ fn ports_are_not_silently_reallocated_when_the_lock_is_lost() {
         "{orderer: {expose: {type: nodePort, domain: example.net}}, gateway: {expose: {type: \
          nodePort}}}",
     );
-    project
-        .run(&[&["render", "--new-network"], WITH_OWN].concat())
-        .ok();
+    project.ok("render --new-network --secrets omit -f own.yaml");
     assert_eq!(
         (project.read("fabkube.lock"), project.tree("crypto-config")),
         (lock, keys)
@@ -312,12 +262,9 @@ fn lost_lock_is_detected_from_keys_with_domain_addressing() {
     let project = project("{addressing: domain, gateway: {expose: {type: nodePort}}}");
     rendered(&project);
     project.remove("fabkube.lock");
-    let ran = project.run(&[&["render"], WITH_OWN].concat()).wrong();
-    assert!(
-        ran.stderr.contains("error[FK0718]") && ran.stderr.contains("/tls/server.crt\n"),
-        "{}",
-        ran.stderr
-    );
+    let ran = project.fabkube("render --secrets omit -f own.yaml").wrong();
+    assert_contains!(ran.stderr, "error[FK0718]");
+    assert_contains!(ran.stderr, "/tls/server.crt\n");
 }
 
 #[test]
@@ -341,7 +288,7 @@ fn show_marks_unallocated_ports() {
     let project = project(values);
     let show = |more: &[&str]| {
         project
-            .run(&[&["show", "-f", "values.yaml", "-f", "own.yaml"], more].concat())
+            .run(&[&["show", "-f", "own.yaml"], more].concat())
             .ok()
     };
     let awaits = "node port allocated by `render`";
@@ -367,9 +314,7 @@ fn show_marks_unallocated_ports() {
     assert!(show(&["-o", "json"]).stderr.contains(note));
     rendered(&project);
     let shown = show(&[]).stdout;
-    assert!(
-        shown.contains("[grpc orderer-orderer2.example.net:30001]") && !shown.contains(awaits),
-        "{shown}"
-    );
+    assert_contains!(shown, "[grpc orderer-orderer2.example.net:30001]");
+    assert_lacks!(shown, awaits);
     assert!(!show(&["-o", "json"]).stderr.contains("not allocated"));
 }

@@ -173,19 +173,14 @@ fn empty_value_is_ignored_and_null_unsets() {
 fn empty_keys_change_no_manifest() {
     let folder = Project::sample_with_stores();
     let empty = schema().unwrap();
-    let sections = empty["properties"]
-        .as_object()
-        .unwrap()
-        .iter()
-        .map(|(section, schema)| {
-            let keys = schema["properties"].as_object().map(|keys| {
-                keys.keys()
-                    .map(|key| format!("  {key}:\n"))
-                    .collect::<String>()
-            });
-            format!("{section}:\n{}", keys.unwrap_or_default())
-        });
-    folder.write("empty.yaml", &sections.collect::<String>());
+    let mut text = String::new();
+    for (section, schema) in empty["properties"].as_object().unwrap() {
+        text += &format!("{section}:\n");
+        for (key, _) in schema["properties"].as_object().into_iter().flatten() {
+            text += &format!("  {key}:\n");
+        }
+    }
+    folder.write("empty.yaml", &text);
     assert_eq!(
         &variants::render(&folder, &["-f", "empty.yaml"]),
         variants::sample()
@@ -273,26 +268,22 @@ fn empty_keys_in_network_yaml_are_ignored() {
     );
     assert_eq!(&variants::render(&folder, &[]), variants::sample());
     // Empty keys neither override values.yaml nor conflict with it.
-    let (values, section) = (
-        folder.read("values.yaml").replace("network:\n", ""),
-        network.replace("network:\n", ""),
-    );
+    let values = folder.read("values.yaml").replace("network:\n", "");
+    let section = network.replace("network:\n", "");
     folder.write("values.yaml", &format!("network:\n{section}{values}"));
     folder.write("network.yaml", "tlsEnabled:\nnetwork:\n  channels:\n");
-    let ran = folder
-        .run(&["render", "--frozen", "--secrets", "omit"])
-        .ok();
+    let ran = folder.ok("render --frozen --secrets omit");
     assert_eq!(&variants::parsed(&ran.stdout), variants::sample());
-    assert!(!ran.stderr.contains("FK0112"), "{}", ran.stderr);
+    assert_lacks!(ran.stderr, "FK0112");
     folder.write("network.yaml", "network:\n  channels: null\n");
-    assert!(folder.run(&["check"]).stdout.contains("FK0112"));
+    assert_contains!(folder.fabkube("check").stdout, "FK0112");
 }
 
 /// Starting from a copy of the defaults must not cause warnings about settings with no effect.
 #[test]
 fn copied_defaults_cause_no_warnings() {
     let folder = Project::sample_with_stores();
-    folder.write("all.yaml", &folder.run(&["values"]).ok().stdout);
-    let said = folder.run(&["check", "-f", "all.yaml"]).ok().stdout;
+    folder.write("all.yaml", &folder.stdout("values"));
+    let said = folder.stdout("check -f all.yaml");
     assert!(said.starts_with("no problem"), "{said}");
 }

@@ -28,9 +28,7 @@ types! {
         string_data: Option<BTreeMap<String, String>>,
     }
     Service { metadata: ObjectMeta, spec: Option<ServiceSpec>, }
-    Deployment { metadata: ObjectMeta, spec: Option<DeploymentSpec>, }
     StatefulSet { metadata: ObjectMeta, spec: Option<StatefulSetSpec>, }
-    Job { metadata: ObjectMeta, spec: Option<JobSpec>, }
     EndpointSlice {
         endpoints: Vec<Endpoint>,
         metadata: ObjectMeta,
@@ -49,7 +47,6 @@ types! {
         publish_not_ready_addresses: Option<bool>,
         selector: Option<BTreeMap<String, String>>,
     }
-    DeploymentSpec { selector: LabelSelector, template: PodTemplateSpec, }
     StatefulSetSpec {
         replicas: Option<i32>,
         selector: LabelSelector,
@@ -57,7 +54,6 @@ types! {
         template: PodTemplateSpec,
         volume_claim_templates: Option<Vec<PersistentVolumeClaim>>,
     }
-    JobSpec { template: PodTemplateSpec, }
     LabelSelector { match_labels: Option<BTreeMap<String, String>>, }
     Endpoint { addresses: Vec<String>, }
     EndpointPort { port: Option<i32>, }
@@ -140,7 +136,7 @@ macro_rules! objects {
     )*};
 }
 
-objects! { ConfigMap Job PersistentVolumeClaim Secret Service StatefulSet }
+objects! { ConfigMap PersistentVolumeClaim Secret Service StatefulSet }
 
 /// A port number or name.
 #[derive(Clone, Debug, Deserialize, PartialEq)]

@@ -51,13 +51,10 @@ fn an_ingress_becomes_a_route_with_passthrough() {
     let project = Project::sample_with_stores();
     let settings =
         "openshift.enabled=true,gateway.expose.type=ingress,gateway.expose.domain=example.org";
-    let stream = project
-        .run(&["render", "-s", "Ingress/*", "--set", settings])
-        .ok()
-        .stdout;
-    assert!(
-        stream.contains("    route.openshift.io/termination: passthrough\n")
-            && stream.contains("path: \"\"\n            pathType: ImplementationSpecific\n"),
-        "{stream}"
+    let stream = project.stdout(&format!("render -s Ingress/* --set {settings}"));
+    assert_contains!(stream, "    route.openshift.io/termination: passthrough\n");
+    assert_contains!(
+        stream,
+        "path: \"\"\n            pathType: ImplementationSpecific\n"
     );
 }

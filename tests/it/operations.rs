@@ -1,22 +1,14 @@
 //! How the logging, metrics and monitoring settings change the sample's manifests.
 
-use crate::support::{Project, root};
-use crate::variants::{expect, parsed, render, with_values};
+use crate::support::Project;
+use crate::variants::{expect, find, parsed, render, with_values};
 use serde_json::Value;
 
 /// Renders the sample with extra values and returns one object.
 fn object(values: &str, name: &str) -> Value {
-    let project = Project::sample_with_stores();
-    project.write("own.yaml", values);
-    let stream = project
-        .run(&["render", "--frozen", "-f", "values.yaml", "-f", "own.yaml"])
-        .ok()
-        .stdout;
-    let found = parsed(&stream)
-        .into_iter()
-        .find(|(known, _)| known == name)
-        .unwrap_or_else(|| panic!("no {name}"));
-    serde_yaml::from_str(&found.1).unwrap()
+    let project = Project::sample_with_stores().with_values(values);
+    let stream = project.stdout("render --frozen -f own.yaml");
+    serde_yaml::from_str(find(&parsed(&stream), name)).unwrap()
 }
 
 #[test]
@@ -49,11 +41,9 @@ fn custom_statsd_prefix_replaces_the_node_name() {
     let values = "orgs: {org1.example.com: {nodes: {peer0: {
         metrics: {provider: statsd}, config: {metrics: {statsd: {address: 'a:1', prefix: mine}}}}}}}";
     let changed = with_values(values);
-    assert!(changed.contains("a:1"), "{changed}");
-    assert!(
-        changed.contains("+ prefix: mine\n") && !changed.contains("STATSD_PREFIX"),
-        "{changed}"
-    );
+    assert_contains!(changed, "a:1");
+    assert_contains!(changed, "+ prefix: mine\n");
+    assert_lacks!(changed, "STATSD_PREFIX");
 }
 
 #[test]
@@ -190,9 +180,8 @@ fn monitoring_adds_objects_and_changes_none() {
 fn service_monitors_select_only_node_services() {
     let values = "monitoring: {serviceMonitor: {enabled: true, interval: 30s, scrapeTimeout: 10s, \
                   labels: {release: prometheus}}}";
-    let project = Project::sample_with_stores();
-    project.write("own.yaml", values);
-    let objects = render(&project, &["-f", "values.yaml", "-f", "own.yaml"]);
+    let project = Project::sample_with_stores().with_values(values);
+    let objects = render(&project, &["-f", "own.yaml"]);
     let objects: Vec<Value> = objects
         .iter()
         .map(|(_, text)| serde_yaml::from_str(text).unwrap())
@@ -204,20 +193,13 @@ fn service_monitors_select_only_node_services() {
             .collect::<Vec<_>>()
     };
     let monitors = of_kind("ServiceMonitor");
-    let mut found = Vec::new();
+    let mut of_nodes = 0;
     for service in of_kind("Service") {
         let labels = service["metadata"]["labels"].as_object().unwrap();
         let selects = |monitor: &&&Value| {
             let selector = &monitor["spec"]["selector"];
             assert_eq!(selector["matchExpressions"][0]["operator"], "Exists");
-            let exists =
-                labels.contains_key(selector["matchExpressions"][0]["key"].as_str().unwrap());
-            exists
-                && selector["matchLabels"]
-                    .as_object()
-                    .unwrap()
-                    .iter()
-                    .all(|(key, value)| labels.get(key) == Some(value))
+            crate::cluster::selects(selector, &service["metadata"]["labels"])
         };
         let by = monitors.iter().filter(selects).count();
         let is_nodes = service["spec"]["ports"]
@@ -226,16 +208,16 @@ fn service_monitors_select_only_node_services() {
             .iter()
             .any(|port| port["name"] == "operations");
         assert_eq!(by, usize::from(is_nodes), "{}", service["metadata"]["name"]);
-        found.extend(is_nodes.then_some(()));
+        if !is_nodes {
+            continue;
+        }
+        of_nodes += 1;
         // The Service has every label that the relabelings read.
         let relabelings = monitors[0]["spec"]["endpoints"][0]["relabelings"]
             .as_array()
             .unwrap();
-        for source in relabelings
-            .iter()
-            .filter(|_| is_nodes)
-            .map(|relabeling| relabeling["sourceLabels"][0].as_str().unwrap())
-        {
+        for relabeling in relabelings {
+            let source = relabeling["sourceLabels"][0].as_str().unwrap();
             let named = |label: &String| {
                 format!(
                     "__meta_kubernetes_service_label_{}",
@@ -245,7 +227,7 @@ fn service_monitors_select_only_node_services() {
             assert!(labels.keys().any(named), "{source}");
         }
     }
-    assert_eq!(found.len(), 7);
+    assert_eq!(of_nodes, 7);
     let monitor = monitors[0];
     assert_eq!(monitor["metadata"]["labels"]["release"], "prometheus");
     let endpoint = &monitor["spec"]["endpoints"][0];
@@ -302,10 +284,7 @@ fn rules_record_every_node_and_certificate_expiry() {
             "Admin@org1.example.com tls",
         ]
     );
-    let listed = Project::sample_with_stores()
-        .run(&["crypto", "list", "-o", "json"])
-        .ok()
-        .stdout;
+    let listed = Project::sample_with_stores().stdout("crypto list -o json");
     let listed: Value = serde_json::from_str(&listed).unwrap();
     for (rule, holder) in certificates.iter().zip(&holders) {
         let seconds: i64 = rule["expr"]
@@ -333,24 +312,9 @@ fn fabric_ca_is_monitored() {
     let watching = "monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: \
                     true}}, operations: {tls: {enabled: true}}";
     let values = format!("{{{watching}, orgs: {{org1.example.com: {{ca: {{enabled: true}}}}}}}}");
-    let project = Project::sample();
-    project.write("own.yaml", &values);
-    let objects = parsed(
-        &project
-            .run(&["render", "-f", "values.yaml", "-f", "own.yaml"])
-            .ok()
-            .stdout,
-    );
-    let object = |name: &str| -> Value {
-        serde_yaml::from_str(
-            &objects
-                .iter()
-                .find(|(known, _)| known == name)
-                .unwrap_or_else(|| panic!("no {name}"))
-                .1,
-        )
-        .unwrap()
-    };
+    let project = Project::sample().with_values(&values);
+    let objects = parsed(&project.stdout("render -f own.yaml"));
+    let object = |name: &str| -> Value { serde_yaml::from_str(find(&objects, name)).unwrap() };
     let monitor = object("ServiceMonitor/org1-ca");
     let endpoint = &monitor["spec"]["endpoints"][0];
     assert_eq!(
@@ -386,15 +350,12 @@ fn fabric_ca_is_monitored() {
 /// Brokers store all channel data. Their volumes are monitored only through kubelet metrics.
 #[test]
 fn kafka_volumes_are_monitored() {
-    let project = Project::copy_of(&root().join("samples/kafka"));
+    let project = Project::other_sample("kafka");
     project.write(
         "own.yaml",
         "monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}}",
     );
-    let stream = project
-        .run(&["render", "-f", "values.yaml", "-f", "own.yaml"])
-        .ok()
-        .stdout;
+    let stream = project.stdout("render -f own.yaml");
     let rules: String = parsed(&stream)
         .into_iter()
         .filter(|(name, _)| name.starts_with("PrometheusRule/"))
@@ -412,20 +373,13 @@ fn kafka_volumes_are_monitored() {
 fn alerts_cover_all_namespaces_of_a_network() {
     let values = "{namespaces: {mode: per-org}, monitoring: {serviceMonitor: {enabled: true}, \
                   prometheusRule: {enabled: true}}}";
-    let project = Project::sample();
-    project.write("own.yaml", values);
-    let stream = project
-        .run(&["render", "-f", "values.yaml", "-f", "own.yaml"])
-        .ok()
-        .stdout;
-    let network = parsed(&stream)
-        .into_iter()
-        .find(|(name, _)| name == "PrometheusRule/sample")
-        .unwrap()
-        .1;
-    assert!(
-        network.contains(r#"up{network="sample",namespace=~"orderer|org1|org2"} == 1"#),
-        "{network}"
+    let project = Project::sample().with_values(values);
+    let stream = project.stdout("render -f own.yaml");
+    let objects = parsed(&stream);
+    let network = find(&objects, "PrometheusRule/sample");
+    assert_contains!(
+        network,
+        r#"up{network="sample",namespace=~"orderer|org1|org2"} == 1"#
     );
 }
 
@@ -468,7 +422,7 @@ fn dashboard_is_valid_json_and_keeps_grafana_placeholders() {
             );
         }
         for target in panel["targets"].as_array().unwrap() {
-            assert!(target["expr"].as_str().unwrap().contains("{"), "{target}");
+            assert!(target["expr"].as_str().unwrap().contains('{'), "{target}");
         }
     }
     let text = dashboard.to_string();

@@ -9,7 +9,7 @@
 //! External programs are replaced by stubs that do nothing. Only the ignored test
 //! `readme_and_tutorial_run_on_a_cluster` uses a cluster, and the real programs on the PATH.
 
-use crate::support::{Project, copy_tree, read, root, write_program};
+use crate::support::{Project, copy_tree, has_extension, read, root, write_program};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -79,7 +79,10 @@ fn every_page_is_listed() {
     for entry in std::fs::read_dir(root().join("docs")).unwrap() {
         let name = format!("docs/{}", entry.unwrap().file_name().to_str().unwrap());
         let is_known = PAGES.contains(&name.as_str()) || GENERATED.contains(&name.as_str());
-        assert!(is_known || !name.ends_with(".md"), "add {name} to pages.rs");
+        assert!(
+            is_known || !has_extension(&name, "md"),
+            "add {name} to pages.rs"
+        );
     }
 }
 
@@ -155,7 +158,7 @@ fn run_page(file: &str, target: Target) {
     let page = read(&root().join(file));
     let steps = steps(&page);
     let project = Project::sample_with_stores();
-    copy_tree(&root().join("samples"), &project.path().join("samples"));
+    copy_tree(&root().join("samples"), &project.join("samples"));
     let outside = tempfile::tempdir().unwrap();
     let stand_ins = write_stand_ins(outside.path(), target);
 
@@ -173,17 +176,17 @@ fn run_page(file: &str, target: Target) {
         let out = outside.path().join(format!("{i}.out"));
         let is_refused = step.output.as_deref().is_some_and(shows_an_error);
         let mut text = step.script.clone();
-        for command in LIVE.iter().filter(|_| target == Target::Stubs) {
-            text = text.replace(command, &format!("offline {command}"));
+        if target == Target::Stubs {
+            for command in LIVE {
+                text = text.replace(command, &format!("offline {command}"));
+            }
         }
-        let is_refused = is_refused && text == step.script;
-        script += &match is_refused {
-            false => format!("{{\n{text}\n}} > {0} 2>&1\n", out.display()),
-            true => format!(
-                "if {{\n{text}\n}} > {0} 2>&1; then exit 99; fi\n",
-                out.display()
-            ),
-        };
+        let redirected = format!("{{\n{text}\n}} > {} 2>&1", out.display());
+        if is_refused && text == step.script {
+            script += &format!("if {redirected}; then exit 99; fi\n");
+        } else {
+            script += &format!("{redirected}\n");
+        }
     }
     let path = format!(
         "{}:{}:{}",
@@ -214,7 +217,7 @@ fn run_page(file: &str, target: Target) {
         );
         let has_stand_in =
             stand_ins.iter().any(|name| calls(&step.script, name)) || printed.contains(NO_CLUSTER);
-        if let Some(shown) = step.output.as_deref().filter(|_| !has_stand_in) {
+        if !has_stand_in && let Some(shown) = &step.output {
             assert!(
                 is_like(&printed, shown),
                 "{place} prints\n{printed}\nbut the page says\n{shown}"
@@ -320,9 +323,9 @@ fn console(first_line: usize, block: &[&str]) -> Vec<Step> {
             });
         } else if let Some(step) = steps.last_mut() {
             let output = step.output.get_or_insert_default();
-            match line.strip_prefix("> ").filter(|_| output.is_empty()) {
-                Some(more) => step.script += &format!("\n{more}"),
-                None => *output += &format!("{line}\n"),
+            match line.strip_prefix("> ") {
+                Some(more) if output.is_empty() => step.script += &format!("\n{more}"),
+                _ => *output += &format!("{line}\n"),
             }
         }
     }

@@ -2,7 +2,7 @@
 //! real Fabric binaries.
 
 use crate::schemas;
-use crate::support::{Project, root};
+use crate::support::{Project, root, unlines, without_lines};
 use crate::variants::{Objects, expect, parsed};
 
 const BOTH: &str = "Organizations: [*Harbor, *Mill]";
@@ -14,8 +14,8 @@ fn party(name: &str) -> Project {
 /// Harbor's rendered project and its export.
 fn harbor() -> (Project, String) {
     let harbor = party("harbor");
-    harbor.run(&["render"]).ok();
-    let exported = harbor.run(&["export"]).ok().stdout;
+    harbor.ok("render");
+    let exported = harbor.stdout("export");
     (harbor, exported)
 }
 
@@ -23,20 +23,11 @@ fn harbor() -> (Project, String) {
 fn each_party_renders_its_own_nodes_and_knows_all_channel_hosts() {
     let (harbor, exported) = harbor();
     let mill = party("mill");
-    assert_eq!(
-        harbor.run(&["export", "--channel", "trade"]).ok().stdout,
-        exported
-    );
-    assert!(
-        harbor
-            .run(&["export", "--channel", "other"])
-            .wrong()
-            .stderr
-            .contains("FK0278")
-    );
-    assert!(mill.run(&["render"]).wrong().stderr.contains("FK0408"));
+    assert_eq!(harbor.stdout("export --channel trade"), exported);
+    assert_contains!(harbor.refusal("export --channel other"), "FK0278");
+    assert_contains!(mill.refusal("render"), "FK0408");
     mill.write("harbor.yaml", &exported);
-    let imported = mill.run(&["import", "harbor.yaml"]).ok();
+    let imported = mill.ok("import harbor.yaml");
     // The printed snippet matches the sample's configtx.yaml.
     let configtx = mill.read("configtx.yaml");
     let missing: Vec<&str> = imported
@@ -46,30 +37,26 @@ fn each_party_renders_its_own_nodes_and_knows_all_channel_hosts() {
         .filter(|line| !configtx.contains(line))
         .collect();
     assert!(missing.is_empty(), "{missing:?}");
-    mill.run(&["render"]).ok();
+    mill.ok("render");
     assert_eq!(
-        mill.run(&["import", "harbor.yaml"])
-            .ok()
-            .stderr
+        mill.stderr("import harbor.yaml")
             .matches("generated ")
             .count(),
         0
     );
-    harbor.write("mill.yaml", &mill.run(&["export"]).ok().stdout);
-    harbor.run(&["import", "mill.yaml"]).ok();
+    harbor.write("mill.yaml", &mill.stdout("export"));
+    harbor.ok("import mill.yaml");
     harbor.replace("configtx.yaml", "Organizations: [*Harbor]", BOTH);
 
     for (project, theirs, name) in [
         (&harbor, "mill.yaml", "harbor"),
         (&mill, "harbor.yaml", "mill"),
     ] {
-        let manifests = project
-            .run(&["render", "--frozen", "--secrets", "omit"])
-            .ok()
-            .stdout;
+        let manifests = project.stdout("render --frozen --secrets omit");
         let nodes = manifests.matches("kind: StatefulSet\n").count();
         assert_eq!(nodes, if name == "harbor" { 5 } else { 2 });
-        let (own, others) = (project.run(&["export"]).ok().stdout, project.read(theirs));
+        let own = project.stdout("export");
+        let others = project.read(theirs);
         for line in project
             .read("configtx.yaml")
             .lines()
@@ -103,8 +90,8 @@ fn import_rejects_invalid_exports() {
         .1;
     let other = {
         let another = party("harbor");
-        another.run(&["render"]).ok();
-        another.run(&["export"]).ok().stdout
+        another.ok("render");
+        another.stdout("export")
     };
     assert!(!exported.contains("PRIVATE"));
     let certificate = |text: &str, of: &str| -> String {
@@ -112,10 +99,8 @@ fn import_rejects_invalid_exports() {
         let begin = from + text[from..].find("-----BEGIN").unwrap();
         text[begin..begin + text[begin..].find("-----END").unwrap()].to_owned()
     };
-    let (tls, theirs) = (
-        certificate(&exported, "/tls/server.crt"),
-        certificate(&other, "/tls/server.crt"),
-    );
+    let tls = certificate(&exported, "/tls/server.crt");
+    let theirs = certificate(&other, "/tls/server.crt");
     let block = |text: &str| text[text.find("channels:").unwrap()..].to_owned();
     for (said, code) in [
         (
@@ -159,80 +144,74 @@ fn import_rejects_invalid_exports() {
         assert_ne!(said, exported);
         let mill = party("mill");
         mill.write("said.yaml", &said);
-        let refused = mill.run(&["import", "said.yaml"]).wrong().stderr;
+        let refused = mill.refusal("import said.yaml");
         assert!(refused.contains(code), "{code} is not in\n{refused}");
         assert!(mill.tree("crypto-config").is_empty() && mill.tree("channel-artifacts").is_empty());
     }
     // A different block for a known channel, and different certificates for a known org.
     let mill = party("mill");
     mill.write("first.yaml", &exported);
-    mill.run(&["import", "first.yaml"]).ok();
+    mill.ok("import first.yaml");
     mill.write("second.yaml", &other);
-    let refused = mill.run(&["import", "second.yaml"]).wrong().stderr;
-    assert!(
-        refused.contains("a different `trade.block`")
-            && refused.contains("a different `ordererOrganizations/"),
-        "{refused}"
-    );
+    let refused = mill.refusal("import second.yaml");
+    assert_contains!(refused, "a different `trade.block`");
+    assert_contains!(refused, "a different `ordererOrganizations/");
     // An export with only a block, which has different certificates for an org imported earlier.
-    std::fs::remove_file(mill.path().join("channel-artifacts/trade.block")).unwrap();
+    std::fs::remove_file(mill.join("channel-artifacts/trade.block")).unwrap();
     let (begin, _) = other.split_once("organizations:").unwrap();
     mill.write("third.yaml", &format!("{begin}{}", block(&other)));
-    let refused = mill.run(&["import", "third.yaml"]).wrong().stderr;
-    assert!(
-        refused.contains("FK0407") && refused.contains("for `HarborMSP` than your files"),
-        "{refused}"
-    );
+    let refused = mill.refusal("import third.yaml");
+    assert_contains!(refused, "FK0407");
+    assert_contains!(refused, "for `HarborMSP` than your files");
 }
 
 /// Two projects with the same certificates can each create the channel. A block is never replaced.
 #[test]
 fn import_rejects_a_different_genesis_block() {
     let harbor = party("harbor");
-    harbor.run(&["crypto", "generate"]).ok();
+    harbor.ok("crypto generate");
     let twin = Project::copy_of(harbor.path());
     let said = [harbor, twin].map(|founder| {
-        founder.run(&["render"]).ok();
-        founder.run(&["export"]).ok().stdout
+        founder.ok("render");
+        founder.stdout("export")
     });
     let mill = party("mill");
     mill.write("one.yaml", &said[0]);
     mill.write("other.yaml", &said[1]);
     let is_refused = |args: &[&str]| {
         let refused = mill.run(args).wrong().stderr;
-        assert!(
-            refused.contains("FK0915") && refused.contains("a different `trade.block`"),
-            "{refused}"
-        );
+        assert_contains!(refused, "FK0915");
+        assert_contains!(refused, "a different `trade.block`");
     };
     is_refused(&["import", "one.yaml", "other.yaml"]);
-    mill.run(&["import", "one.yaml"]).ok();
+    mill.ok("import one.yaml");
     let blocks = mill.tree("channel-artifacts");
     is_refused(&["import", "other.yaml"]);
     assert_eq!(mill.tree("channel-artifacts"), blocks);
     mill.remove("channel-artifacts/trade.block");
-    let refused = mill.run(&["import", "other.yaml"]).wrong().stderr;
-    assert!(
-        refused.contains("FK0915")
-            && refused.contains("`fabkube.lock` lists another genesis block for channel `trade`"),
-        "{refused}"
+    let refused = mill.refusal("import other.yaml");
+    assert_contains!(refused, "FK0915");
+    assert_contains!(
+        refused,
+        "`fabkube.lock` lists another genesis block for channel `trade`"
     );
-    mill.run(&["import", "one.yaml"]).ok();
+    mill.ok("import one.yaml");
     assert_eq!(mill.tree("channel-artifacts"), blocks);
 }
 
 /// The addresses in a genesis block are permanent.
 #[test]
 fn genesis_warns_about_unreachable_nodes() {
-    let (harbor, mill) = (party("harbor"), party("mill"));
+    let harbor = party("harbor");
+    let mill = party("mill");
     harbor.replace("configtx.yaml", "Organizations: [*Harbor]", BOTH);
-    mill.run(&["crypto", "generate"]).ok();
+    mill.ok("crypto generate");
     let exposed = mill.read("values.yaml");
     let silence =
         "the file from `mill.example.com` contains no address for `mill-peer0.mill.example.com`";
     for (values, is_silent) in [("network: {name: mill}", true), (&exposed, false)] {
         mill.write("values.yaml", values);
-        harbor.write("mill.yaml", &mill.run(&["export"]).ok().stdout);
+        harbor.write("mill.yaml", &mill.stdout("export"));
         harbor.import_trusting("mill.yaml").ok();
         let said = harbor
             .run(&[
@@ -257,7 +236,7 @@ fn import_replaces_renewed_certificates() {
     let (harbor, exported) = harbor();
     let mill = party("mill");
     mill.write("old.yaml", &exported);
-    mill.run(&["import", "old.yaml"]).ok();
+    mill.ok("import old.yaml");
     let tls = |project: &Project| {
         project.read(
             "crypto-config/ordererOrganizations/orderers.harbor.example.com/orderers/orderer0.\
@@ -265,17 +244,10 @@ fn import_replaces_renewed_certificates() {
         )
     };
     let old = tls(&mill);
-    harbor
-        .run(&[
-            "crypto",
-            "renew",
-            "--node",
-            "orderer0.orderers.harbor.example.com",
-        ])
-        .ok();
-    mill.write("new.yaml", &harbor.run(&["export"]).ok().stdout);
-    let said = mill.run(&["import", "new.yaml"]).ok().stderr;
-    assert!(said.contains("; the old files are in `"), "{said}");
+    harbor.ok("crypto renew --node orderer0.orderers.harbor.example.com");
+    mill.write("new.yaml", &harbor.stdout("export"));
+    let said = mill.stderr("import new.yaml");
+    assert_contains!(said, "; the old files are in `");
     assert_eq!(tls(&mill), tls(&harbor));
     assert!(
         mill.tree("crypto-config")
@@ -287,24 +259,22 @@ fn import_replaces_renewed_certificates() {
 /// Node ports are exported before anything is deployed.
 #[test]
 fn exported_node_ports_are_stable() {
-    let founder = Project::copy_of(&root().join("samples/founders/harbor"));
+    let founder = Project::other_sample("founders/harbor");
     let values = founder
         .read("values.yaml")
         .replace("loadBalancer", "nodePort");
     founder.write("values.yaml", &values);
-    founder.run(&["crypto", "generate"]).ok();
-    let exported = founder.run(&["export"]).ok().stdout;
-    assert!(exported.contains("port: 3"), "{exported}");
-    assert_eq!(founder.run(&["export"]).ok().stdout, exported);
+    founder.ok("crypto generate");
+    let exported = founder.stdout("export");
+    assert_contains!(exported, "port: 3");
+    assert_eq!(founder.stdout("export"), exported);
 }
 
 #[test]
 fn import_rejects_an_expired_ca() {
     let project = party("mill");
-    let certificate = include_str!("../fixtures/expired-ca.pem")
-        .lines()
-        .map(|line| format!("        {line}\n"))
-        .collect::<String>();
+    let lines = include_str!("../fixtures/expired-ca.pem").lines();
+    let certificate = unlines(lines.map(|line| format!("        {line}")));
     project.write(
         "old.yaml",
         &format!(
@@ -313,31 +283,21 @@ fn import_rejects_an_expired_ca() {
              msp/cacerts/ca.pem: |\n{certificate}"
         ),
     );
-    assert!(
-        project
-            .run(&["import", "old.yaml"])
-            .wrong()
-            .stderr
-            .contains("has expired")
-    );
+    assert_contains!(project.refusal("import old.yaml"), "has expired");
 }
 
 /// Like PIVT's multi-cluster networks, where DNS points to load balancers.
 #[test]
 fn domain_addressing_exports_domain_names() {
-    let founder = Project::copy_of(&root().join("samples/founders/harbor"));
+    let founder = Project::other_sample("founders/harbor");
     let values = founder
         .read("values.yaml")
         .replace(", domain: harbor.example.com", "");
     founder.write("values.yaml", &format!("addressing: domain\n{values}"));
-    founder.run(&["crypto", "generate"]).ok();
-    let exported = founder.run(&["export"]).ok();
-    assert!(
-        exported.stdout.contains("host: peer0.harbor.example.com\n"),
-        "{}",
-        exported.stdout
-    );
-    assert!(!exported.stderr.contains("FK0911"), "{}", exported.stderr);
+    founder.ok("crypto generate");
+    let exported = founder.ok("export");
+    assert_contains!(exported.stdout, "host: peer0.harbor.example.com\n");
+    assert_lacks!(exported.stderr, "FK0911");
 }
 
 /// Exports Harbor with the given values and imports it into Mill. Returns Mill and its rendered
@@ -350,25 +310,22 @@ fn mill_beside(values: &str, told: &[&str]) -> (Project, Objects) {
         &by_common_names(&harbor.read("configtx.yaml")),
     );
     harbor.write("services.json", SERVICES);
-    harbor.run(&["render"]).ok();
+    harbor.ok("render");
     let exported = harbor.run(&[&["export"], told].concat()).ok().stdout;
     let mill = party("mill");
     // Projects migrated from PIVT have this section.
     let external = "ExternalPeerOrgs: [{Name: Harbor, Domain: harbor.example.com}]\n";
-    mill.write(
-        "crypto-config.yaml",
-        &(mill.read("crypto-config.yaml") + external),
-    );
+    mill.append("crypto-config.yaml", external);
     mill.write("harbor.yaml", &exported);
-    mill.run(&["import", "harbor.yaml"]).ok();
+    mill.ok("import harbor.yaml");
     mill.write(
         "configtx.yaml",
         &by_common_names(&mill.read("configtx.yaml")),
     );
-    let rendered = mill.run(&["render", "--secrets", "omit"]).ok();
+    let rendered = mill.ok("render --secrets omit");
     // A shared configtx.yaml resolves the same way for both parties: the channel has the addresses
     // of Harbor's nodes.
-    assert!(!rendered.stderr.contains("Orderer"), "{}", rendered.stderr);
+    assert_lacks!(rendered.stderr, "Orderer");
     let objects = parsed(&rendered.stdout);
     for (name, text) in &objects {
         schemas::check(&serde_yaml::from_str(text).unwrap())
@@ -418,9 +375,10 @@ fn service_names_route_to_the_remote_cluster() {
         &["--node-ip", "203.0.113.7", "--services", "services.json"],
     );
     let led = |(name, text): &(String, String)| {
-        let leads = text
-            .split_once("part-of: mill")
-            .filter(|_| name.contains("Service/harbor") || name.contains("Slice/harbor"))?;
+        if !name.contains("Service/harbor") && !name.contains("Slice/harbor") {
+            return None;
+        }
+        let leads = text.split_once("part-of: mill")?;
         Some(format!(
             "{name} {}\n",
             leads.1.split_whitespace().collect::<Vec<_>>().join(" ")
@@ -442,23 +400,20 @@ fn service_names_route_to_the_remote_cluster() {
     );
     // A new address is reported, a file without nodes changes no address, and conflicting files are
     // rejected.
-    let (told, known) = (mill.read("harbor.yaml"), mill.read("fabkube.lock"));
+    let told = mill.read("harbor.yaml");
+    let known = mill.read("fabkube.lock");
     mill.write(
         "moved.yaml",
         &told.replace("203.0.113.7:30003", "203.0.113.7:30099"),
     );
-    assert!(
-        mill.run(&["import", "harbor.yaml", "moved.yaml"])
-            .wrong()
-            .stderr
-            .contains("two files contain different addresses")
+    assert_contains!(
+        mill.refusal("import harbor.yaml moved.yaml"),
+        "two files contain different addresses"
     );
     let said = mill.import_trusting("moved.yaml").ok().stderr;
-    assert!(
-        said.contains(
-            "`peer0.harbor.example.com` has a new address; the old one was 203.0.113.7:30003"
-        ),
-        "{said}"
+    assert_contains!(
+        said,
+        "`peer0.harbor.example.com` has a new address; the old one was 203.0.113.7:30003"
     );
     mill.import_trusting("harbor.yaml").ok();
     let mut silent: serde_yaml::Value = serde_yaml::from_str(&told).unwrap();
@@ -466,7 +421,7 @@ fn service_names_route_to_the_remote_cluster() {
         organization["nodes"] = serde_yaml::Value::Sequence(Vec::new());
     }
     mill.write("silent.yaml", &serde_yaml::to_string(&silent).unwrap());
-    mill.run(&["import", "silent.yaml"]).ok();
+    mill.ok("import silent.yaml");
     assert_eq!(mill.read("fabkube.lock"), known);
     // An import cannot take over a Kubernetes system Service or another node's Service.
     mill.write(
@@ -498,19 +453,10 @@ fn service_names_route_to_the_remote_cluster() {
         "network: {name: mill}",
         "network: {name: mill}\norgs: {mill.example.com: {name: harbor}}",
     );
-    let refused = mill.run(&["render"]).wrong().stderr;
-    assert!(
-        refused.contains("have the name `harbor-peer0.fabric`"),
-        "{refused}"
-    );
+    let refused = mill.refusal("render");
+    assert_contains!(refused, "have the name `harbor-peer0.fabric`");
     // A later export from Harbor fixes it.
-    let lines = told
-        .lines()
-        .filter(|line| !line.starts_with("        at: "));
-    mill.write(
-        "harbor.yaml",
-        &lines.map(|line| format!("{line}\n")).collect::<String>(),
-    );
+    mill.write("harbor.yaml", &without_lines(&told, "        at: "));
     mill.import_trusting("harbor.yaml").ok();
     assert!(!mill.read("fabkube.lock").contains(" at: "));
 }
@@ -556,7 +502,7 @@ fn other_parties_endorse_when_the_policy_requires_it() {
              [{{name: trade{policy}}}]}}]\n"
         );
         harbor.write("network.yaml", &(network.clone() + &chaincode));
-        let job = harbor.run(&["render", "--populate"]).ok().stdout;
+        let job = harbor.stdout("render --populate");
         assert!(job.contains(&format!("|{asked}|")), "{policy}: {job}");
     }
 }

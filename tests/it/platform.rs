@@ -12,34 +12,33 @@ fn empty_cluster(minutes: i64) -> String {
         "Date: {}\r\n",
         date.format(&Rfc2822).unwrap().replace("+0000", "GMT")
     );
-    server_with_headers(header, |request| match request.contains("-restore") {
-        true => (404, r#"{"kind": "Status", "code": 404}"#),
-        false => (200, r#"{"items": []}"#),
+    server_with_headers(header, |request| {
+        if request.contains("-restore") {
+            (404, r#"{"kind": "Status", "code": 404}"#)
+        } else {
+            (200, r#"{"items": []}"#)
+        }
     })
 }
 
 #[test]
 fn crlf_changes_no_manifest_and_no_file() {
     let project = Project::empty();
-    project
-        .run(&["init", "--sample", "go", "--peers", "1", "--orderers", "1"])
-        .ok();
+    project.ok("init --sample go --peers 1 --orderers 1");
     project.write(
         "chaincode/META-INF/statedb/couchdb/indexes/owner.json",
         "{\n\"index\": {\"fields\": [\"owner\"]}\n}\n",
     );
-    let before = project.run(&["render"]).ok().stdout;
-    project.run(&["render", "--output-dir", "deploy"]).ok();
+    let before = project.stdout("render");
+    project.ok("render --output-dir deploy");
     for (path, bytes) in project.tree(".") {
         if let Ok(text) = String::from_utf8(bytes) {
             project.write(path.to_str().unwrap(), &text.replace('\n', "\r\n"));
         }
     }
     let files = project.tree(".");
-    assert!(project.run(&["render"]).ok().stdout == before);
-    project
-        .run(&["render", "--output-dir", "deploy", "--check"])
-        .ok();
+    assert!(project.stdout("render") == before);
+    project.ok("render --output-dir deploy --check");
     assert!(project.tree(".") == files);
 }
 
@@ -48,9 +47,9 @@ fn a_wrong_clock_is_named_and_stops_changes() {
     let project = Project::sample_with_stores();
     let run = |minutes, arguments| run_in(&project, &empty_cluster(minutes), "{}", arguments);
     let status = run(20, "status");
-    assert!(
-        status.contains("warning[FK0933]: this machine's clock is 20 minutes ahead"),
-        "{status}"
+    assert_contains!(
+        status,
+        "warning[FK0933]: this machine's clock is 20 minutes ahead"
     );
     let apply = run(-20, "apply --skip-manifests --yes");
     assert!(
@@ -72,22 +71,18 @@ fn the_proxy_is_named_unless_no_proxy_has_the_server() {
         String::from_utf8(command.arg("status").output().unwrap().stderr).unwrap()
     };
     let [through, direct] = ["127.0.0.1", "0.0.0.0"].map(status);
-    assert!(
-        through.contains("through the proxy http://127.0.0.1:2"),
-        "{through}"
-    );
-    assert!(
-        direct.contains("cannot reach") && !direct.contains("proxy"),
-        "{direct}"
-    );
+    assert_contains!(through, "through the proxy http://127.0.0.1:2");
+    assert_contains!(direct, "cannot reach");
+    assert_lacks!(direct, "proxy");
 }
 
 #[test]
 fn the_option_overrides_the_context_of_the_project() {
-    let (project, cluster) = (Project::sample_with_stores(), empty_cluster(0));
+    let project = Project::sample_with_stores();
+    let cluster = empty_cluster(0);
     let run = |arguments: &str| run_in(&project, &cluster, "{}", arguments);
     let first = run("apply --skip-manifests");
-    assert!(first.contains("write `kubeContext: \"c\"`"), "{first}");
+    assert_contains!(first, "write `kubeContext: \"c\"`");
 
     project.write("prod.yaml", "kubeContext: prod");
     for command in [
@@ -104,7 +99,7 @@ fn the_option_overrides_the_context_of_the_project() {
     let rendered = run("render -f prod.yaml");
     assert!(rendered.contains("`kubectl --context prod apply -f -`"));
     let ran = run("status -f prod.yaml --context c");
-    assert!(ran.contains("not deployed"), "{ran}");
+    assert_contains!(ran, "not deployed");
 }
 
 #[test]
@@ -112,31 +107,21 @@ fn the_project_is_found_from_its_subfolders() {
     let project = Project::sample();
     project.write("docs/notes/todo.txt", "");
     project.run_in("docs/notes", &["crypto", "generate"]).ok();
-    assert!(project.path().join("crypto-config").is_dir());
+    assert!(project.join("crypto-config").is_dir());
 
     project.write("prod/values.yaml", "");
     project.run_in("prod", &["check"]).wrong();
     project.write("docs/.git/HEAD", "");
     project.run_in("docs/notes", &["check"]).wrong();
-    copy_tree(
-        &root().join("samples/solo"),
-        &project.path().join("other/network"),
-    );
+    copy_tree(&root().join("samples/solo"), &project.join("other/network"));
     let other = project.run_in("other", &["render"]).wrong().stderr;
-    assert!(
-        other.contains("the project is in the folder `network`"),
-        "{other}"
-    );
+    assert_contains!(other, "the project is in the folder `network`");
 }
 
 #[test]
 fn the_kustomization_lists_no_former_secrets_and_stays_if_it_is_the_users() {
     let project = Project::sample_with_stores();
-    let render = |secrets| {
-        project
-            .run(&["render", "--output-dir", "deploy", "--secrets", secrets])
-            .ok()
-    };
+    let render = |secrets| project.ok(&format!("render --output-dir deploy --secrets {secrets}"));
     render("include");
     render("omit");
     let listed = project.read("deploy/kustomization.yaml");
@@ -156,16 +141,14 @@ fn the_kustomization_lists_no_former_secrets_and_stays_if_it_is_the_users() {
 #[test]
 fn a_name_or_nothing_stands_for_the_only_channel() {
     let project = Project::empty();
-    project
-        .run(&["init", "--peers", "1", "--orderers", "1"])
-        .ok();
+    project.ok("init --peers 1 --orderers 1");
     let render = |channels: &str| {
         let chaincode = format!("{{name: a, image: 'a:1', orgs: [Org1, Org2], {channels}}}");
         project.write(
             "network.yaml",
             &format!("network: {{channels: [mychannel], chaincodes: [{chaincode}]}}"),
         );
-        project.run(&["render", "--populate"]).ok().stdout
+        project.stdout("render --populate")
     };
     let long = render("channels: [{name: mychannel}]");
     assert!(render("channels: [mychannel]") == long && render("") == long);

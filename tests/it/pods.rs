@@ -85,7 +85,7 @@ fn hsm_node_gets_token_settings_and_no_private_key() {
               org1.example.com: {nodes: {peer0: {hsm: *hsm}}}
             ",
         ),
-        r#"
+        r"
         ConfigMap/org1-peer0
         + PKCS11:
         + Library: null
@@ -137,7 +137,7 @@ fn hsm_node_gets_token_settings_and_no_private_key() {
         + key: pin
         - - key: key.pem
         - path: keystore/key.pem
-        "#,
+        ",
     );
 }
 
@@ -221,14 +221,14 @@ fn most_specific_termination_grace_period_wins() {
                   peer1: {terminationGracePeriodSeconds: 0}
             ",
         ),
-        r#"
+        r"
         StatefulSet/org1-peer0
         + terminationGracePeriodSeconds: 120
         StatefulSet/org1-peer1
         + terminationGracePeriodSeconds: 0
         StatefulSet/org2-peer0 StatefulSet/org2-peer1
         + terminationGracePeriodSeconds: 60
-        "#,
+        ",
     );
 }
 
@@ -331,10 +331,8 @@ fn built_in_pod_names_are_reserved() {
     for (component, node) in [("peer", "org1-peer0"), ("orderer", "orderer-orderer0")] {
         let set: serde_json::Value =
             serde_yaml::from_str(&read(&golden.join(format!("{node}.statefulset.yaml")))).unwrap();
-        let (template, claims) = (
-            &set["spec"]["template"],
-            &set["spec"]["volumeClaimTemplates"],
-        );
+        let template = &set["spec"]["template"];
+        let claims = &set["spec"]["volumeClaimTemplates"];
         let list = |value: &serde_json::Value| value.as_array().cloned().unwrap_or_default();
         let main = &template["spec"]["containers"][0];
         let claimed = list(claims)

@@ -1,10 +1,10 @@
 //! The manifests of `render --populate`. `conformance::populate` runs the Jobs.
 
 use crate::agents::large_network;
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, entries};
 use crate::properties::restricted::violations;
 use crate::schemas;
-use crate::support::{Project, root};
+use crate::support::Project;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -24,11 +24,11 @@ fn pod(job: &Value) -> &Value {
 
 /// Projects that together have every script of the Jobs.
 fn projects_with_all_scripts() -> [Project; 3] {
-    let old = Project::copy_of(&root().join("samples/solo"));
+    let old = Project::other_sample("solo");
     old.write("chaincode/basic/main.go", "package main\n");
     let chaincodes =
         "  chaincodes: [{name: basic, language: golang, channels: [{name: mychannel}]}]\n";
-    old.write("network.yaml", &(old.read("network.yaml") + chaincodes));
+    old.append("network.yaml", chaincodes);
     let [apart, chaincode] = ["namespaces", "chaincode"].map(Project::other_sample_with_stores);
     [apart, chaincode, old]
 }
@@ -51,10 +51,7 @@ fn jobs_are_valid_restricted_and_have_valid_shell_syntax() {
             assert_eq!(violations(pod(job), "restricted"), [""; 0]);
             scripts.insert(script(job));
             for volume in pod(job)["volumes"].as_array().unwrap() {
-                let maps = volume["projected"]["sources"]
-                    .as_array()
-                    .into_iter()
-                    .flatten();
+                let maps = entries(&volume["projected"]["sources"]);
                 let maps = maps.map(|source| ("ConfigMap", &source["configMap"]["name"]));
                 let secret = volume
                     .pointer("/secret/secretName")

@@ -72,7 +72,7 @@ fn outside_profile_uses_external_addresses() {
         orgs: {org2.example.com: {gateway: {expose: {type: none}}}}
         ",
     );
-    project.run(&["render"]).ok();
+    project.ok("render");
     let outside = profile(&project, &["--org", "Org1", "--outside"]);
     let peers = json!({
         "org1-peer-gateway-svc": node("grpcs://org1-peer-gateway-svc.example.net:7051"),
@@ -98,12 +98,8 @@ fn outside_profile_uses_external_addresses() {
 #[test]
 fn yaml_and_json_match_and_contain_no_private_key() {
     let project = Project::sample_with_stores();
-    let [json, yaml] = ["json", "yaml"].map(|form| {
-        project
-            .run(&["profile", "--org", "Org2", "-o", form])
-            .ok()
-            .stdout
-    });
+    let [json, yaml] =
+        ["json", "yaml"].map(|form| project.stdout(&format!("profile --org Org2 -o {form}")));
     assert_eq!(
         serde_json::from_str::<Value>(&json).unwrap(),
         serde_yaml::from_str::<Value>(&yaml).unwrap()
@@ -152,24 +148,13 @@ fn config_maps_match_the_printed_profile() {
         let (_, text) = objects.iter().find(|(found, _)| found == name).unwrap();
         let object: Value = serde_yaml::from_str(text).unwrap();
         for form in ["json", "yaml"] {
-            let printed = project
-                .run(&["profile", "--org", org, "-o", form])
-                .ok()
-                .stdout;
+            let printed = project.stdout(&format!("profile --org {org} -o {form}"));
             assert_eq!(object["data"][format!("connection.{form}")], json!(printed));
         }
     }
     // Redacting Secrets does not change these objects.
-    let redacted = project
-        .run(&[
-            "render",
-            "--frozen",
-            "--secrets",
-            "redact",
-            "--set",
-            "connectionProfile.enabled=true",
-        ])
-        .ok();
+    let redacted =
+        project.ok("render --frozen --secrets redact --set connectionProfile.enabled=true");
     assert!(
         objects
             .iter()
@@ -180,9 +165,7 @@ fn config_maps_match_the_printed_profile() {
 #[test]
 fn profile_includes_the_ca_when_enabled() {
     let project = Project::sample();
-    project
-        .run(&["crypto", "generate", "--set", "ca.enabled=true"])
-        .ok();
+    project.ok("crypto generate --set ca.enabled=true");
     let with_ca = profile(&project, &["--org", "Org1", "--set", "ca.enabled=true"]);
     let ca = &with_ca["certificateAuthorities"]["org1-ca"];
     assert_eq!(ca["url"], "https://org1-ca.fabric.svc.cluster.local:7054");

@@ -45,7 +45,7 @@ fn channel_hosts_of_own_networks_resolve() {
 /// Asserts that each host is a Service, a pod behind a Service, or an entry in the pods' hosts
 /// files.
 fn every_host_is_known(name: &str, project: &Project, network: &Network) {
-    let rendered = project.run(&["render"]).ok();
+    let rendered = project.ok("render");
     let names = names(&rendered.stdout);
     let hosts = hosts(network);
     assert!(hosts.len() >= 3, "{name}: {hosts:?}");
@@ -91,7 +91,7 @@ fn inputs(folder: &Path, project: &Project) {
     for (path, bytes) in
         inputs.filter(|(path, _)| path.extension().is_some_and(|ending| ending == "yaml"))
     {
-        std::fs::write(project.path().join(path), bytes).unwrap();
+        std::fs::write(project.join(path), bytes).unwrap();
     }
 }
 
@@ -105,59 +105,38 @@ fn network(project: &Project) -> Network {
 
 /// Every host in the channel configurations.
 fn hosts(network: &Network) -> BTreeSet<String> {
-    let configs = || network.channels.iter().map(|channel| &channel.config);
-    let consenters = configs()
-        .flat_map(|config| config.consenters())
-        .map(|consenter| &consenter.address);
-    let channel_wide = configs()
-        .filter_map(|config| config.orderer.as_ref())
-        .flat_map(|orderer| &orderer.addresses);
-    let orgs = || {
-        configs()
-            .flat_map(|config| config.orgs())
-            .map(|(_, org)| org)
-    };
-    let endpoints = orgs().flat_map(|org| &org.orderer_endpoints);
-    let anchors = orgs()
-        .flat_map(|org| &org.anchor_peers)
-        .map(|anchor| &anchor.address);
-    let all = consenters
-        .chain(channel_wide)
-        .chain(endpoints)
-        .chain(anchors);
-    all.map(|address| address.deployed().host.clone()).collect()
+    let mut addresses = Vec::new();
+    for config in network.channels.iter().map(|channel| &channel.config) {
+        for consenter in config.consenters() {
+            addresses.push(&consenter.address);
+        }
+        addresses.extend(config.orderer.iter().flat_map(|orderer| &orderer.addresses));
+        for (_, org) in config.orgs() {
+            addresses.extend(&org.orderer_endpoints);
+            addresses.extend(org.anchor_peers.iter().map(|anchor| &anchor.address));
+        }
+    }
+    addresses
+        .iter()
+        .map(|address| address.deployed().host.clone())
+        .collect()
 }
 
 /// Every broker host in the channels, paired with each namespace that has orderers.
 fn brokers(network: &Network) -> BTreeSet<(String, String)> {
-    let orderers = network
-        .orgs
-        .iter()
-        .filter(|org| org.nodes.iter().any(|node| node.role == Role::Orderer));
-    let namespaces: Vec<&String> = orderers.map(|org| &org.namespace).collect();
-    let orderers = network
-        .channels
-        .iter()
-        .filter_map(|channel| channel.config.orderer.as_ref());
-    let brokers = orderers.flat_map(|orderer| match &orderer.consensus {
-        Consensus::Kafka { brokers } => brokers.as_slice(),
-        Consensus::Solo | Consensus::Raft { .. } | Consensus::Bft { .. } => &[],
-    });
-    let hosts = brokers.map(|broker| {
-        broker
-            .value
-            .rsplit_once(':')
-            .expect("a broker has a port")
-            .0
-            .to_owned()
-    });
-    hosts
-        .flat_map(|host| {
-            namespaces
-                .iter()
-                .map(move |namespace| ((*namespace).clone(), host.clone()))
-        })
-        .collect()
+    let mut found = BTreeSet::new();
+    for channel in &network.channels {
+        let Some(Consensus::Kafka { brokers }) = channel.config.consensus() else {
+            continue;
+        };
+        for broker in brokers {
+            let (host, _) = broker.value.rsplit_once(':').expect("a broker has a port");
+            for orderer in network.nodes().filter(|node| node.role == Role::Orderer) {
+                found.insert((orderer.namespace.clone(), host.to_owned()));
+            }
+        }
+    }
+    found
 }
 
 /// The DNS names that the manifests create for Services and StatefulSet pods.
@@ -177,8 +156,10 @@ fn names(stream: &str) -> BTreeSet<String> {
             ));
         } else if document["kind"] == "StatefulSet" {
             let set: StatefulSet = serde_json::from_value(document).unwrap();
-            let (of, spec) = (set.metadata, set.spec.unwrap());
-            let (name, namespace) = (of.name.unwrap(), of.namespace.unwrap());
+            let of = set.metadata;
+            let spec = set.spec.unwrap();
+            let name = of.name.unwrap();
+            let namespace = of.namespace.unwrap();
             let pods = (0..spec.replicas.unwrap_or(1)).map(|number| format!("{name}-{number}"));
             names.extend(
                 pods.map(|pod| {

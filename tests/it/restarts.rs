@@ -122,23 +122,19 @@ fn row(line: &str) -> Option<(&str, &str)> {
 /// The nodes whose pod templates change with these values. Certificates that lack a new name are
 /// renewed first, as a user would do.
 fn restarted(values: &str) -> Vec<String> {
-    let project = Project::sample_with_stores();
-    project.write("own.yaml", values);
-    let own = ["-f", "values.yaml", "-f", "own.yaml"];
+    let project = Project::sample_with_stores().with_values(values);
+    let own = ["-f", "own.yaml"];
     if ["expose:", "addressing:", "mode:"]
         .iter()
         .any(|naming| values.contains(naming))
     {
-        project
-            .run(&[&["crypto", "renew", "--missing-sans"], &own[..]].concat())
-            .ok();
+        project.ok("crypto renew --missing-sans -f own.yaml");
     }
     if values.contains("ca:") {
-        project
-            .run(&[&["crypto", "generate"], &own[..]].concat())
-            .ok();
+        project.ok("crypto generate -f own.yaml");
     }
-    let (before, after) = (pods(sample()), pods(&render(&project, &own)));
+    let before = pods(sample());
+    let after = pods(&render(&project, &own));
     assert!(
         before.keys().all(|name| after.contains_key(name)),
         "{values}: {:?}",

@@ -31,30 +31,27 @@ fn is_revoked(project: &Project, certificate: &Certificate) -> bool {
 }
 
 fn render(project: &Project, template: &str) -> String {
-    project
-        .run(&["render", "--show-only", template])
-        .ok()
-        .stdout
+    project.stdout(&format!("render --show-only {template}"))
 }
 
 #[test]
 fn revoking_covers_all_certificates_of_a_key() {
     let project = Project::sample_with_stores();
     let old = certificate(&project, USER);
-    project.run(&["crypto", "renew", "--node", USER]).ok();
-    project.run(&["crypto", "revoke", USER]).ok();
+    project.ok(&format!("crypto renew --node {USER}"));
+    project.ok(&format!("crypto revoke {USER}"));
 
     assert!(is_revoked(&project, &old) && is_revoked(&project, &certificate(&project, USER)));
     assert!(!is_revoked(&project, &certificate(&project, ADMIN)));
     let before = project.tree("");
-    project.run(&["crypto", "revoke", USER]).ok();
+    project.ok(&format!("crypto revoke {USER}"));
     assert!(project.tree("") == before);
 }
 
 #[test]
 fn revocations_reach_the_msps_of_nodes() {
     let project = Project::sample_with_stores();
-    project.run(&["crypto", "revoke", USER]).ok();
+    project.ok(&format!("crypto revoke {USER}"));
     assert_eq!(
         render(&project, "peer/secret-msp.yaml.j2")
             .matches("crl.pem")
@@ -67,21 +64,18 @@ fn revocations_reach_the_msps_of_nodes() {
 #[test]
 fn a_revoked_key_is_neither_renewed_nor_valid() {
     let project = Project::sample_with_stores();
-    project.run(&["crypto", "revoke", USER]).ok();
+    project.ok(&format!("crypto revoke {USER}"));
     let old = certificate(&project, USER);
     assert!(
         project
-            .run(&["crypto", "renew", "--node", USER])
-            .wrong()
-            .stderr
+            .refusal(&format!("crypto renew --node {USER}"))
             .contains("--new-key")
     );
-    project.run(&["crypto", "renew", "--expiring", "20y"]).ok();
+    project.ok("crypto renew --expiring 20y");
     assert_eq!(certificate(&project, USER), old);
 
-    project.run(&["crypto", "verify"]).ok();
-    let listed: Vec<Value> =
-        serde_json::from_str(&project.run(&["crypto", "list", "-o", "json"]).ok().stdout).unwrap();
+    project.ok("crypto verify");
+    let listed: Vec<Value> = serde_json::from_str(&project.stdout("crypto list -o json")).unwrap();
     let revoked: Vec<_> = listed
         .iter()
         .filter(|row| row["revoked"] == true)
@@ -95,7 +89,7 @@ fn a_user_can_be_revoked_after_its_removal_or_by_its_certificate() {
     for name in [USER, &path(USER)] {
         let project = Project::sample_with_stores();
         project.replace("crypto-config.yaml", "Count: 1", "Count: 0");
-        project.run(&["crypto", "revoke", name]).ok();
+        project.ok(&format!("crypto revoke {name}"));
         assert!(is_revoked(&project, &certificate(&project, USER)));
     }
 }
@@ -103,7 +97,7 @@ fn a_user_can_be_revoked_after_its_removal_or_by_its_certificate() {
 #[test]
 fn a_forged_revocation_list_revokes_nothing() {
     let project = Project::sample_with_stores();
-    project.run(&["crypto", "revoke", USER]).ok();
+    project.ok(&format!("crypto revoke {USER}"));
     let mut msp = msp(&project);
     let list = pem::parse(&msp.crls[0].bytes).unwrap();
     let mut der = list.contents().to_vec();
@@ -116,24 +110,14 @@ fn a_forged_revocation_list_revokes_nothing() {
 fn new_keys_keep_the_subject_and_revoke_the_old_ones() {
     let project = Project::sample_with_stores();
     let old = certificate(&project, ADMIN);
-    project
-        .run(&[
-            "crypto",
-            "renew",
-            "--new-key",
-            "--org",
-            "Org1",
-            "--org",
-            "Orderer",
-        ])
-        .ok();
+    project.ok("crypto renew --new-key --org Org1 --org Orderer");
 
     let new = certificate(&project, ADMIN);
     assert!(new.subject == old.subject && new.key_fingerprint != old.key_fingerprint);
     assert!(is_revoked(&project, &old) && !is_revoked(&project, &new));
     assert!(!is_revoked(&project, &certificate(&project, USER)));
-    project.run(&["crypto", "verify", "--deny-warnings"]).ok();
-    project.run(&["render", "--frozen"]).ok();
+    project.ok("crypto verify --deny-warnings");
+    project.ok("render --frozen");
 }
 
 #[test]
@@ -144,11 +128,9 @@ fn without_node_ous_the_new_administrator_replaces_the_old_one() {
         "EnableNodeOUs: true",
         "EnableNodeOUs: false",
     );
-    project.run(&["crypto", "generate"]).ok();
-    project.run(&["crypto", "renew", "--node", ADMIN]).ok();
-    project
-        .run(&["crypto", "renew", "--new-key", "--node", ADMIN])
-        .ok();
+    project.ok("crypto generate");
+    project.ok(&format!("crypto renew --node {ADMIN}"));
+    project.ok(&format!("crypto renew --new-key --node {ADMIN}"));
 
     let new = project.read(&path(ADMIN));
     for folder in ["msp", "peers/peer1.org1.example.com/msp"] {
@@ -173,15 +155,9 @@ fn an_interrupted_replacement_asks_for_the_same_command() {
     project.run(&command).ok();
     project.write(&file, &old);
 
-    assert!(
-        project
-            .run(&["render"])
-            .wrong()
-            .stderr
-            .contains(&command.join(" "))
-    );
+    assert_contains!(project.refusal("render"), &command.join(" "));
     project.run(&command).ok();
-    project.run(&["render"]).ok();
+    project.ok("render");
 }
 
 #[test]
@@ -220,34 +196,25 @@ fn named_users_have_their_roles_and_attributes() {
         "values.yaml",
         "orgs: {Org1: {users: {alice: {attributes: {abac.creator: 'true'}}, bob: {role: admin}}}}",
     );
-    project.run(&["render", "--deny-warnings"]).ok();
+    project.ok("render --deny-warnings");
 
     let [alice, bob] =
         ["alice", "bob"].map(|user| certificate(&project, &format!("{user}@org1.example.com")));
     assert_eq!((&*alice.units[0], &*bob.units[0]), ("client", "admin"));
     let json = br#"{"attrs":{"abac.creator":"true"}}"#;
     assert!(alice.der.windows(json.len()).any(|bytes| bytes == json));
-    project.run(&["crypto", "renew", "--expiring", "20y"]).ok();
-    project
-        .run(&["crypto", "revoke", "bob@org1.example.com"])
-        .ok();
-    project.run(&["render", "--deny-warnings"]).ok();
+    project.ok("crypto renew --expiring 20y");
+    project.ok("crypto revoke bob@org1.example.com");
+    project.ok("render --deny-warnings");
 }
 
 #[test]
 fn an_update_from_older_files_cannot_undo_a_revocation() {
-    let (new, old) = (Project::sample_with_stores(), Project::sample_with_stores());
-    new.run(&["crypto", "revoke", USER]).ok();
-    new.run(&[
-        "channel",
-        "genesis",
-        "--channel",
-        "mychannel",
-        "-o",
-        "running.block",
-    ])
-    .ok();
-    let running = new.path().join("running.block");
+    let new = Project::sample_with_stores();
+    let old = Project::sample_with_stores();
+    new.ok(&format!("crypto revoke {USER}"));
+    new.ok("channel genesis --channel mychannel -o running.block");
+    let running = new.join("running.block");
     let update = [
         "channel",
         "update",
@@ -257,20 +224,13 @@ fn an_update_from_older_files_cannot_undo_a_revocation() {
         "update.pb",
     ];
     assert!(old.run(&update).wrong().stderr.contains("FK0437"));
-    assert!(!old.path().join(Path::new("update.pb")).exists());
+    assert!(!old.join(Path::new("update.pb")).exists());
 
     let undone = old
         .run(&[&update[..], &["--to", "channel-artifacts/mychannel.block"]].concat())
         .ok();
-    assert!(
-        undone
-            .stderr
-            .contains("- /Channel/Application/Org1MSP MSP revoked ")
-    );
-    let summary = old
-        .run(&["channel", "inspect", "--summary", "update.pb"])
-        .ok()
-        .stdout;
+    assert_contains!(undone.stderr, "- /Channel/Application/Org1MSP MSP revoked ");
+    let summary = old.stdout("channel inspect --summary update.pb");
     assert!(summary.contains("keeps 0 revocations, and undoes all others"));
 }
 
@@ -281,10 +241,7 @@ fn mutual_tls_reaches_nodes_jobs_and_profiles() {
                orderer: {config: {General: {TLS: {ClientAuthRequired: true}}}}";
     for values in [own, "mutualTls: true"] {
         project.write("values.yaml", values);
-        let all = project
-            .run(&["render", "--populate", "--deny-warnings"])
-            .ok()
-            .stdout;
+        let all = project.stdout("render --populate --deny-warnings");
         for text in [
             "CORE_PEER_TLS_CLIENTROOTCAS_FILES",
             "ORDERER_GENERAL_TLS_CLIENTROOTCAS",
@@ -297,20 +254,15 @@ fn mutual_tls_reaches_nodes_jobs_and_profiles() {
         render(&project, "orderer/statefulset.yaml.j2")
             .contains("ORDERER_GENERAL_TLS_CLIENTAUTHREQUIRED")
     );
-    assert!(
-        project
-            .run(&["profile", "--org", "Org1"])
-            .ok()
-            .stdout
-            .contains("tls/client.key")
-    );
+    assert_contains!(project.stdout("profile --org Org1"), "tls/client.key");
 }
 
 #[test]
 fn a_valid_certificate_of_a_revoked_key_is_reported() {
-    let (renewed, revoked) = (Project::sample_with_stores(), Project::sample_with_stores());
-    renewed.run(&["crypto", "renew", "--node", USER]).ok();
-    revoked.run(&["crypto", "revoke", USER]).ok();
+    let renewed = Project::sample_with_stores();
+    let revoked = Project::sample_with_stores();
+    renewed.ok(&format!("crypto renew --node {USER}"));
+    revoked.ok(&format!("crypto revoke {USER}"));
     let list = msp(&revoked).crls.remove(0).bytes;
     renewed.write(
         &format!("{ORG}/msp/crls/merged.pem"),
@@ -322,16 +274,14 @@ fn a_valid_certificate_of_a_revoked_key_is_reported() {
         assert_eq!(ran.code, 1, "{ran:?}");
         assert!((ran.stdout + &ran.stderr).contains(&format!("crypto revoke {USER}")));
     }
-    renewed.run(&["crypto", "revoke", USER]).ok();
-    renewed.run(&["crypto", "verify"]).ok();
+    renewed.ok(&format!("crypto revoke {USER}"));
+    renewed.ok("crypto verify");
 }
 
 #[test]
 fn new_keys_of_an_org_warn_about_its_fabric_ca() {
     let project = Project::sample_with_stores();
     project.write("values.yaml", "orgs: {Org1: {ca: {enabled: true}}}");
-    let ran = project
-        .run(&["crypto", "renew", "--new-key", "--org", "Org1"])
-        .ok();
+    let ran = project.ok("crypto renew --new-key --org Org1");
     assert!(ran.stderr.contains("the Secret `org1-ca`"), "{ran:?}");
 }

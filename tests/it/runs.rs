@@ -1,6 +1,6 @@
 //! The key store under concurrent and killed runs.
 
-use crate::support::{Project, files};
+use crate::support::{Project, files, stdout_of, unlines, words};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
@@ -14,15 +14,13 @@ fn project() -> Project {
 
 fn project_of(orgs: usize) -> Project {
     let project = Project::empty();
-    let orgs: String = (1..=orgs)
-        .map(|i| {
-            format!(
-                "- {{Name: Org{i}, Domain: org{i}.example.com, EnableNodeOUs: {}, Template: \
-                 {{Count: 8}}, Users: {{Count: 2}}}}\n",
-                i % 2 == 0
-            )
-        })
-        .collect();
+    let orgs = unlines((1..=orgs).map(|i| {
+        format!(
+            "- {{Name: Org{i}, Domain: org{i}.example.com, EnableNodeOUs: {}, Template: \
+             {{Count: 8}}, Users: {{Count: 2}}}}",
+            i % 2 == 0
+        )
+    }));
     let orderers =
         "- {Name: Orderer, Domain: example.com, EnableNodeOUs: true, Template: {Count: 3}}";
     project.write(
@@ -78,8 +76,7 @@ fn is_sound(tree: &BTreeMap<PathBuf, Vec<u8>>) {
             Some("pem") if name.contains("/ca/") || name.contains("/tlsca/") => {
                 path.with_file_name("priv_sk")
             }
-            Some("pem" | "yaml" | "crt") => continue,
-            Some("key") => continue,
+            Some("pem" | "yaml" | "crt" | "key") => continue,
             None if name.ends_with("priv_sk") => continue,
             _ => panic!("unexpected file in the store: {name}"),
         };
@@ -90,10 +87,10 @@ fn is_sound(tree: &BTreeMap<PathBuf, Vec<u8>>) {
 /// Asserts that another run adds nothing, and that the store has no leftover files.
 fn is_complete(project: &Project) {
     let before = project.tree("crypto-config");
-    let said = project.run(&["crypto", "generate"]).ok().stderr;
-    assert!(!said.contains("generated crypto-config"), "{said}");
+    let said = project.stderr("crypto generate");
+    assert_lacks!(said, "generated crypto-config");
     assert_eq!(project.tree("crypto-config"), before);
-    let names: Vec<_> = std::fs::read_dir(project.path().join("crypto-config"))
+    let names: Vec<_> = std::fs::read_dir(project.join("crypto-config"))
         .unwrap()
         .map(|e| e.unwrap().file_name())
         .collect();
@@ -105,17 +102,13 @@ fn is_complete(project: &Project) {
 fn a_killed_run_is_completed_by_the_next() {
     let whole = project();
     let begun = Instant::now();
-    assert!(
-        generate(&whole)
-            .stderr(Stdio::null())
-            .status()
-            .unwrap()
-            .success()
-    );
+    stdout_of(&mut generate(&whole));
     let takes = begun.elapsed();
     let project = project();
-    let (kills, mut killed, mut half_done) = (kills(), 0, 0);
-    let keys = project.path().join("crypto-config");
+    let kills = kills();
+    let mut killed = 0;
+    let mut half_done = 0;
+    let keys = project.join("crypto-config");
     let has_org = || {
         let orgs = std::fs::read_dir(keys.join("peerOrganizations"));
         orgs.is_ok_and(|mut orgs| orgs.next().is_some())
@@ -129,11 +122,11 @@ fn a_killed_run_is_completed_by_the_next() {
         ));
         let tree = files(&keys);
         is_sound(&tree);
-        half_done += u32::from(!tree.is_empty() && !project.path().join("fabkube.lock").exists());
+        half_done += u32::from(!tree.is_empty() && !project.join("fabkube.lock").exists());
         if part % 3 == 0 {
             for name in ["crypto-config", "fabkube.lock"]
                 .into_iter()
-                .filter(|name| project.path().join(name).exists())
+                .filter(|name| project.join(name).exists())
             {
                 project.remove(name);
             }
@@ -144,7 +137,7 @@ fn a_killed_run_is_completed_by_the_next() {
         kills + 1
     );
     assert!(half_done > 0, "no run was killed while generating keys");
-    project.run(&["crypto", "generate"]).ok();
+    project.ok("crypto generate");
     is_complete(&project);
     let paths = |project: &Project| {
         project
@@ -180,57 +173,83 @@ fn is_own_place(path: &Path) -> bool {
         || is_pair("client.crt")
 }
 
+/// Asserts that a renewal has kept all keys and old certificates. Returns how many it has replaced.
+fn assert_nothing_lost(
+    before: &BTreeMap<PathBuf, Vec<u8>>,
+    after: &BTreeMap<PathBuf, Vec<u8>>,
+) -> usize {
+    let old = certificates(before);
+    let new = certificates(after);
+    let contents: BTreeSet<&[u8]> = after.values().map(Vec::as_slice).collect();
+    let mut changed = 0;
+    for (path, bytes) in before {
+        let name = path.display();
+        if old.contains_key(path.as_path()) {
+            let now = *new
+                .get(path.as_path())
+                .unwrap_or_else(|| panic!("{name} is missing"));
+            let [old_key, new_key] =
+                [bytes.as_slice(), now].map(fabkube_generate::crypto::key_fingerprint);
+            assert_eq!(old_key.unwrap(), new_key.unwrap(), "{name}");
+            // A copy may come from a killed run that never replaced the holder's own certificate.
+            let has_backup = contents.contains(bytes.as_slice());
+            assert!(has_backup || !is_own_place(path), "{name} has no backup");
+            changed += usize::from(now != bytes.as_slice());
+        } else if !path.starts_with(".fabkube-new") {
+            assert_eq!(after.get(path), Some(bytes), "{name}");
+        }
+    }
+    let left = after.keys().find(|path| {
+        let name = path.file_name().unwrap().to_str().unwrap();
+        name.starts_with(".fabkube-")
+    });
+    assert!(
+        left.is_none_or(|left| left.starts_with(".fabkube-new")),
+        "{left:?}"
+    );
+    changed
+}
+
 #[test]
 fn a_killed_renewal_loses_nothing_and_can_be_resumed() {
     let project = project_of(5);
-    assert!(
-        generate(&project)
-            .stderr(Stdio::null())
-            .status()
-            .unwrap()
-            .success()
-    );
+    project.ok("crypto generate");
     // Renew for new SANs, an admin listed in `admincerts`, and a CA that is copied to many files.
     let renew = |namespace: u32| {
-        let namespace = format!("n{namespace}");
-        let args = [
-            "crypto",
-            "renew",
-            "--missing-sans",
-            "--drop-names",
-            "--namespace",
-            &namespace,
-        ];
-        let named = [
-            "--node",
-            "Admin@org1.example.com",
-            "--ca",
-            "tlsca.org2.example.com",
-        ];
-        command(&project, &[&args[..], &named].concat())
+        let line = format!(
+            "crypto renew --missing-sans --drop-names --namespace n{namespace} \
+             --node Admin@org1.example.com --ca tlsca.org2.example.com"
+        );
+        command(&project, &words(&line))
     };
     // Copies of the CA are replaced first, once all backups are written.
-    let first = project.path().join(
+    let first = project.join(
         "crypto-config/peerOrganizations/org2.example.com/msp/tlscacerts/tlsca.org2.example.\
          com-cert.pem",
     );
     let first = || std::fs::read(&first).unwrap();
-    let (begun, before, copy) = (Instant::now(), project.tree("crypto-config"), first());
+    let begun = Instant::now();
+    let before = project.tree("crypto-config");
+    let copy = first();
     let mut whole = renew(0).stderr(Stdio::null()).spawn().unwrap();
     while first() == copy {
         std::thread::sleep(Duration::from_micros(200));
     }
     let replacing = Instant::now();
     assert!(whole.wait().unwrap().success());
-    let (takes, replacing) = (begun.elapsed(), replacing.elapsed());
+    let takes = begun.elapsed();
+    let replacing = replacing.elapsed();
     let after = project.tree("crypto-config");
     let all = certificates(&before)
         .iter()
         .filter(|(path, bytes)| certificates(&after)[*path] != **bytes)
         .count();
-    let (kills, mut killed, mut half_done) = (kills(), 0, 0);
+    let kills = kills();
+    let mut killed = 0;
+    let mut half_done = 0;
     for part in 1..=kills {
-        let (before, copy) = (project.tree("crypto-config"), first());
+        let before = project.tree("crypto-config");
+        let copy = first();
         killed += u32::from(match part % 2 {
             0 => kill(renew(part), || true, takes * part / (kills + 1)),
             _ => kill(
@@ -239,43 +258,7 @@ fn a_killed_renewal_loses_nothing_and_can_be_resumed() {
                 replacing * (part - 1) / (kills + 1),
             ),
         });
-        let after = project.tree("crypto-config");
-        let (old, new) = (certificates(&before), certificates(&after));
-        let contents: BTreeSet<&[u8]> = after.values().map(Vec::as_slice).collect();
-        let mut changed = 0;
-        for (path, bytes) in &old {
-            let fingerprint = |bytes: &[u8]| {
-                fabkube_generate::crypto::key_fingerprint(bytes).expect("a valid certificate")
-            };
-            let now = new
-                .get(path)
-                .unwrap_or_else(|| panic!("{} is missing", path.display()));
-            assert_eq!(fingerprint(now), fingerprint(bytes), "{}", path.display());
-            // A copy may come from a killed run that never replaced the holder's own certificate.
-            assert!(
-                contents.contains(bytes) || !is_own_place(path),
-                "{} has no backup",
-                path.display()
-            );
-            changed += usize::from(now != bytes);
-        }
-        let left = after.keys().find(|path| {
-            path.file_name()
-                .unwrap()
-                .to_str()
-                .unwrap()
-                .starts_with(".fabkube-")
-        });
-        assert!(
-            left.is_none_or(|left| left.starts_with(".fabkube-new")),
-            "{left:?}"
-        );
-        let others = before.iter().filter(|(path, _)| {
-            !old.contains_key(path.as_path()) && !path.starts_with(".fabkube-new")
-        });
-        others.for_each(|(path, bytes)| {
-            assert_eq!(after.get(path), Some(bytes), "{}", path.display())
-        });
+        let changed = assert_nothing_lost(&before, &project.tree("crypto-config"));
         half_done += u32::from(changed > 0 && changed < all);
     }
     eprintln!(
@@ -286,36 +269,22 @@ fn a_killed_renewal_loses_nothing_and_can_be_resumed() {
         half_done > 0,
         "no run was killed while replacing certificates"
     );
-    assert!(
-        renew(kills)
-            .stderr(Stdio::null())
-            .status()
-            .unwrap()
-            .success()
-    );
+    stdout_of(&mut renew(kills));
     let namespace = format!("n{kills}");
-    let verified = project
-        .run(&["crypto", "verify", "--namespace", &namespace])
-        .ok();
+    let verified = project.ok(&format!("crypto verify --namespace {namespace}"));
     assert_eq!(verified.stderr, "checked 130 certificates\n");
-    let again = project
-        .run(&[
-            "crypto",
-            "renew",
-            "--missing-sans",
-            "--namespace",
-            &namespace,
-        ])
-        .ok();
+    let again = project.ok(&format!(
+        "crypto renew --missing-sans --namespace {namespace}"
+    ));
     assert_eq!(again.stderr, "nothing to renew\n");
-    assert!(!project.path().join("crypto-config/.fabkube-new").exists());
+    assert!(!project.join("crypto-config/.fabkube-new").exists());
 }
 
 #[cfg(unix)]
 #[test]
 fn concurrent_runs_generate_one_set_of_keys() {
     let project = project();
-    let store = project.path().join("crypto-config");
+    let store = project.join("crypto-config");
     std::fs::create_dir(&store).unwrap();
     let held = std::fs::File::open(&store).unwrap();
     held.lock().unwrap();
@@ -372,7 +341,7 @@ fn growth_is_reported_and_keeps_existing_files() {
         "{Name: Orderer, ",
         "{Name: Orderer, Users: {Count: 1}, ",
     );
-    let said = project.run(&["crypto", "generate"]).ok().stderr;
+    let said = project.stderr("crypto generate");
     for line in [
         "warning[FK0105]: `Users` of an ordering org has no effect",
         "note[FK0343]: found 1 folder of unknown orgs, nodes or users\n  \
@@ -396,7 +365,7 @@ fn growth_is_reported_and_keeps_existing_files() {
 #[test]
 fn run_reports_that_it_is_waiting_for_the_lock() {
     let project = project();
-    let store = project.path().join("crypto-config");
+    let store = project.join("crypto-config");
     std::fs::create_dir(&store).unwrap();
     let other = std::fs::File::open(&store).unwrap();
     other.lock().unwrap();
@@ -407,8 +376,8 @@ fn run_reports_that_it_is_waiting_for_the_lock() {
     assert!(said.starts_with("waiting for another fabkube"), "{said}");
     assert!(is_empty(&store));
     // Read-only commands do not wait for the lock.
-    assert_eq!(project.run(&["render", "--frozen"]).code, 1);
-    project.run(&["check"]).ok();
+    assert_eq!(project.fabkube("render --frozen").code, 1);
+    project.ok("check");
     drop(other);
     stderr.read_to_string(&mut said).unwrap();
     assert!(child.wait().unwrap().success(), "{said}");
@@ -426,12 +395,7 @@ fn node_ports_are_recorded_before_the_first_key() {
     let render = ["render", "--secrets", "omit"];
     kill(
         command(&project, &render),
-        || {
-            project
-                .path()
-                .join("crypto-config/peerOrganizations")
-                .exists()
-        },
+        || project.join("crypto-config/peerOrganizations").exists(),
         Duration::ZERO,
     );
     let ports = |lock: &str| {
@@ -440,7 +404,7 @@ fn node_ports_are_recorded_before_the_first_key() {
             .expect("a lock with node ports")
     };
     let killed = ports(&project.read("fabkube.lock"));
-    assert_eq!(killed.matches("grpc: ").count(), 12, "{killed}");
+    assert_count!(killed, "grpc: ", 12);
     project.run(&render).ok();
     assert_eq!(ports(&project.read("fabkube.lock")), killed);
 }

@@ -71,16 +71,15 @@ fn party_samples_match_golden_files() {
 
 /// Renders a project and compares each file with its golden file.
 fn renders_as(project: &Project, golden: &str) {
-    project
-        .run(&["render", "--frozen", "--output-dir", "out"])
-        .ok();
+    project.ok("render --frozen --output-dir out");
     // Its digest would change with every manifest.
     project.remove("out/kustomization.yaml");
     let golden = root().join("tests/golden").join(golden);
     if blessing() && golden.exists() {
         std::fs::remove_dir_all(&golden).unwrap();
     }
-    let (expected, actual) = (files(&golden), project.tree("out"));
+    let expected = files(&golden);
+    let actual = project.tree("out");
     for (path, bytes) in &actual {
         compare_with_file(&golden.join(path), std::str::from_utf8(bytes).unwrap());
     }
@@ -88,7 +87,7 @@ fn renders_as(project: &Project, golden: &str) {
         let left: Vec<&Path> = expected
             .keys()
             .filter(|path| !actual.contains_key(*path))
-            .map(|p| p.as_path())
+            .map(std::path::PathBuf::as_path)
             .collect();
         assert!(
             left.is_empty(),
@@ -100,37 +99,9 @@ fn renders_as(project: &Project, golden: &str) {
 #[test]
 fn second_render_is_identical_and_writes_nothing() {
     let project = Project::sample();
-    let first = project.run(&["render"]).ok();
-    let times = |project: &Project| -> Vec<_> {
-        ["crypto-config", "channel-artifacts"]
-            .iter()
-            .flat_map(|store| {
-                project
-                    .tree(store)
-                    .into_keys()
-                    .map(move |path| Path::new(store).join(path))
-            })
-            .chain([Path::new("fabkube.lock").to_path_buf()])
-            .map(|path| {
-                (
-                    project
-                        .path()
-                        .join(&path)
-                        .metadata()
-                        .unwrap()
-                        .modified()
-                        .unwrap(),
-                    path,
-                )
-            })
-            .collect()
-    };
-    let before = (project.tree("."), times(&project));
-    let second = project.run(&["render"]).ok();
-    assert_eq!(first.stdout, second.stdout);
-    assert_eq!(before, (project.tree("."), times(&project)));
-    assert_eq!(
-        project.run(&["render", "--frozen"]).ok().stdout,
-        first.stdout
-    );
+    let first = project.ok("render");
+    let before = (project.tree("."), project.state());
+    assert_eq!(first.stdout, project.stdout("render"));
+    assert_eq!(before, (project.tree("."), project.state()));
+    assert_eq!(project.stdout("render --frozen"), first.stdout);
 }

@@ -90,7 +90,7 @@ fn is_well_formed(schema: &Value) -> bool {
 #[test]
 fn schema_is_valid_draft_7() {
     assert!(is_well_formed(&schema().unwrap()));
-    let printed = Project::empty().run(&["schema"]).ok().stdout;
+    let printed = Project::empty().stdout("schema");
     assert_eq!(
         serde_json::from_str::<Value>(&printed).unwrap(),
         schema().unwrap()
@@ -320,30 +320,18 @@ fn defaults_and_descriptions_come_from_the_embedded_file() {
 #[test]
 fn every_key_is_described() {
     fn undescribed(schema: &Value, path: &str) -> Vec<String> {
-        let properties = schema["properties"]
-            .as_object()
-            .into_iter()
-            .flatten()
-            .flat_map(|(key, property)| {
-                let path = format!("{path}.{key}");
-                let own = property["description"]
-                    .as_str()
-                    .is_none_or(str::is_empty)
-                    .then(|| path.clone());
-                own.into_iter()
-                    .chain(undescribed(property, &path))
-                    .collect::<Vec<_>>()
-            });
-        let of_items = schema["additionalProperties"]
-            .as_object()
-            .map(|items| Value::Object(items.clone()));
-        properties
-            .chain(
-                of_items
-                    .iter()
-                    .flat_map(|items| undescribed(items, &format!("{path}.*"))),
-            )
-            .collect()
+        let mut found = Vec::new();
+        for (key, property) in schema["properties"].as_object().into_iter().flatten() {
+            let path = format!("{path}.{key}");
+            if property["description"].as_str().is_none_or(str::is_empty) {
+                found.push(path.clone());
+            }
+            found.extend(undescribed(property, &path));
+        }
+        if let Some(items) = schema.get("additionalProperties") {
+            found.extend(undescribed(items, &format!("{path}.*")));
+        }
+        found
     }
     let all = schema().unwrap();
     assert_eq!(undescribed(&all, ""), Vec::<String>::new());

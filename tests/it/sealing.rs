@@ -45,7 +45,7 @@ fn pull(project: &Project, from: &Project) {
         project.remove(path.to_str().unwrap());
     }
     for (path, bytes) in committed(from) {
-        let path = project.path().join(path);
+        let path = project.join(path);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(path, bytes).unwrap();
     }
@@ -84,7 +84,7 @@ fn a_deployer_can_render_but_not_issue() {
     let project = sealed();
     let clone = clone(&project);
     unseal(&clone, "ci.txt").ok();
-    let manifests = |project: &Project| project.run(&["render"]).ok().stdout;
+    let manifests = |project: &Project| project.stdout("render");
     assert!(manifests(&clone) == manifests(&project));
     for choice in [["--node", "org1-peer0"], ["--ca", "ca.org1.example.com"]] {
         let ran = clone.run(&[&["crypto", "renew", "--new-key"][..], &choice].concat());
@@ -97,7 +97,7 @@ fn a_removed_recipient_opens_nothing() {
     let project = sealed();
     project.run(&["crypto", "seal", "--to", &public("ci")]).ok();
     let ran = unseal(&clone(&project), "owner.txt").wrong();
-    assert!(ran.stderr.contains("no key is sealed"), "{}", ran.stderr);
+    assert_contains!(ran.stderr, "no key is sealed");
 }
 
 #[test]
@@ -109,21 +109,21 @@ fn new_keys_are_reported_and_reach_a_colleague_with_the_old_ones() {
     for choice in [["--org", "Orderer"], ["--ca", "ca.org1.example.com"]] {
         project.run(&[&replace[..], &choice].concat()).ok();
     }
-    assert!(project.run(&["check"]).ok().stdout.contains("FK0375"));
+    assert_contains!(project.stdout("check"), "FK0375");
 
     seal(&project).ok();
-    assert!(!project.run(&["check"]).ok().stdout.contains("FK0375"));
+    assert_lacks!(project.stdout("check"), "FK0375");
     pull(&colleague, &project);
     unseal(&colleague, "owner.txt").ok();
     assert!(colleague.tree("") == project.tree(""));
-    colleague.run(&["backup", "list"]).ok();
+    colleague.ok("backup list");
 }
 
 #[test]
 fn a_damaged_file_is_sealed_again() {
     let project = sealed();
     project.write(&sealed_file(&project, &format!("{ORG}/ca/priv_sk")), "junk");
-    assert!(project.run(&["check"]).ok().stdout.contains("FK0375"));
+    assert_contains!(project.stdout("check"), "FK0375");
     seal(&project).ok();
     unseal(&clone(&project), "owner.txt").ok();
 }
@@ -153,7 +153,8 @@ fn unseal_overwrites_nothing() {
 #[test]
 fn a_pull_request_cannot_give_the_key_of_a_ca_to_a_user() {
     let project = sealed();
-    let (ca, user) = (format!("{ORG}/ca/priv_sk"), format!("{ORG}/{USER_KEY}"));
+    let ca = format!("{ORG}/ca/priv_sk");
+    let user = format!("{ORG}/{USER_KEY}");
     let changed = clone(&project);
     let of_ca = sealed_file(&changed, &ca);
     let moved = of_ca.replace("ca/priv_sk", USER_KEY);
@@ -173,7 +174,7 @@ fn a_pull_request_cannot_give_the_key_of_a_ca_to_a_user() {
     );
 
     // Nor through a link, where the keys are.
-    let link = project.path().join(ORG).join("users/Eve");
+    let link = project.join(ORG).join("users/Eve");
     std::os::unix::fs::symlink("../ca", link).unwrap();
     assert!(seal(&project).ok().stderr.contains("sealed 0 keys"));
 }
@@ -182,44 +183,45 @@ fn a_pull_request_cannot_give_the_key_of_a_ca_to_a_user() {
 fn a_pull_request_cannot_add_a_recipient() {
     let project = Project::sample_with_stores();
     project.write("team.pub", &public("owner"));
-    let ran = project.run(&["crypto", "seal", "--to", "team.pub"]).wrong();
-    assert!(ran.stderr.contains("a pull request"), "{}", ran.stderr);
+    let ran = project.fabkube("crypto seal --to team.pub").wrong();
+    assert_contains!(ran.stderr, "a pull request");
 }
 
 #[test]
 fn a_pull_request_cannot_replace_the_key_for_backups() {
-    let (project, forger) = (sealed(), Project::sample());
-    forger.run(&["crypto", "generate"]).ok();
+    let project = sealed();
+    let forger = Project::sample();
+    forger.ok("crypto generate");
     seal(&forger).ok();
     let take = |project: &Project, file: &str| project.write(file, &forger.read(file));
-    let (key, public) = ("crypto-config/backup.key", "crypto-config/backup.pub");
+    let key = "crypto-config/backup.key";
+    let public = "crypto-config/backup.pub";
 
     let changed = clone(&project);
     changed.remove(&sealed_file(&changed, key));
     take(&changed, &sealed_file(&forger, key));
     take(&changed, public);
     assert!(unseal(&changed, "ci.txt").wrong().stderr.contains("FK0377"));
-    assert!(!changed.path().join(key).exists());
+    assert!(!changed.join(key).exists());
 
     // git overwrites ignored files. New keys of an administrator must not confirm the forgery.
     take(&project, key);
     take(&project, public);
     for (path, bytes) in forger.tree("") {
         if path.to_string_lossy().contains("/Admin@") && path.ends_with("priv_sk") {
-            let beside = project.path().join(path).with_file_name("forged");
+            let beside = project.join(path).with_file_name("forged");
             std::fs::write(beside, bytes).unwrap();
         }
     }
-    let replace = ["crypto", "renew", "--new-key", "--org", "Org1"];
-    project.run(&replace).ok();
-    for ran in [project.run(&["backup", "list"]), seal(&project)] {
+    project.ok("crypto renew --new-key --org Org1");
+    for ran in [project.fabkube("backup list"), seal(&project)] {
         assert!(ran.wrong().stderr.contains("FK0377"));
     }
 
     let text = project.read(public);
     let recipient = text.lines().last().unwrap();
     project.run(&["backup", "trust", recipient]).ok();
-    project.run(&["backup", "list"]).ok();
+    project.ok("backup list");
 }
 
 #[test]
@@ -244,7 +246,8 @@ fn scheduled_backups_get_no_identity() {
 #[test]
 #[ignore = "needs age"]
 fn sealed_keys_open_with_age() {
-    let (project, key) = (sealed(), format!("{ORG}/{USER_KEY}"));
+    let project = sealed();
+    let key = format!("{ORG}/{USER_KEY}");
     let output = Command::new("age")
         .args(["-d", "-i", &fixture("ci.txt"), &sealed_file(&project, &key)])
         .current_dir(project.path())

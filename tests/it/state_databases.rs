@@ -1,25 +1,17 @@
 //! How the choice of state database changes the manifests.
 
-use crate::support::Project;
+use crate::support::{Project, unlines};
 use crate::variants::{expect, parsed, with_values};
 
 /// A diff without its removed lines.
 fn without_removals(changes: &str) -> String {
-    changes
-        .lines()
-        .filter(|line| !line.starts_with("- "))
-        .map(|line| format!("{line}\n"))
-        .collect()
+    unlines(changes.lines().filter(|line| !line.starts_with("- ")))
 }
 
 /// One node's objects, as text.
 fn of_node(node: &str, values: &str) -> String {
-    let project = Project::sample_with_stores();
-    project.write("own.yaml", values);
-    let stream = project
-        .run(&["render", "--frozen", "-f", "values.yaml", "-f", "own.yaml"])
-        .ok()
-        .stdout;
+    let project = Project::sample_with_stores().with_values(values);
+    let stream = project.stdout("render --frozen -f own.yaml");
     let of_node = |(name, _): &(String, String)| name.contains(&format!("/{node}"));
     parsed(&stream)
         .into_iter()
@@ -44,10 +36,8 @@ fn a_peer_with_leveldb_has_no_couchdb() {
     let text = of_node("org2-peer1", values)
         .to_lowercase()
         .replace("couchdbconfig:", "");
-    assert!(
-        text.contains("kind: secret") && !text.contains("couchdb"),
-        "{text}"
-    );
+    assert_contains!(text, "kind: secret");
+    assert_lacks!(text, "couchdb");
 }
 
 const EXTERNAL: &str = "
@@ -84,10 +74,8 @@ fn external_couchdb_uses_an_existing_secret() {
         ",
     );
     let text = of_node("org2-peer0", EXTERNAL);
-    assert!(
-        !text.contains("name: org2-peer0-couchdb") && !text.contains("library/couchdb"),
-        "{text}"
-    );
+    assert_lacks!(text, "name: org2-peer0-couchdb");
+    assert_lacks!(text, "library/couchdb");
 }
 
 #[test]
@@ -96,10 +84,8 @@ fn node_can_override_the_state_database() {
         "{peer: {stateDatabase: leveldb}, orgs: {org1.example.com: {nodes: {peer0: \
          {stateDatabase: couchdb}}}}}",
     );
-    assert!(
-        all.contains("org1-peer1") && !all.contains("org1-peer0"),
-        "{all}"
-    );
+    assert_contains!(all, "org1-peer1");
+    assert_lacks!(all, "org1-peer0");
 }
 
 #[test]

@@ -6,6 +6,30 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::OnceLock;
 
+/// Asserts that a text contains a part, and prints the text if it does not.
+macro_rules! assert_contains {
+    ($text:expr, $part:expr $(,)?) => {{
+        let text = &$text;
+        assert!(text.contains($part), "{:?} is not in:\n{text}", $part);
+    }};
+}
+
+/// Asserts that a text does not contain a part, and prints the text if it does.
+macro_rules! assert_lacks {
+    ($text:expr, $part:expr $(,)?) => {{
+        let text = &$text;
+        assert!(!text.contains($part), "{:?} is in:\n{text}", $part);
+    }};
+}
+
+/// Asserts how often a text contains a part, and prints the text if the number differs.
+macro_rules! assert_count {
+    ($text:expr, $part:expr, $count:expr $(,)?) => {{
+        let text = &$text;
+        assert_eq!(text.matches($part).count(), $count, "{text}");
+    }};
+}
+
 /// The package root.
 pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -56,11 +80,32 @@ impl Project {
         project
     }
 
+    /// The sample in `samples/NAME`, without keys.
+    pub fn other_sample(name: &str) -> Self {
+        Self::copy_of(&root().join("samples").join(name))
+    }
+
     /// The sample in `samples/NAME`, with its fixture's keys and blocks.
     pub fn other_sample_with_stores(name: &str) -> Self {
-        let project = Self::copy_of(&root().join("samples").join(name));
+        let project = Self::other_sample(name);
         copy_tree(&root().join("tests/fixtures").join(name), project.path());
         project
+    }
+
+    /// The input files of `tests/fixtures/NAME`, without the output of Fabric's tools.
+    pub fn fixture(name: &str) -> Self {
+        let project = Self::empty();
+        let dir = root().join("tests/fixtures").join(name);
+        for file in ["crypto-config.yaml", "configtx.yaml"] {
+            project.write(file, &read(&dir.join(file)));
+        }
+        project
+    }
+
+    /// Adds `own.yaml`, for commands with `-f own.yaml`.
+    pub fn with_values(self, values: &str) -> Self {
+        self.write("own.yaml", values);
+        self
     }
 
     /// A copy of a folder.
@@ -99,12 +144,34 @@ impl Project {
         read(&self.path().join(name))
     }
 
+    pub fn join(&self, name: impl AsRef<Path>) -> PathBuf {
+        self.path().join(name)
+    }
+
+    pub fn bytes(&self, name: &str) -> Vec<u8> {
+        std::fs::read(self.join(name)).unwrap()
+    }
+
+    pub fn append(&self, name: &str, text: &str) {
+        self.write(name, &(self.read(name) + text));
+    }
+
+    /// Removes the private keys under a folder, as in a clone for reviews.
+    pub fn remove_private_keys(&self, folder: &str) {
+        for path in self.tree(folder).into_keys() {
+            let name = path.to_str().unwrap();
+            if name.ends_with("_sk") || has_extension(name, "key") {
+                self.remove(&format!("{folder}/{name}"));
+            }
+        }
+    }
+
     pub fn remove(&self, name: &str) {
         let path = self.path().join(name);
         if path.is_dir() {
-            std::fs::remove_dir_all(path).unwrap()
+            std::fs::remove_dir_all(path).unwrap();
         } else {
-            std::fs::remove_file(path).unwrap()
+            std::fs::remove_file(path).unwrap();
         }
     }
 
@@ -115,7 +182,42 @@ impl Project {
         self.run(&["backup", "trust", &fixture("owner.pub")]).ok();
     }
 
-    /// Runs fabkube in the folder.
+    /// Runs fabkube with the words of a line as its arguments.
+    pub fn fabkube(&self, line: &str) -> Ran {
+        self.run(&words(line))
+    }
+
+    /// Runs a command of fabkube that must succeed.
+    #[track_caller]
+    pub fn ok(&self, line: &str) -> Ran {
+        self.fabkube(line).ok()
+    }
+
+    /// The product of a command that must succeed.
+    #[track_caller]
+    pub fn stdout(&self, line: &str) -> String {
+        self.ok(line).stdout
+    }
+
+    /// The messages of a command that must succeed.
+    #[track_caller]
+    pub fn stderr(&self, line: &str) -> String {
+        self.ok(line).stderr
+    }
+
+    /// The messages of a command that must refuse its input.
+    #[track_caller]
+    pub fn refusal(&self, line: &str) -> String {
+        self.fabkube(line).wrong().stderr
+    }
+
+    /// Runs another program in the folder. It must succeed.
+    #[track_caller]
+    pub fn execute(&self, command: &mut Command) {
+        stdout_of(command.current_dir(self.path()));
+    }
+
+    /// Runs fabkube with arguments that may contain spaces.
     pub fn run(&self, args: &[&str]) -> Ran {
         self.run_in("", args)
     }
@@ -195,6 +297,34 @@ impl Ran {
         assert_eq!(self.code, 1, "{}{}", self.stdout, self.stderr);
         self
     }
+}
+
+/// Runs a program that must succeed, and returns its output.
+#[track_caller]
+pub fn stdout_of(command: &mut Command) -> String {
+    let output = command
+        .output()
+        .unwrap_or_else(|e| panic!("{command:?}: {e}"));
+    assert!(output.status.success(), "{command:?}: {output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+pub fn words(line: &str) -> Vec<&str> {
+    line.split_whitespace().collect()
+}
+
+/// Ends each line with a line break, and joins them.
+pub fn unlines(lines: impl Iterator<Item = impl AsRef<str>>) -> String {
+    lines.fold(String::new(), |text, line| text + line.as_ref() + "\n")
+}
+
+/// The text without the lines that contain `part`.
+pub fn without_lines(text: &str, part: &str) -> String {
+    unlines(text.lines().filter(|line| !line.contains(part)))
+}
+
+pub fn has_extension(name: &str, extension: &str) -> bool {
+    Path::new(name).extension() == Some(extension.as_ref())
 }
 
 /// Reads a file that must exist.

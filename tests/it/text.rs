@@ -29,12 +29,7 @@ fn env(object: &Value) -> BTreeMap<&str, String> {
 }
 
 fn rendered(project: &Project) -> Cluster {
-    Cluster::read(
-        &project
-            .run(&["render", "--populate", "-f", "own.yaml"])
-            .ok()
-            .stdout,
-    )
+    Cluster::read(&project.stdout("render --populate -f own.yaml"))
 }
 
 #[test]
@@ -45,14 +40,14 @@ fn chaincode_arguments_are_preserved() {
          channels: [{{name: mychannel}}]}}]\n",
         quoted()
     );
-    project.write("network.yaml", &(project.read("network.yaml") + &chaincode));
+    project.append("network.yaml", &chaincode);
     project.write("own.yaml", "{}");
     let cluster = rendered(&project);
     let line = cluster
         .of_kind("Job")
         .find_map(|job| env(job).remove("DEFINITIONS"))
         .unwrap();
-    assert!(!line.contains('\n'), "{line}");
+    assert_lacks!(line, '\n');
     let passed: Value = serde_json::from_str(line.split('|').nth(5).unwrap()).unwrap();
     assert_eq!(passed, json!({"Args": [TEXT]}));
 }
@@ -95,14 +90,14 @@ fn text_that_cannot_be_escaped_is_refused() {
             "own.yaml",
             &format!("couchdb: {{config: {{a: {{{keys}}}}}}}"),
         );
-        let ran = project.run(&["render", "-f", "own.yaml"]).wrong();
-        assert!(ran.stderr.contains("`couchdb.config"), "{}", ran.stderr);
+        let ran = project.fabkube("render -f own.yaml").wrong();
+        assert_contains!(ran.stderr, "`couchdb.config");
     }
     project.replace(
         "network.yaml",
         "  chaincodes:\n",
         "  chaincodes:\n    - {name: a, image: 'a:1', validationPlugin: 'a|b'}\n",
     );
-    let ran = project.run(&["render"]).wrong();
-    assert!(ran.stderr.contains("invalid plugin name"), "{}", ran.stderr);
+    let ran = project.fabkube("render").wrong();
+    assert_contains!(ran.stderr, "invalid plugin name");
 }

@@ -33,7 +33,7 @@ impl Founders {
 
     /// Harbor creates the channel, and Mill imports it.
     fn found(&self) -> Ran {
-        self.harbor.run(&["channel", "genesis", "--found"]).ok();
+        self.harbor.ok("channel genesis --found");
         send(&self.harbor, &self.mill, &[])
     }
 
@@ -45,7 +45,7 @@ impl Founders {
 }
 
 fn send(from: &Project, to: &Project, options: &[&str]) -> Ran {
-    to.write("export.yaml", &from.run(&["export"]).ok().stdout);
+    to.write("export.yaml", &from.stdout("export"));
     to.run(&[&["import", "export.yaml"], options].concat())
 }
 
@@ -64,10 +64,8 @@ fn trust(refusal: &Ran) -> [&str; 2] {
 #[test]
 fn export_and_import_show_the_same_fingerprints() {
     let Founders { mill, quay, .. } = Founders::new();
-    let (exported, imported) = (
-        quay.run(&["export"]).ok().stderr,
-        send(&quay, &mill, &[]).ok().stderr,
-    );
+    let exported = quay.stderr("export");
+    let imported = send(&quay, &mill, &[]).ok().stderr;
     let lines: Vec<_> = exported
         .lines()
         .filter(|line| line.contains("CA `"))
@@ -81,10 +79,8 @@ fn export_and_import_show_the_same_fingerprints() {
 #[test]
 fn another_ca_of_a_known_organization_needs_consent() {
     let Founders { harbor, mill, quay } = Founders::running();
-    let (tls, ca) = (
-        "crypto-config/peerOrganizations/quay.example.com/msp/tlscacerts",
-        harbor.read(HARBOR_CA),
-    );
+    let tls = "crypto-config/peerOrganizations/quay.example.com/msp/tlscacerts";
+    let ca = harbor.read(HARBOR_CA);
     let known = quay.read(&format!("{tls}/tlsca.quay.example.com-cert.pem"));
     // Hidden behind the known one.
     quay.write(&format!("{tls}/more.pem"), &(known + &ca));
@@ -98,7 +94,7 @@ fn another_ca_of_a_known_organization_needs_consent() {
 #[test]
 fn a_block_cannot_make_the_founder_an_administrator() {
     let by_ca = Founders::new();
-    by_ca.harbor.run(&["crypto", "generate"]).ok();
+    by_ca.harbor.ok("crypto generate");
     by_ca.harbor.write(
         &format!("{MILL}/msp/cacerts/more.pem"),
         &by_ca.harbor.read(HARBOR_CA),
@@ -136,37 +132,30 @@ fn a_block_is_compared_with_configtx_before_nodes_join() {
     founders.found().ok();
 
     let Founders { harbor, mill, .. } = founders;
-    mill.run(&["crypto", "generate"]).ok();
-    let refusal = mill.run(&["render"]);
-    assert!(
-        refusal
-            .stderr
-            .contains("policy Admins MAJORITY Admins → ANY Admins")
-    );
+    mill.ok("crypto generate");
+    let refusal = mill.fabkube("render");
+    assert_contains!(refusal.stderr, "policy Admins MAJORITY Admins → ANY Admins");
     send(&harbor, &mill, &trust(&refusal)).ok();
-    mill.run(&["render"]).ok();
+    mill.ok("render");
 }
 
 #[test]
 fn files_can_change_after_the_block_was_compared() {
     let Founders { harbor, mill, .. } = Founders::running();
-    mill.run(&["render"]).ok();
+    mill.ok("render");
     mill.replace("configtx.yaml", "MAJORITY Admins", "ALL Admins");
     send(&harbor, &mill, &[]).ok();
-    mill.run(&["render"]).ok();
+    mill.ok("render");
 }
 
 #[test]
 fn revocation_lists_with_the_same_name_add_up() {
     let Founders { harbor, mill, .. } = Founders::new();
     let lists = format!("{MILL}/msp/crls");
-    mill.write(
-        "values.yaml",
-        &(mill.read("values.yaml") + "orgs: {Mill: {users: {ann: {}}}}"),
-    );
-    mill.run(&["crypto", "generate"]).ok();
+    mill.append("values.yaml", "orgs: {Mill: {users: {ann: {}}}}");
+    mill.ok("crypto generate");
     for user in ["User1@mill.example.com", "ann@mill.example.com"] {
-        mill.run(&["crypto", "revoke", user]).ok();
+        mill.ok(&format!("crypto revoke {user}"));
         let (_, list) = mill
             .tree(&lists)
             .into_iter()
@@ -182,31 +171,16 @@ fn revocation_lists_with_the_same_name_add_up() {
 #[test]
 fn an_old_export_overwrites_nothing() {
     let Founders { harbor, mill, .. } = Founders::running();
-    mill.run(&["crypto", "revoke", "User1@mill.example.com"])
-        .ok();
-    mill.run(&["crypto", "renew", "--new-key", "--org", "MillOrderer"])
-        .ok();
-    mill.run(&[
-        "channel",
-        "genesis",
-        "--found",
-        "--channel",
-        "trade",
-        "-o",
-        "running.block",
-    ])
-    .ok();
+    mill.ok("crypto revoke User1@mill.example.com");
+    mill.ok("crypto renew --new-key --org MillOrderer");
+    mill.ok("channel genesis --found --channel trade -o running.block");
 
-    let running = mill.path().join("running.block");
+    let running = mill.join("running.block");
     let update = harbor
         .run(&["channel", "update", "--from", running.to_str().unwrap()])
         .ok();
     assert_eq!(update.stdout, "");
     send(&mill, &harbor, &[]).ok();
-}
-
-fn bytes(project: &Project, file: &str) -> Vec<u8> {
-    std::fs::read(project.path().join(file)).unwrap()
 }
 
 fn proposal(bytes: &[u8]) -> Signable {
@@ -233,10 +207,8 @@ fn a_proposal_counts_the_valid_signatures_of_administrators() {
         "Organizations: [*Harbor, *Mill, *Quay]",
         "Organizations: [*Harbor, *Mill]",
     );
-    harbor
-        .run(&["channel", "update", "--from", BLOCK, "-o", "update.pb"])
-        .ok();
-    let update = harbor.path().join("update.pb");
+    harbor.ok(&format!("channel update --from {BLOCK} -o update.pb"));
+    let update = harbor.join("update.pb");
     let sign = |project: &Project, file, options: &[&str]| {
         project
             .run(
@@ -247,9 +219,10 @@ fn a_proposal_counts_the_valid_signatures_of_administrators() {
                 .concat(),
             )
             .ok();
-        bytes(project, file)
+        project.bytes(file)
     };
-    let (block, signed) = (bytes(&harbor, BLOCK), sign(&harbor, "admin.pb", &[]));
+    let block = harbor.bytes(BLOCK);
+    let signed = sign(&harbor, "admin.pb", &[]);
 
     let mut first = proposal(&signed);
     let alone = review(&block, &first);
@@ -303,20 +276,19 @@ fn consenter_deviates(project: &Project, block: &[u8], update: &[u8]) -> bool {
 fn only_a_newer_key_of_a_partners_consenter_matches_the_files() {
     let [harbor, mill] =
         ["founders/harbor", "founders/mill"].map(Project::other_sample_with_stores);
-    let run = |command: &str| mill.run(&command.split(' ').collect::<Vec<_>>()).ok();
-    run("crypto renew --new-key --org MillOrderer");
-    run("channel genesis --found --channel trade -o new.block");
-    run(&format!(
+    mill.ok("crypto renew --new-key --org MillOrderer");
+    mill.ok("channel genesis --found --channel trade -o new.block");
+    mill.ok(&format!(
         "channel update --from {BLOCK} --to new.block -o new.pb"
     ));
-    run(&format!(
+    mill.ok(&format!(
         "channel update --from new.block --to {BLOCK} -o undo.pb"
     ));
     let deviates =
-        |block, update| consenter_deviates(&harbor, &bytes(&mill, block), &bytes(&mill, update));
+        |block, update| consenter_deviates(&harbor, &mill.bytes(block), &mill.bytes(update));
 
     assert!(deviates("new.block", "undo.pb") && deviates(BLOCK, "new.pb"));
-    harbor.write("export.yaml", &mill.run(&["export"]).ok().stdout);
+    harbor.write("export.yaml", &mill.stdout("export"));
     harbor.import_trusting("export.yaml").ok();
     assert!(!deviates(BLOCK, "new.pb"));
 }
@@ -324,33 +296,15 @@ fn only_a_newer_key_of_a_partners_consenter_matches_the_files() {
 #[test]
 fn a_proposal_shows_a_removed_revocation() {
     let Founders { mill, .. } = Founders::running();
-    mill.run(&["crypto", "revoke", "User1@mill.example.com"])
-        .ok();
-    mill.run(&[
-        "channel",
-        "genesis",
-        "--found",
-        "--channel",
-        "trade",
-        "-o",
-        "running.block",
-    ])
-    .ok();
-    mill.run(&[
-        "channel",
-        "update",
-        "--from",
-        "running.block",
-        "--to",
-        BLOCK,
-        "-o",
-        "undo.pb",
-    ])
-    .ok();
+    mill.ok("crypto revoke User1@mill.example.com");
+    mill.ok("channel genesis --found --channel trade -o running.block");
+    mill.ok(&format!(
+        "channel update --from running.block --to {BLOCK} -o undo.pb"
+    ));
 
     let review = review(
-        &bytes(&mill, "running.block"),
-        &proposal(&bytes(&mill, "undo.pb")),
+        &mill.bytes("running.block"),
+        &proposal(&mill.bytes("undo.pb")),
     );
     assert!(review.hazards.contains("undoes a revocation of `MillMSP`"));
     assert!(
@@ -373,7 +327,7 @@ fn check_warns_of_network_policies_that_shut_out_a_partner() {
             &format!("{values}networkPolicies: {{enabled: true, clients: [{{{source}}}]}}"),
         );
         assert_eq!(
-            harbor.run(&["check"]).ok().stdout.contains("FK0918"),
+            harbor.stdout("check").contains("FK0918"),
             is_shut_out,
             "{source}"
         );
@@ -383,7 +337,7 @@ fn check_warns_of_network_policies_that_shut_out_a_partner() {
 #[test]
 fn check_warns_if_one_company_can_halt_bft() {
     let project = Project::other_sample_with_stores("bft");
-    assert!(!project.run(&["check"]).ok().stdout.contains("FK0919"));
+    assert_lacks!(project.stdout("check"), "FK0919");
     let files = project.read("crypto-config.yaml");
     let (before, after) = files.split_once("  - Name: West").unwrap();
     let next = after
@@ -394,11 +348,9 @@ fn check_warns_if_one_company_can_halt_bft() {
         "crypto-config.yaml",
         &format!("{before}{}", &after[next + 1..]),
     );
-    assert!(
-        project
-            .run(&["check"])
-            .stdout
-            .contains("your company can halt `mychannel` alone")
+    assert_contains!(
+        project.fabkube("check").stdout,
+        "your company can halt `mychannel` alone"
     );
 }
 
@@ -406,19 +358,16 @@ fn check_warns_if_one_company_can_halt_bft() {
 fn a_partner_cannot_claim_a_consenter_to_keep_its_old_key() {
     let Founders { harbor, mill, .. } = Founders::new();
     let tls = "crypto-config/ordererOrganizations/orderers.mill.example.com/msp/tlscacerts";
-    harbor.run(&["crypto", "generate"]).ok();
+    harbor.ok("crypto generate");
     harbor.write(
         &format!("{}/mill.pem", tls.replace("mill", "harbor")),
         &mill.read(&format!("{tls}/tlsca.orderers.mill.example.com-cert.pem")),
     );
-    harbor.run(&["channel", "genesis", "--found"]).ok();
+    harbor.ok("channel genesis --found");
     send(&harbor, &mill, &[]).ok();
 
-    mill.run(&["crypto", "renew", "--new-key", "--org", "MillOrderer"])
-        .ok();
-    let update = mill
-        .run(&["channel", "update", "--from", BLOCK, "-o", "update.pb"])
-        .ok();
+    mill.ok("crypto renew --new-key --org MillOrderer");
+    let update = mill.ok(&format!("channel update --from {BLOCK} -o update.pb"));
     assert!(
         update
             .stderr
@@ -448,7 +397,7 @@ fn found_without(company: &str) -> (Project, Ran) {
 
 #[test]
 fn a_block_cannot_leave_out_another_founder() {
-    let refusal = found_without("Quay").0.run(&["render"]);
+    let refusal = found_without("Quay").0.fabkube("render");
     trust(&refusal);
     for line in [
         "- /Channel/Application/QuayMSP",
@@ -462,5 +411,5 @@ fn a_block_cannot_leave_out_another_founder() {
 fn a_block_without_us_is_accepted_with_a_warning() {
     let (mill, import) = found_without("Mill");
     assert!(import.stderr.contains("warning[FK0932]"), "{import:?}");
-    mill.run(&["render"]).ok();
+    mill.ok("render");
 }

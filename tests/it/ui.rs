@@ -186,8 +186,10 @@ async fn get(server: &Server, path: &str) -> String {
 
 #[tokio::test]
 async fn every_transaction_and_page_renders_without_the_markup_of_others() {
-    let (cache, network) = (tempfile::tempdir().unwrap(), Invented(vec![2, 2]));
-    let (site, server) = (network.site(cache.path()), Server::bind(0).await.unwrap());
+    let cache = tempfile::tempdir().unwrap();
+    let network = Invented(vec![2, 2]);
+    let site = network.site(cache.path());
+    let server = Server::bind(0).await.unwrap();
     let mut paths = [
         "/",
         "/changes",
@@ -229,7 +231,8 @@ async fn every_transaction_and_page_renders_without_the_markup_of_others() {
 #[tokio::test]
 #[ignore = "needs chromium, node, and FABKUBE_NODE_MODULES"]
 async fn with_chromium_the_pages_work() {
-    let (small, large) = (Invented(vec![2, 2]), Invented(vec![10; 10]));
+    let small = Invented(vec![2, 2]);
+    let large = Invented(vec![10; 10]);
     let cache = tempfile::tempdir().unwrap();
     let sites = [&small, &large].map(|network| network.site(cache.path()));
     let servers = [

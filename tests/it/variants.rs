@@ -2,7 +2,7 @@
 //! files.
 
 use crate::schemas;
-use crate::support::Project;
+use crate::support::{Project, unlines, without_lines};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::sync::OnceLock;
@@ -25,6 +25,20 @@ pub fn parsed(stream: &str) -> Objects {
         .split("\n---\n")
         .filter(|text| !text.is_empty())
         .map(|text| (name(text), format!("{text}\n")))
+        .collect()
+}
+
+/// The text of the object `Kind/name`.
+pub fn find<'a>(objects: &'a Objects, name: &str) -> &'a str {
+    let found = objects.iter().find(|(known, _)| known == name);
+    &found.unwrap_or_else(|| panic!("no {name}")).1
+}
+
+/// The objects without the lines that contain `part`.
+pub fn objects_without(objects: &Objects, part: &str) -> Objects {
+    objects
+        .iter()
+        .map(|(name, text)| (name.clone(), without_lines(text, part)))
         .collect()
 }
 
@@ -77,40 +91,28 @@ fn difference(old: &str, new: &str) -> String {
     let lines = diff
         .iter_all_changes()
         .filter(|change| change.tag() != similar::ChangeTag::Equal);
-    lines
-        .map(|change| format!("{} {}\n", change.tag(), change.value().trim()))
-        .collect()
+    unlines(lines.map(|change| format!("{} {}", change.tag(), change.value().trim())))
 }
 
 /// The changes that these values cause in the sample. Also checks every object against its schema.
 pub fn with_values(values: &str) -> String {
-    let project = Project::sample_with_stores();
-    project.write("own.yaml", values);
-    let objects = render(&project, &["-f", "values.yaml", "-f", "own.yaml"]);
+    let project = Project::sample_with_stores().with_values(values);
+    let objects = render(&project, &["-f", "own.yaml"]);
     for (name, text) in &objects {
         schemas::check(&serde_yaml::from_str(text).unwrap())
             .unwrap_or_else(|reason| panic!("{name}: {reason}"));
     }
     // Only the fact that a checksum changed matters, not its value.
-    let known = |line: &str| {
-        line.split_once(": \"")
-            .filter(|(key, _)| key.contains("checksum/"))
-            .map_or(line, |(key, _)| key)
-            .to_owned()
-    };
-    changes(sample(), &objects)
-        .lines()
-        .map(|line| known(line) + "\n")
-        .collect()
+    let changes = changes(sample(), &objects);
+    unlines(changes.lines().map(|line| match line.split_once(": \"") {
+        Some((key, _)) if key.contains("checksum/") => key,
+        _ => line,
+    }))
 }
 
 #[track_caller]
 pub fn expect(actual: &str, expected: &str) {
-    let expected: String = expected
-        .trim()
-        .lines()
-        .map(|line| format!("{}\n", line.trim()))
-        .collect();
+    let expected = unlines(expected.trim().lines().map(str::trim));
     assert!(expected == actual, "expected\n{expected}\nactual\n{actual}");
 }
 

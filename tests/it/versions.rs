@@ -1,34 +1,25 @@
 //! How the Fabric version, the chaincode runtime and disabling TLS change the manifests.
 
-use crate::support::{Project, root};
-use crate::variants::{Objects, changes, expect, parsed, render};
+use crate::support::Project;
+use crate::variants::{Objects, changes, expect, objects_without, parsed, render};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 
 /// Renders another sample with its fixture's keys and blocks, without Secrets.
 fn of_sample(name: &str, values: &str) -> Objects {
-    let project = Project::other_sample_with_stores(name);
-    project.write("own.yaml", values);
-    render(&project, &["-f", "values.yaml", "-f", "own.yaml"])
+    let project = Project::other_sample_with_stores(name).with_values(values);
+    render(&project, &["-f", "own.yaml"])
 }
 
 /// Drops the checksums, which are derived from the rest.
-fn plain(objects: Objects) -> Objects {
-    let lines = |text: String| {
-        text.lines()
-            .filter(|line| !line.contains(" checksum/"))
-            .map(|line| format!("{line}\n"))
-            .collect()
-    };
-    objects
-        .into_iter()
-        .map(|(name, text)| (name, lines(text)))
-        .collect()
+fn plain(objects: &Objects) -> Objects {
+    objects_without(objects, " checksum/")
 }
 
 /// The changes that these values cause in a sample.
 fn change(name: &str, values: &str) -> String {
     changes(
-        &plain(of_sample(name, "{}")),
-        &plain(of_sample(name, values)),
+        &plain(&of_sample(name, "{}")),
+        &plain(&of_sample(name, values)),
     )
 }
 
@@ -133,12 +124,10 @@ fn runtime_none_only_removes_docker_from_peers() {
 #[test]
 fn newer_fabric_bootstraps_from_the_same_genesis_block() {
     let project = Project::other_sample_with_stores("solo");
-    let (old, new) = (
-        render(&project, &["-s", "orderer/*"]),
-        render(&project, &["-s", "orderer/*", "--fabric-version", "2.5"]),
-    );
+    let old = render(&project, &["-s", "orderer/*"]);
+    let new = render(&project, &["-s", "orderer/*", "--fabric-version", "2.5"]);
     expect(
-        &changes(&plain(old), &plain(new)),
+        &changes(&plain(&old), &plain(&new)),
         r#"
         Service/orderer-orderer
         + - name: admin
@@ -201,16 +190,13 @@ fn dind_makes_only_peer_namespaces_privileged() {
         "network:\n",
         "chaincode: {runtime: dind}\nnamespaces: {mode: per-org}\nnetwork:\n",
     );
-    project.run(&["crypto", "renew", "--missing-sans"]).ok();
-    let shown = project.run(&["show"]).ok().stdout;
-    assert!(
-        shown.contains("namespace orderer for orderer (Pod Security restricted"),
-        "{shown}"
+    project.ok("crypto renew --missing-sans");
+    let shown = project.stdout("show");
+    assert_contains!(
+        shown,
+        "namespace orderer for orderer (Pod Security restricted"
     );
-    assert!(
-        shown.contains("namespace org1 for org1 (Pod Security privileged)"),
-        "{shown}"
-    );
+    assert_contains!(shown, "namespace org1 for org1 (Pod Security privileged)");
 }
 
 #[test]
@@ -221,27 +207,12 @@ fn consenters_get_a_separate_port_without_tls() {
             "network.yaml",
             &format!("{network}{}", project.read("network.yaml")),
         );
-        let stream = project
-            .run(&[
-                "render",
-                "--secrets",
-                "omit",
-                "-s",
-                "orderer/*",
-                "-s",
-                "peer/*",
-            ])
-            .ok()
-            .stdout;
-        let block =
-            std::fs::read(project.path().join("channel-artifacts/mychannel.block")).unwrap();
-        let hosts: Vec<String> = crate::block::addresses(&block)
-            .into_iter()
-            .map(|dialled| dialled.address)
-            .collect();
-        (plain(parsed(&stream)), hosts)
+        let stream = project.stdout("render --secrets omit -s orderer/* -s peer/*");
+        let hosts = crate::block::addresses_in(&project, "channel-artifacts/mychannel.block");
+        (plain(&parsed(&stream)), hosts)
     };
-    let ((with, _), (without, hosts)) = (rendered(""), rendered("tlsEnabled: false\n"));
+    let (with, _) = rendered("");
+    let (without, hosts) = rendered("tlsEnabled: false\n");
     expect(
         &changes(&with, &without),
         r#"
@@ -295,13 +266,13 @@ fn consenters_get_a_separate_port_without_tls() {
 
 #[test]
 fn genesis_block_is_only_in_orderer_namespaces() {
-    let project = Project::copy_of(&root().join("samples/solo"));
+    let project = Project::other_sample("solo");
     project.replace(
         "values.yaml",
         "network:\n",
         "namespaces: {mode: per-org, of: {Orderer: ord}}\nnetwork:\n",
     );
-    let stream = project.run(&["render", "--secrets", "redact"]).ok().stdout;
+    let stream = project.stdout("render --secrets redact");
     let secrets: Vec<&str> = stream
         .split("---\n")
         .filter(|text| text.contains("genesis.block:"))
@@ -309,15 +280,9 @@ fn genesis_block_is_only_in_orderer_namespaces() {
     let [secret] = secrets.as_slice() else {
         panic!("{} Secrets", secrets.len())
     };
-    assert!(
-        secret.contains("name: solo-genesis\n") && secret.contains("namespace: ord\n"),
-        "{secret}"
-    );
+    assert_contains!(secret, "name: solo-genesis\n");
+    assert_contains!(secret, "namespace: ord\n");
     // Blocks are public, so they are not redacted.
-    let block = std::fs::read(project.path().join("channel-artifacts/genesis.block")).unwrap();
-    use base64::Engine as _;
-    assert!(
-        secret.contains(&base64::prelude::BASE64_STANDARD.encode(block)),
-        "{secret}"
-    );
+    let block = project.bytes("channel-artifacts/genesis.block");
+    assert_contains!(secret, &BASE64_STANDARD.encode(&block));
 }

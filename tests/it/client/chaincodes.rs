@@ -4,7 +4,7 @@ use super::{ADMINS, CHANNEL, PEERS, Scenario, USERS, store};
 use fabric_client::{Invocation, Position, Transaction};
 use fabric_proto::Instantiation;
 use fabric_proto::msp::{MspPrincipal, MspRole};
-use fabric_proto::peer::{ChaincodeId, ChaincodeSpec};
+use fabric_proto::peer::{ChaincodeId, ChaincodeInput, ChaincodeSpec};
 use fabric_proto::policies::{NOutOf, SignaturePolicy, SignaturePolicyEnvelope};
 use fabric_proto::rpc::lifecycle::{
     ChaincodeSource, CollectionConfig, CollectionConfigPackage, CollectionPolicyConfig, Definition,
@@ -17,7 +17,8 @@ const SECRET: &[u8] = b"not for the ledger";
 
 impl Scenario<'_> {
     pub(super) async fn legacy_lifecycle(&self) {
-        let (peer, user) = (self.admin(0), self.peer(PEERS[0], USERS[0]));
+        let peer = self.admin(0);
+        let user = self.peer(PEERS[0], USERS[0]);
         self.check(peer.installed().await, "Err(Unsupported");
         self.check(peer.committed(CHANNEL, "store").await, "Err(Unsupported");
         self.check(peer.pending_snapshots(CHANNEL).await, "Err(Unsupported");
@@ -34,7 +35,7 @@ impl Scenario<'_> {
                     version: version.into(),
                     path: String::new(),
                 }),
-                input: Some(Default::default()),
+                input: Some(ChaincodeInput::default()),
                 timeout: 0,
             },
             ..Instantiation::default()
@@ -75,7 +76,8 @@ impl Scenario<'_> {
     }
 
     pub(super) async fn lifecycle(&self) {
-        let (peer, user) = (self.admin(0), self.peer(PEERS[0], USERS[0]));
+        let peer = self.admin(0);
+        let user = self.peer(PEERS[0], USERS[0]);
         let legacy = if self.version.starts_with("2.") {
             "Ok([])"
         } else {
@@ -257,7 +259,8 @@ impl Scenario<'_> {
     }
 
     pub(super) async fn no_gateway(&self) {
-        let (peer, call) = (self.peer(PEERS[0], USERS[0]), store("get a"));
+        let peer = self.peer(PEERS[0], USERS[0]);
+        let call = store("get a");
         let proposal = call.sign(&*self.signer(USERS[0])).unwrap();
         self.check(peer.evaluate(&proposal).await, "Err(Unsupported");
         self.check(peer.prepare(&proposal).await, "Err(Unsupported");

@@ -70,7 +70,8 @@ impl Scenario<'_> {
     }
 
     pub(super) async fn read_blocks(&self) {
-        let (peer, orderer) = (self.admin(0), self.orderer(USERS[0]));
+        let peer = self.admin(0);
+        let orderer = self.orderer(USERS[0]);
         for channel in [CHANNEL, "other"] {
             for blocks in [peer.blocks(channel), orderer.blocks(channel)] {
                 self.check(blocks.get(Position::Number(9)).await, "Err(NotFound");
@@ -106,7 +107,8 @@ impl Scenario<'_> {
     }
 
     pub(super) async fn snapshots(&self) {
-        let (peer, user) = (self.admin(0), self.peer(PEERS[0], USERS[0]));
+        let peer = self.admin(0);
+        let user = self.peer(PEERS[0], USERS[0]);
         self.check(user.request_snapshot(CHANNEL, 99).await, "Err(Denied");
         self.check(peer.request_snapshot("other", 99).await, "Err(NotFound");
         self.check(peer.request_snapshot(CHANNEL, 1).await, "Err(Refused");

@@ -80,10 +80,13 @@ async fn refused_and_closed_connections_fail_immediately() {
 
 #[tokio::test]
 async fn client_reconnects_only_after_a_failure() {
-    let (tape, dials) = (Tape::default(), Arc::new(AtomicUsize::new(0)));
-    let (node, counter) = (tape.endpoint(None).dialer, dials.clone());
+    let tape = Tape::default();
+    let dials = Arc::new(AtomicUsize::new(0));
+    let node = tape.endpoint(None).dialer;
+    let counter = dials.clone();
     let peer = peer(served_by(move |mut stream| {
-        let (node, dial) = (node.clone(), counter.fetch_add(1, Relaxed));
+        let node = node.clone();
+        let dial = counter.fetch_add(1, Relaxed);
         async move {
             match dial {
                 0 => drop(stream.read_exact(&mut [0; 150]).await),

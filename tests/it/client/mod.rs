@@ -108,7 +108,8 @@ impl<'a> Scenario<'a> {
     /// Compares the start of a value's `Debug` text.
     #[track_caller]
     fn check(&self, actual: impl Debug, start: &str) {
-        let (actual, at) = (format!("{actual:?}"), std::panic::Location::caller());
+        let actual = format!("{actual:?}");
+        let at = std::panic::Location::caller();
         let line = format!("{} {at}: expected {start}, got {actual:.500}", self.version);
 
         if !actual.starts_with(start) {
@@ -118,7 +119,8 @@ impl<'a> Scenario<'a> {
 
     /// Repeats a call until `check` would pass. Only the last attempt is recorded.
     async fn until<T: Debug>(&self, call: impl AsyncFn() -> Result<T>, start: &str) -> T {
-        let (begun, recorded) = (Instant::now(), self.tape.0.lock().unwrap().len());
+        let begun = Instant::now();
+        let recorded = self.tape.0.lock().unwrap().len();
         loop {
             let actual = call().await;
             if format!("{actual:?}").starts_with(start) {

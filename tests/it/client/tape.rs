@@ -48,7 +48,8 @@ impl Tape {
         GzDecoder::new(File::open(path(version)).unwrap())
             .read_to_end(&mut bytes)
             .unwrap();
-        let (tape, mut rest) = (Self::default(), &*bytes);
+        let tape = Self::default();
+        let mut rest = &*bytes;
         while !rest.is_empty() {
             let exchange = Exchange::decode_length_delimited(&mut rest).unwrap();
             tape.0.lock().unwrap().push_back(Arc::new(exchange.into()));
@@ -107,7 +108,7 @@ where
     }
     Endpoint {
         dialer: Arc::new(InMemory(Box::new(move |stream| {
-            drop(tokio::spawn(serve(stream)))
+            drop(tokio::spawn(serve(stream)));
         }))),
         host: "node".into(),
         tls: None,

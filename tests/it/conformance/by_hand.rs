@@ -4,7 +4,7 @@
 use super::net;
 use super::process::{Access, FABRIC_PATIENCE, Invocation, Processes, Sandbox};
 use super::programs::{programs, version};
-use crate::support::Project;
+use crate::support::{Project, unlines};
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -93,13 +93,10 @@ impl ByHand {
             .iter()
             .map(|host| ((*host).to_owned(), net::loopback()))
             .collect();
-        let lines: String = addresses
-            .iter()
-            .map(|(host, ip)| format!("{ip} {host}\n"))
-            .collect();
+        let lines = unlines(addresses.iter().map(|(host, ip)| format!("{ip} {host}")));
         let sandbox = Sandbox::new(
-            bin,
-            folder.path().join("etc"),
+            &bin,
+            &folder.path().join("etc"),
             &format!("127.0.0.1 localhost\n{lines}"),
         );
         Self {
@@ -125,7 +122,7 @@ impl ByHand {
             ["server.key", "server.crt", "ca.crt"].map(|name| path(node.join("tls").join(name)));
         let (method, block) = match start {
             Start::Empty => ("none", String::new()),
-            Start::From(block) => ("file", path(self.project.path().join(block))),
+            Start::From(block) => ("file", path(self.project.join(block))),
         };
         let env = BTreeMap::from(
             [
@@ -191,7 +188,7 @@ impl ByHand {
 
     /// Joins an orderer to a channel with a block file from the project.
     pub fn join(&self, orderer: Orderer, channel: &str, block: &str) {
-        let block = self.project.path().join(block);
+        let block = self.project.join(block);
         let at = (self.addresses[orderer.host], ADMIN_PORT);
         self.processes
             .wait(&format!("{} to listen", orderer.host), || {
@@ -230,7 +227,7 @@ impl ByHand {
     /// Runs `peer channel` against an orderer as an org's administrator, retrying while there is no
     /// leader.
     pub fn peer_channel(&self, org: Org, orderer: Orderer, args: &[&str]) -> String {
-        let msp = self.project.path().join(org.admin());
+        let msp = self.project.join(org.admin());
         let env = BTreeMap::from(
             [
                 ("FABRIC_CFG_PATH", self.config.to_str().unwrap()),
@@ -276,12 +273,10 @@ impl ByHand {
                     orderer,
                     &["fetch", "config", written.to_str().unwrap(), "-c", channel],
                 );
-                std::fs::copy(&written, self.project.path().join(file)).unwrap();
+                std::fs::copy(&written, self.project.join(file)).unwrap();
                 let summary = self
                     .project
-                    .run(&["channel", "inspect", "--summary", file])
-                    .ok()
-                    .stdout;
+                    .stdout(&format!("channel inspect --summary {file}"));
                 let first = summary.lines().next().unwrap_or_default();
                 first
                     .contains(&format!("block {number} "))
@@ -309,7 +304,6 @@ impl ByHand {
 
     fn node(&self, Orderer { host, org }: Orderer) -> PathBuf {
         self.project
-            .path()
             .join("crypto-config")
             .join(org.folder)
             .join("orderers")

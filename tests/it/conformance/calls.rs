@@ -85,7 +85,7 @@ fn project(version: &str, security: Security) -> Project {
     if is_legacy {
         let chaincode = "  chaincodes: [{name: store, version: v1, language: golang, path: \
                          store, channels: [{name: mychannel}]}]\n";
-        project.write("network.yaml", &(project.read("network.yaml") + chaincode));
+        project.append("network.yaml", chaincode);
         project.write("store/main.go", "package main\n");
         project.write("values.yaml", &values);
         project.replace(
@@ -118,9 +118,7 @@ fn project(version: &str, security: Security) -> Project {
 /// Replaces an Org1 user's signing and TLS keys with keys of another type.
 fn replace_keys(project: &Project, user: &str, kind: Key<'_>) {
     let certificate = format!("msp/signcerts/{user}.example.com-cert.pem");
-    let folder = project
-        .path()
-        .join(format!("{ORG1}/users/{user}.example.com"));
+    let folder = project.join(format!("{ORG1}/users/{user}.example.com"));
     for (ca, certificate, key) in [
         ("ca", &*certificate, "msp/keystore/priv_sk"),
         ("tlsca", "tls/client.crt", "tls/client.key"),
@@ -140,23 +138,22 @@ fn replace_keys(project: &Project, user: &str, kind: Key<'_>) {
 impl Network {
     fn start(version: &str, security: Security) -> Self {
         let project = project(version, security);
-        let (mut cluster, chaincode) = lifecycle::lay_out(&project, programs(), Peers::All);
-        let fabkube = |line: &str| project.run(&line.split(' ').collect::<Vec<_>>()).ok();
+        let (mut cluster, chaincode) = lifecycle::lay_out(&project, &programs(), Peers::All);
         if version.starts_with("1.") {
-            fabkube("channel tx");
-            fabkube(&format!(
+            project.ok("channel tx");
+            project.ok(&format!(
                 "channel sign channel-artifacts/{CHANNEL}.tx --envelope -o signed.tx --msp-id \
                  Org1MSP --msp-dir {ORG1}/users/Admin@org1.example.com/msp"
             ));
-            fabkube("chaincode package store --org Org1 -o v1");
+            project.ok("chaincode package store --org Org1 -o v1");
             project.replace("network.yaml", "v1", "v2");
-            fabkube("chaincode package store --org Org1 -o v2");
+            project.ok("chaincode package store --org Org1 -o v2");
             for peer in cluster.nodes("peer") {
                 docker::serve(&cluster.sandbox, peer, &chaincode);
             }
         } else {
-            fabkube("chaincode package store --org Org1 -o Org1");
-            fabkube("chaincode package store --org Org2 -o Org2");
+            project.ok("chaincode package store --org Org1 -o Org1");
+            project.ok("chaincode package store --org Org2 -o Org2");
             lifecycle::serve(&mut cluster, &chaincode, &ccaas_builder(&programs()));
         }
 
@@ -164,7 +161,8 @@ impl Network {
         replace_keys(&project, USERS[2], ED25519);
         let files = fabkube_model::project::Project::in_dir(project.path());
         let (_, wallets) =
-            fabkube_generate::pipeline::wallets(&files, &mut Default::default()).unwrap();
+            fabkube_generate::pipeline::wallets(&files, &mut fabkube_model::diag::Problems::new())
+                .unwrap();
 
         for pod in &mut cluster.pods {
             let own_ca = pod
@@ -260,7 +258,7 @@ impl Nodes for Network {
     }
 
     fn file(&self, name: &str) -> Vec<u8> {
-        std::fs::read(self.project.path().join(name)).unwrap()
+        std::fs::read(self.project.join(name)).unwrap()
     }
 
     fn snapshot(&self, node: &str, block: u64) -> String {
@@ -274,7 +272,7 @@ impl Nodes for Network {
 }
 
 /// Enables the `V3_0` channel capability.
-fn raise_to_3(project: &Project) {
+pub fn raise_to_3(project: &Project) {
     let text = project.read("configtx.yaml");
     let (others, channel) = text.split_once("\nChannel: ").unwrap();
     let channel = channel.replacen("V2_0: true", "V3_0: true", 1);

@@ -5,7 +5,7 @@
 use super::cluster::Peers;
 use super::lifecycle;
 use super::network::{leave_couchdb_out, no_secret_is_logged};
-use super::programs::{ccaas_builder, programs_from, say};
+use super::programs::{ccaas_builder, passed, programs_from};
 use std::time::Instant;
 
 #[test]
@@ -37,14 +37,11 @@ fn answers(case: &str, values: &str) {
     let builder = ccaas_builder(&bin);
     let begun = Instant::now();
     let project = lifecycle::project(values);
-    let (mut cluster, server) = lifecycle::lay_out(&project, bin, Peers::OneOfEach);
+    let (mut cluster, server) = lifecycle::lay_out(&project, &bin, Peers::OneOfEach);
     leave_couchdb_out(&mut cluster, case);
     lifecycle::serve(&mut cluster, &server, &builder);
     cluster.start("chaincode");
     lifecycle::answers(&cluster, &project);
     no_secret_is_logged(&cluster);
-    say(&format!(
-        "conformance: {case}: passed in {:.0?}",
-        begun.elapsed()
-    ));
+    passed(case, begun);
 }

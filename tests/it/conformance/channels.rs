@@ -2,8 +2,8 @@
 //! `channel genesis`, `channel tx` and `channel update`.
 
 use super::by_hand::{ByHand, Orderer, Org, Start, fabric};
-use super::programs::{programs_from, programs_of, programs_with_system_channel, say};
-use crate::support::{Project, read, root};
+use super::programs::{passed, programs_from, programs_of, programs_with_system_channel};
+use crate::support::Project;
 use fabkube_model::network::FabricVersion;
 use std::time::Instant;
 
@@ -51,17 +51,30 @@ const ORDERERS: [Orderer; 3] = [
     },
 ];
 
+const BFT_ORDERERS: [Orderer; 4] = [
+    Orderer {
+        host: "orderer.alpha.example.org",
+        org: ALPHA,
+    },
+    Orderer {
+        host: "orderer.beta.example.org",
+        org: BETA,
+    },
+    Orderer {
+        host: "orderer.gamma.example.org",
+        org: GAMMA,
+    },
+    Orderer {
+        host: "orderer.delta.example.org",
+        org: DELTA,
+    },
+];
+
 /// A fixture's project files, with freshly generated keys.
 fn project(fixture: &str, change: impl Fn(&Project)) -> Project {
-    let project = Project::empty();
-    for name in ["crypto-config.yaml", "configtx.yaml"] {
-        project.write(
-            name,
-            &read(&root().join("tests/fixtures").join(fixture).join(name)),
-        );
-    }
+    let project = Project::fixture(fixture);
     change(&project);
-    project.run(&["crypto", "generate"]).ok();
+    project.ok("crypto generate");
     project
 }
 
@@ -97,7 +110,7 @@ fn update(
         ];
         network.project.run(&[&sign, envelope].concat()).ok();
     }
-    let path = network.project.path().join(&file);
+    let path = network.project.join(&file);
     network.peer_channel(
         signers[0],
         orderer,
@@ -115,24 +128,7 @@ fn fabric_3_orders_with_bft() {
     let version = fabric();
     let begun = Instant::now();
     let project = project("bft-four-orgs", |_| {});
-    let orderers = [
-        Orderer {
-            host: "orderer.alpha.example.org",
-            org: ALPHA,
-        },
-        Orderer {
-            host: "orderer.beta.example.org",
-            org: BETA,
-        },
-        Orderer {
-            host: "orderer.gamma.example.org",
-            org: GAMMA,
-        },
-        Orderer {
-            host: "orderer.delta.example.org",
-            org: DELTA,
-        },
-    ];
+    let orderers = BFT_ORDERERS;
     let fifth = Orderer {
         host: "orderer2.alpha.example.org",
         org: ALPHA,
@@ -142,18 +138,7 @@ fn fabric_3_orders_with_bft() {
         .chain([&fifth])
         .map(|orderer| orderer.host)
         .collect();
-    let genesis = [
-        "channel",
-        "genesis",
-        "--as-written",
-        "--profile",
-        "trade",
-        "--channel",
-        "trade",
-        "-o",
-        "0.block",
-    ];
-    project.run(&genesis).ok();
+    project.ok("channel genesis --as-written --profile trade --channel trade -o 0.block");
     let network = ByHand::new(project, &hosts);
     for orderer in orderers {
         network.start(orderer, Start::Empty);
@@ -175,9 +160,9 @@ fn fabric_3_orders_with_bft() {
         orderers[0],
         "trade",
     );
-    assert!(
-        said.contains("  /Channel/Orderer BatchSize MaxMessageCount 10 → 20\n"),
-        "{said}"
+    assert_contains!(
+        said,
+        "  /Channel/Orderer BatchSize MaxMessageCount 10 → 20\n"
     );
     for orderer in orderers {
         network.has(orderer, "trade", 2);
@@ -185,35 +170,7 @@ fn fabric_3_orders_with_bft() {
 
     // Add a consenter after renewing all certificates with the same keys. The channel keeps the old
     // certificates.
-    network.project.replace(
-        "crypto-config.yaml",
-        "Domain: alpha.example.org\n    EnableNodeOUs: true\n    Specs:\n",
-        "Domain: alpha.example.org\n    EnableNodeOUs: true\n    Specs:\n      \
-         - Hostname: orderer2\n",
-    );
-    network
-        .project
-        .run(&["crypto", "renew", "--expiring", "20y"])
-        .ok();
-    let text = network.project.read("configtx.yaml");
-    let (from, to) = (
-        text.find("    - ID: 1\n").unwrap(),
-        text.find("    - ID: 2\n").unwrap(),
-    );
-    let consenter = text[from..to]
-        .replace("ID: 1", "ID: 5")
-        .replace("orderer.alpha", "orderer2.alpha");
-    network.project.replace(
-        "configtx.yaml",
-        "    - ID: 1\n",
-        &format!("{consenter}    - ID: 1\n"),
-    );
-    let endpoint = "      - orderer.alpha.example.org:7050\n";
-    network.project.replace(
-        "configtx.yaml",
-        endpoint,
-        &format!("{endpoint}      - orderer2.alpha.example.org:7050\n"),
-    );
+    add_fifth_consenter(&network.project);
     network.fetch((ALPHA, orderers[1]), "trade", ("1.block", 1));
     let said = update(
         &network,
@@ -261,10 +218,23 @@ fn fabric_3_orders_with_bft() {
     for &orderer in &all {
         network.has(orderer, "trade", 4);
     }
-    say(&format!(
-        "conformance: BFT on {version}: passed in {:.0?}",
-        begun.elapsed()
-    ));
+    passed(&format!("BFT on {version}"), begun);
+}
+
+fn add_fifth_consenter(project: &Project) {
+    let specs = "Domain: alpha.example.org\n    EnableNodeOUs: true\n    Specs:\n";
+    let more = format!("{specs}      - Hostname: orderer2\n");
+    project.replace("crypto-config.yaml", specs, &more);
+    project.ok("crypto renew --expiring 20y");
+
+    let first = "    - ID: 1\n";
+    let consenter = super::updates::section(&project.read("configtx.yaml"), first, "    - ID: 2\n")
+        .replace("ID: 1", "ID: 5")
+        .replace("orderer.alpha", "orderer2.alpha");
+    project.replace("configtx.yaml", first, &(consenter + first));
+    let endpoint = "      - orderer.alpha.example.org:7050\n";
+    let both = format!("{endpoint}      - orderer2.alpha.example.org:7050\n");
+    project.replace("configtx.yaml", endpoint, &both);
 }
 
 #[test]
@@ -280,19 +250,9 @@ fn fabric_2_3_and_later_order_with_raft() {
         without_newer_capabilities(project, &version);
     });
     let profile = "TwoOrgsApplicationGenesis";
-    project
-        .run(&[
-            "channel",
-            "genesis",
-            "--as-written",
-            "--profile",
-            profile,
-            "--channel",
-            "common",
-            "-o",
-            "0.block",
-        ])
-        .ok();
+    project.ok(&format!(
+        "channel genesis --as-written --profile {profile} --channel common -o 0.block"
+    ));
     let network = ByHand::new(project, &ORDERERS.map(|orderer| orderer.host));
     for orderer in ORDERERS {
         network.start(orderer, Start::Empty);
@@ -313,10 +273,7 @@ fn fabric_2_3_and_later_order_with_raft() {
     for orderer in ORDERERS {
         network.has(orderer, "common", 2);
     }
-    say(&format!(
-        "conformance: Raft on {version}: passed in {:.0?}",
-        begun.elapsed()
-    ));
+    passed(&format!("Raft on {version}"), begun);
 }
 
 /// Enables Fabric 3 capabilities and removes the channel-wide addresses, which they do not allow.
@@ -327,10 +284,8 @@ fn for_fabric_3(project: &Project) {
         "&ChannelCapabilities\n    V3_0",
     );
     let text = project.read("configtx.yaml");
-    let (from, to) = (
-        text.find("  Addresses:\n").unwrap(),
-        text.find("  BatchTimeout:").unwrap(),
-    );
+    let from = text.find("  Addresses:\n").unwrap();
+    let to = text.find("  BatchTimeout:").unwrap();
     project.write(
         "configtx.yaml",
         &format!("{}{}", &text[..from], &text[to..]),
@@ -374,16 +329,7 @@ fn with_system_channel(version: &str, orderer_type: &str) -> Project {
         project.replace("configtx.yaml", "OrdererType: etcdraft", orderer_type);
         without_newer_capabilities(project, version);
     });
-    project
-        .run(&[
-            "channel",
-            "genesis",
-            "--channel",
-            "ordering",
-            "-o",
-            "genesis.block",
-        ])
-        .ok();
+    project.ok("channel genesis --channel ordering -o genesis.block");
     project
 }
 
@@ -394,44 +340,18 @@ fn fabric_starts_from_a_solo_system_channel() {
     let version = fabric();
     let begun = Instant::now();
     let project = with_system_channel(&version, "OrdererType: solo");
-    project
-        .run(&[
-            "channel",
-            "tx",
-            "--channel",
-            "mychannel",
-            "-o",
-            "mychannel.tx",
-        ])
-        .ok();
+    project.ok("channel tx --channel mychannel -o mychannel.tx");
     for org in ["Org1", "Org2"] {
         let file = format!("{org}.tx");
-        project
-            .run(&[
-                "channel",
-                "anchors",
-                "--channel",
-                "mychannel",
-                "--org",
-                org,
-                "-o",
-                &file,
-            ])
-            .ok();
+        project.ok(&format!(
+            "channel anchors --channel mychannel --org {org} -o {file}"
+        ));
     }
     let orderer = ORDERERS[0];
     let network = ByHand::new(project, &[orderer.host]);
     network.start(orderer, Start::From("genesis.block"));
     network.listens(orderer);
-    let path = |name: &str| {
-        network
-            .project
-            .path()
-            .join(name)
-            .to_str()
-            .unwrap()
-            .to_owned()
-    };
+    let path = |name: &str| network.project.join(name).to_str().unwrap().to_owned();
     let first = network.writable("mychannel.block");
     let create = [
         "create",
@@ -451,30 +371,18 @@ fn fabric_starts_from_a_solo_system_channel() {
         );
     }
     network.fetch((ORG1, orderer), "mychannel", ("2.block", 2));
-    let summary = network
-        .project
-        .run(&["channel", "inspect", "--summary", "2.block"])
-        .ok()
-        .stdout;
+    let summary = network.project.stdout("channel inspect --summary 2.block");
     for peer in [
         "org1-peer0.fabric.svc.cluster.local:7051",
         "org2-peer0.fabric.svc.cluster.local:7051",
     ] {
-        assert!(summary.contains(peer), "{summary}");
+        assert_contains!(summary, peer);
     }
 
     // Both the system channel and the application channel, whose profile only has an Application
     // section, accept updates.
-    let same = network
-        .project
-        .run(&["channel", "update", "--from", "2.block"])
-        .ok();
-    assert!(
-        same.stderr.contains("no update needed"),
-        "{}{}",
-        same.stdout,
-        same.stderr
-    );
+    let same = network.project.ok("channel update --from 2.block");
+    assert_contains!(same.stderr, "no update needed");
     network.project.replace(
         "configtx.yaml",
         "Rule: \"MAJORITY Admins\"",
@@ -509,15 +417,9 @@ fn fabric_starts_from_a_solo_system_channel() {
         orderer,
         "ordering",
     );
-    assert!(
-        said.contains("+ /Channel/Consortiums/OtherConsortium/Org2MSP\n"),
-        "{said}"
-    );
+    assert_contains!(said, "+ /Channel/Consortiums/OtherConsortium/Org2MSP\n");
     network.fetch((ORDERER_ORG, orderer), "ordering", ("ordering.block", 2));
-    say(&format!(
-        "conformance: Solo system channel on {version}: passed in {:.0?}",
-        begun.elapsed()
-    ));
+    passed(&format!("Solo system channel on {version}"), begun);
 }
 
 #[test]
@@ -536,8 +438,5 @@ fn fabric_starts_from_a_kafka_system_channel_and_dials_brokers() {
     for broker in ["kafka0.brokers.test:9092", "kafka1.brokers.test:9092"] {
         network.logs(&format!("Failed to connect to broker {broker}"));
     }
-    say(&format!(
-        "conformance: Kafka system channel on {version}: passed in {:.0?}",
-        begun.elapsed()
-    ));
+    passed(&format!("Kafka system channel on {version}"), begun);
 }

@@ -8,7 +8,7 @@ use super::net;
 use super::network::{leave_couchdb_out, no_secret_is_logged};
 use super::pod::Pod;
 use super::process::{Access, Invocation};
-use super::programs::{programs_from, say};
+use super::programs::{passed, programs_from};
 use crate::support::Project;
 use std::time::Instant;
 
@@ -30,18 +30,15 @@ fn cli_pods_reach_orgs_in_other_namespaces() {
 fn brings_a_channel_up(case: &str, values: &str) {
     let bin = programs_from(2, 5);
     let begun = Instant::now();
-    let project = Project::sample();
-    project.write("own.yaml", values);
+    let project = Project::sample().with_values(values);
     let manifests = Manifests::of(&project, &["-f", "own.yaml"]);
-    let mut cluster = Cluster::new(manifests, bin, &[]);
+    let mut cluster = Cluster::new(manifests, &bin, &[]);
     leave_couchdb_out(&mut cluster, case);
     cluster.start("orderer");
     cluster.start("peer");
     let [orderer, org1, org2] =
         ["orderer-cli", "org1-cli", "org2-cli"].map(|name| Cli::of(&cluster, name));
-    let block = project
-        .path()
-        .join(format!("channel-artifacts/{CHANNEL}.block"));
+    let block = project.join(format!("channel-artifacts/{CHANNEL}.block"));
     let block = block.to_str().unwrap();
 
     // The first address comes from the environment, the others from the endpoints file.
@@ -55,12 +52,12 @@ fn brings_a_channel_up(case: &str, values: &str) {
         let joined = orderer.run(&format!(
             "osnadmin channel join --channelID {CHANNEL} --config-block {block} -o {address} {tls}"
         ));
-        assert!(joined.contains("Status: 201"), "{joined}");
+        assert_contains!(joined, "Status: 201");
     }
     let listed = orderer.run(&format!(
         "osnadmin channel list -o $ORDERER_ADMIN_ADDRESS {tls}"
     ));
-    assert!(listed.contains(CHANNEL), "{listed}");
+    assert_contains!(listed, CHANNEL);
     org1.run(&format!("peer channel join -b {block}"));
     org2.run(&format!(
         "CORE_PEER_ADDRESS=$ADDRESS_ORG2_PEER0 peer channel join -b {block}"
@@ -93,10 +90,7 @@ fn brings_a_channel_up(case: &str, values: &str) {
         .contains("Name: own")
     );
     no_secret_is_logged(&cluster);
-    say(&format!(
-        "conformance: {case}: passed in {:.0?}",
-        begun.elapsed()
-    ));
+    passed(case, begun);
 }
 
 struct Cli<'a> {

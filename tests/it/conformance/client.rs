@@ -2,8 +2,9 @@
 
 use super::cluster::{Cluster, host, ports};
 use super::pod::{Pod, write_files};
-use super::process::{Access, FABRIC_PATIENCE, Invocation};
+use super::process::FABRIC_PATIENCE;
 use crate::objects::{IntOrString, KeyToPath};
+use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -26,12 +27,7 @@ impl Admin {
         let org = node.label("org");
         let folder = cluster.folder(&format!("admin-of-{org}"));
         let tls = folder.join("tls");
-        write_files(
-            &cluster.manifests.secret(&format!("{org}-admin-tls")),
-            None,
-            None,
-            &tls,
-        );
+        cluster.write_secret(&format!("{org}-admin-tls"), &tls);
         let mut env = BTreeMap::new();
         if node.env.contains_key("CORE_PEER_MSPCONFIGPATH") {
             let msp = folder.join("msp");
@@ -48,29 +44,21 @@ impl Admin {
                 None,
                 &msp,
             );
-            env = BTreeMap::from(
-                [
-                    (
-                        "FABRIC_CFG_PATH",
-                        node.variable("FABRIC_CFG_PATH").to_owned(),
-                    ),
-                    (
-                        "CORE_PEER_LOCALMSPID",
-                        node.variable("CORE_PEER_LOCALMSPID").to_owned(),
-                    ),
-                    ("CORE_PEER_MSPCONFIGPATH", msp.to_str().unwrap().to_owned()),
-                    ("CORE_PEER_CLIENT_CONNTIMEOUT", FABRIC_PATIENCE.to_owned()),
-                    (
-                        "CORE_PEER_TLS_ENABLED",
-                        node.variable("CORE_PEER_TLS_ENABLED").to_owned(),
-                    ),
-                    (
-                        "CORE_PEER_TLS_ROOTCERT_FILE",
-                        tls.join("ca.crt").to_str().unwrap().to_owned(),
-                    ),
-                ]
-                .map(|(name, value)| (name.to_owned(), value)),
-            );
+            for name in [
+                "FABRIC_CFG_PATH",
+                "CORE_PEER_LOCALMSPID",
+                "CORE_PEER_TLS_ENABLED",
+            ] {
+                env.insert(name.to_owned(), node.variable(name).to_owned());
+            }
+            let root = tls.join("ca.crt");
+            for (name, value) in [
+                ("CORE_PEER_MSPCONFIGPATH", msp.to_str().unwrap()),
+                ("CORE_PEER_CLIENT_CONNTIMEOUT", FABRIC_PATIENCE),
+                ("CORE_PEER_TLS_ROOTCERT_FILE", root.to_str().unwrap()),
+            ] {
+                env.insert(name.to_owned(), value.to_owned());
+            }
         }
         Self { tls, env, folder }
     }
@@ -116,7 +104,8 @@ impl Admin {
     pub fn peer(&self, cluster: &Cluster, at: &Address, args: &[&str]) -> Result<String, String> {
         let mut env = self.env.clone();
         env.insert("CORE_PEER_ADDRESS".to_owned(), at.clone());
-        self.run(cluster, &env, [&["peer"], args].concat())
+        let command = [&["peer"], args].concat();
+        cluster.sandbox.run_in(&self.folder, &command, &env)
     }
 
     /// Sends a transaction to the given orderer with `peer`, retrying while there is no leader.
@@ -168,13 +157,34 @@ impl Admin {
             "--client-key",
             &key,
         ];
-        let printed = self.run(
-            cluster,
-            &BTreeMap::new(),
-            [&["osnadmin", "channel"], args, &tls].concat(),
-        )?;
+        let command = [&["osnadmin", "channel"], args, &tls].concat();
+        let printed = cluster
+            .sandbox
+            .run_in(&self.folder, &command, &BTreeMap::new())?;
         let (status, body) = printed.split_once('\n').unwrap_or((&printed, ""));
         Ok((status.to_owned(), body.to_owned()))
+    }
+
+    /// What an orderer reports about the channel.
+    pub fn channel_info(&self, cluster: &Cluster, at: &Address) -> Result<Value, String> {
+        let (status, body) = self.osnadmin(cluster, at, &["list", "--channelID", CHANNEL])?;
+        serde_json::from_str(&body).map_err(|e| format!("{e} in {status} {body}"))
+    }
+
+    /// Joins a peer to the channel with a block file.
+    pub fn join_peer(&self, cluster: &Cluster, at: &Address, block: &str) {
+        self.peer(cluster, at, &["channel", "join", "-b", block])
+            .unwrap_or_else(|e| panic!("{e}{}", cluster.tails()));
+    }
+
+    /// Waits until a peer has at least this many blocks.
+    pub fn wait_for_height(&self, cluster: &Cluster, at: &Address, blocks: u64) {
+        cluster.wait(&format!("{blocks} blocks on {at}"), || {
+            match self.height(cluster, at)? {
+                height if height < blocks => Err(format!("height is {height}")),
+                _ => Ok(()),
+            }
+        });
     }
 
     /// A peer's ledger height.
@@ -185,7 +195,7 @@ impl Admin {
             .and_then(|(_, json)| serde_json::from_str(json).ok());
         let height = json
             .as_ref()
-            .and_then(|info: &serde_json::Value| info.get("height")?.as_u64());
+            .and_then(|info: &Value| info.get("height")?.as_u64());
         height.ok_or_else(|| format!("no height found in {printed}"))
     }
 
@@ -203,23 +213,6 @@ impl Admin {
         ];
         let orderer = ["-o", orderer, "--tls", "--cafile", ca.to_str().unwrap()];
         self.send(cluster, at, &orderer, &[&approve[..], &chaincode].concat());
-    }
-
-    fn run(
-        &self,
-        cluster: &Cluster,
-        env: &BTreeMap<String, String>,
-        command: Vec<&str>,
-    ) -> Result<String, String> {
-        let command: Vec<String> = command.into_iter().map(str::to_owned).collect();
-        let folders = vec![(self.folder.clone(), Access::ReadWrite)];
-        let invocation = Invocation {
-            command: &command,
-            env,
-            folders,
-            working_dir: &self.folder,
-        };
-        cluster.sandbox.run(&invocation, &self.folder)
     }
 }
 

@@ -3,7 +3,7 @@
 
 use super::manifests::{Manifests, name_of, namespace_of};
 use super::net::{self, Listener, Tls};
-use super::pod::Pod;
+use super::pod::{Pod, write_files};
 use super::process::{Processes, Sandbox};
 use crate::objects::{IntOrString, Probe, Service, ServicePort, StatefulSet};
 use std::collections::BTreeMap;
@@ -27,22 +27,23 @@ pub struct Cluster {
 impl Cluster {
     /// Lays out all orderers, plus one peer and the Fabric CA of each org, without starting them.
     /// `dns` lists extra DNS names, each with the Service it resolves to.
-    pub fn new(manifests: Manifests, bin: PathBuf, dns: &[(&str, &str)]) -> Self {
+    pub fn new(manifests: Manifests, bin: &Path, dns: &[(&str, &str)]) -> Self {
         Self::with(manifests, bin, dns, Peers::OneOfEach)
     }
 
     /// Like [`Self::new`], with a choice of peers.
-    pub fn with(manifests: Manifests, bin: PathBuf, dns: &[(&str, &str)], peers: Peers) -> Self {
-        Self::beside_others(manifests, bin, dns, (peers, &World::default()))
+    pub fn with(manifests: Manifests, bin: &Path, dns: &[(&str, &str)], peers: Peers) -> Self {
+        Self::beside_others(manifests, bin, dns, peers, &World::default())
     }
 
     /// Like [`Self::with`], alongside other clusters. Names in `world` that are also in `dns`
     /// belong to this cluster.
     pub fn beside_others(
         manifests: Manifests,
-        bin: PathBuf,
+        bin: &Path,
         dns: &[(&str, &str)],
-        (peers, world): (Peers, &World),
+        peers: Peers,
+        world: &World,
     ) -> Self {
         let folder = tempfile::Builder::new()
             .prefix("conformance-")
@@ -61,12 +62,8 @@ impl Cluster {
             let address = known.copied().unwrap_or_else(net::loopback);
             addresses.insert(name, address);
             let namespace = namespace_of(service);
-            writeln!(
-                hosts,
-                "{address} {name}.{namespace} {name}.{namespace}.svc {}",
-                host(service)
-            )
-            .unwrap();
+            let full_name = host(service);
+            hosts += &format!("{address} {name}.{namespace} {name}.{namespace}.svc {full_name}\n");
             if manifests
                 .services
                 .iter()
@@ -87,13 +84,22 @@ impl Cluster {
         }
         let brokers = brokers(&manifests);
         for (name, address) in &brokers {
-            writeln!(
-                hosts,
-                "{address} {name} {name}.svc {name}.svc.cluster.local"
-            )
-            .unwrap();
+            hosts += &format!("{address} {name} {name}.svc {name}.svc.cluster.local\n");
         }
-        let sandbox = Sandbox::new(bin, folder.path().join("etc"), &hosts);
+        let sandbox = Sandbox::new(bin, &folder.path().join("etc"), &hosts);
+        let pods = Self::lay_out_pods(&manifests, peers, folder.path());
+        Self {
+            processes: Processes::default(),
+            services: Self::forward_services(&manifests, &pods, &addresses, world),
+            sandbox,
+            manifests,
+            pods,
+            brokers,
+            folder: Some(folder),
+        }
+    }
+
+    fn lay_out_pods(manifests: &Manifests, peers: Peers, folder: &Path) -> Vec<Pod> {
         let mut pods: Vec<Pod> = Vec::new();
         let chaincodes = manifests
             .deployments
@@ -105,12 +111,7 @@ impl Cluster {
             .filter(|set| is_of_fabric(set))
             .chain(chaincodes)
         {
-            let pod = Pod::lay_out(
-                set,
-                &manifests,
-                net::loopback(),
-                &folder.path().join(name_of(set)),
-            );
+            let pod = Pod::lay_out(set, manifests, net::loopback(), &folder.join(name_of(set)));
             let is_first = !pods.iter().any(|other| {
                 ["org", COMPONENT]
                     .iter()
@@ -120,6 +121,16 @@ impl Cluster {
                 pods.push(pod);
             }
         }
+        pods
+    }
+
+    /// Forwards each port of each Service to its pods, or to its endpoints in other clusters.
+    fn forward_services(
+        manifests: &Manifests,
+        pods: &[Pod],
+        addresses: &BTreeMap<&str, Ipv4Addr>,
+        world: &World,
+    ) -> Vec<Listener> {
         let mut services = Vec::new();
         for service in &manifests.services {
             let selector = service
@@ -163,27 +174,19 @@ impl Cluster {
                 }
             }
         }
-        Self {
-            processes: Processes::default(),
-            services,
-            sandbox,
-            manifests,
-            pods,
-            brokers,
-            folder: Some(folder),
-        }
+        services
     }
 
     /// Creates a directory for files that belong to no pod.
     pub fn folder(&self, name: &str) -> PathBuf {
-        let folder = self
-            .folder
-            .as_ref()
-            .map(tempfile::TempDir::path)
-            .unwrap_or(Path::new(""));
-        let folder = folder.join(name);
+        let folder = self.folder.as_ref().unwrap().path().join(name);
         std::fs::create_dir_all(&folder).unwrap();
         folder
+    }
+
+    /// Writes each entry of a Secret to a file in this directory.
+    pub fn write_secret(&self, name: &str, folder: &Path) {
+        write_files(&self.manifests.secret(name), None, None, folder);
     }
 
     /// The pods of a component.
@@ -387,7 +390,8 @@ fn probe(pod: &Pod, probe: &Probe) -> Result<(), String> {
         let port = IntOrString::String("grpc".to_owned());
         return net::connect(pod.port(&port)).map(drop);
     };
-    let (at, path) = (pod.port(&http.port), http.path.as_deref().unwrap_or("/"));
+    let at = pod.port(&http.port);
+    let path = http.path.as_deref().unwrap_or("/");
     match http.scheme.as_deref() {
         Some("HTTPS") => net::get_by_tls(at, path, &Tls::default()).map(drop),
         _ => net::get(at, path).map(drop),

@@ -7,8 +7,7 @@ use super::manifests::Manifests;
 use super::network::{join_orderers, leave_couchdb_out, no_secret_is_logged};
 use super::operations::metrics;
 use super::pod::write_files;
-use super::process::{Access, Invocation};
-use super::programs::{programs_from, programs_of_fabric_ca, say};
+use super::programs::{passed, programs_from, programs_of_fabric_ca};
 use crate::authorities::{P384, company_ca};
 use crate::support::{Project, files};
 use std::collections::BTreeMap;
@@ -28,9 +27,7 @@ fn peer_accepts_users_enrolled_by_fabric_ca() {
 fn peer_accepts_users_enrolled_by_intermediate_fabric_ca() {
     enrols("a company's CA on P-384", || {
         let project = Project::sample();
-        let dir = project
-            .path()
-            .join("crypto-config/peerOrganizations/org1.example.com/ca");
+        let dir = project.join("crypto-config/peerOrganizations/org1.example.com/ca");
         company_ca(&dir, P384);
         for name in ["extensions", "root.key", "root.csr", "ca.csr"] {
             std::fs::remove_file(dir.join(name)).unwrap();
@@ -49,11 +46,11 @@ fn enrols(case: &str, project: impl Fn() -> Project) {
     let project = project();
     project.write("own.yaml", "ca: {enabled: true, logLevel: debug}\n");
     let manifests = Manifests::of(&project, &["-f", "own.yaml"]);
-    let mut cluster = Cluster::new(manifests, bin, &[]);
+    let mut cluster = Cluster::new(manifests, &bin, &[]);
     leave_couchdb_out(&mut cluster, case);
     cluster.start("ca");
     cluster.start("orderer");
-    let block = project.path().join(CHANNEL_BLOCK);
+    let block = project.join(CHANNEL_BLOCK);
     join_orderers(&cluster, &[], block.to_str().unwrap());
     cluster.start("peer");
 
@@ -68,11 +65,10 @@ fn enrols(case: &str, project: impl Fn() -> Project) {
         .find(|peer| peer.label("org") == "org1")
         .expect("org1 has a peer");
     let at = address(&cluster, &[], &peer.name, "grpc");
-    let org_msp = project
-        .path()
-        .join("crypto-config/peerOrganizations/org1.example.com/msp");
-    let acting_as =
-        |msp: &Path| Admin::new(&cluster, peer).acting_as(&ca.with_roots(msp, &org_msp), "Org1MSP");
+    let org_msp = project.join("crypto-config/peerOrganizations/org1.example.com/msp");
+    let acting_as = |msp: &Path| {
+        Admin::new(&cluster, peer).acting_as(&Ca::with_roots(msp, &org_msp), "Org1MSP")
+    };
     let listed = acting_as(&user).peer(&cluster, &at, &["channel", "list"]);
     assert!(listed.is_ok(), "{listed:?}\n{}", cluster.tails());
     // With NodeOUs, the identity's type determines its role.
@@ -90,7 +86,7 @@ fn enrols(case: &str, project: impl Fn() -> Project) {
     assert_no_keys_on_volumes(&cluster);
     for pod in cluster.nodes("ca") {
         let told = metrics(pod).unwrap_or_else(|e| panic!("{}: {e}", pod.name));
-        assert!(told.contains("api_request_count"), "{told}");
+        assert_contains!(told, "api_request_count");
     }
     no_secret_is_logged(&cluster);
 
@@ -98,10 +94,7 @@ fn enrols(case: &str, project: impl Fn() -> Project) {
     cluster.end_all();
     cluster.start("ca");
     ca.enrol("ca", "appuser", &[]);
-    say(&format!(
-        "conformance: a Fabric CA, {case}: passed in {:.0?}",
-        begun.elapsed()
-    ));
+    passed(&format!("a Fabric CA, {case}"), begun);
 }
 
 /// The orderers' admin port accepts only administrators, not every certificate of the TLS CA.
@@ -209,7 +202,8 @@ impl<'a> Ca<'a> {
     fn register(&self, ca: &str, name: &str, kind: &str) {
         let home = self.folder.join(format!("registrar-of-{ca}"));
         if !home.exists() {
-            let (user, password) = (&self.bootstrap["username"], &self.bootstrap["password"]);
+            let user = &self.bootstrap["username"];
+            let password = &self.bootstrap["password"];
             self.client(
                 ca,
                 &home,
@@ -242,7 +236,7 @@ impl<'a> Ca<'a> {
 
     /// Builds a user's MSP as docs/fabric-ca.md describes: the enrolled identity, with the org's
     /// public MSP replacing the CA certificates that the client wrote.
-    fn with_roots(&self, enrolled: &Path, org_msp: &Path) -> PathBuf {
+    fn with_roots(enrolled: &Path, org_msp: &Path) -> PathBuf {
         let msp = enrolled.with_file_name("whole-msp");
         crate::support::copy_tree(enrolled, &msp);
         for folder in ["cacerts", "intermediatecerts"] {
@@ -270,15 +264,7 @@ impl<'a> Ca<'a> {
     }
 
     fn run(&self, command: &[&str], env: &BTreeMap<String, String>) -> Result<String, String> {
-        let command: Vec<String> = command.iter().map(|word| (*word).to_owned()).collect();
-        let folders = vec![(self.folder.clone(), Access::ReadWrite)];
-        let invocation = Invocation {
-            command: &command,
-            env,
-            folders,
-            working_dir: &self.folder,
-        };
-        self.cluster.sandbox.run(&invocation, &self.folder)
+        self.cluster.sandbox.run_in(&self.folder, command, env)
     }
 }
 

@@ -6,8 +6,8 @@ use super::client::{Admin, CHANNEL, address};
 use super::cluster::{Cluster, Peers, host};
 use super::manifests::Manifests;
 use super::network::leave_couchdb_out;
-use super::pod::{Pod, write_files};
-use super::programs::{programs_from, say};
+use super::pod::Pod;
+use super::programs::{passed, programs_from};
 use crate::support::Project;
 use std::path::PathBuf;
 use std::time::Instant;
@@ -42,7 +42,7 @@ fn lists_channels(case: &str, at: &str, set: &[&str]) {
     let begun = Instant::now();
     let project = Project::sample();
     let manifests = Manifests::of(&project, set);
-    let mut cluster = Cluster::with(manifests, bin, &[(STRANGE, GATEWAY)], Peers::All);
+    let mut cluster = Cluster::with(manifests, &bin, &[(STRANGE, GATEWAY)], Peers::All);
     leave_couchdb_out(&mut cluster, case);
     let service = cluster.manifests.service(GATEWAY);
     assert!(at.starts_with(&host(service)));
@@ -60,17 +60,10 @@ fn lists_channels(case: &str, at: &str, set: &[&str]) {
     let [first, second] = peers.as_slice() else {
         panic!("Org1 has {} peers", peers.len())
     };
-    let block = project
-        .path()
-        .join(format!("channel-artifacts/{CHANNEL}.block"));
+    let block = project.join(format!("channel-artifacts/{CHANNEL}.block"));
     for pod in [first, second] {
         let own = address(&cluster, &[], &pod.name, "grpc");
-        let joined = Admin::new(&cluster, pod).peer(
-            &cluster,
-            &own,
-            &["channel", "join", "-b", block.to_str().unwrap()],
-        );
-        joined.unwrap_or_else(|e| panic!("{e}{}", cluster.tails()));
+        Admin::new(&cluster, pod).join_peer(&cluster, &own, block.to_str().unwrap());
     }
 
     let list = ["channel", "list"];
@@ -92,18 +85,13 @@ fn lists_channels(case: &str, at: &str, set: &[&str]) {
         .impatient()
         .peer(&cluster, &format!("{STRANGE}:{port}"), &list)
         .unwrap_err();
-    assert!(
-        strange.contains("certificate is valid for") && strange.contains(&format!("not {STRANGE}")),
-        "{strange}"
-    );
+    assert_contains!(strange, "certificate is valid for");
+    assert_contains!(strange, &format!("not {STRANGE}"));
     let other = user(&cluster, &project, "org2")
         .impatient()
         .peer(&cluster, &at.to_owned(), &list)
         .unwrap_err();
-    assert!(
-        other.contains("certificate signed by unknown authority"),
-        "{other}"
-    );
+    assert_contains!(other, "certificate signed by unknown authority");
     cluster.end(first);
     assert!(
         user(&cluster, &project, "org1")
@@ -111,10 +99,7 @@ fn lists_channels(case: &str, at: &str, set: &[&str]) {
             .peer(&cluster, &at.to_owned(), &list)
             .is_err()
     );
-    say(&format!(
-        "conformance: {case}: passed in {:.0?}",
-        begun.elapsed()
-    ));
+    passed(case, begun);
 }
 
 /// `User1` of Org1, trusting the TLS root of `root_of`, with no host name override.
@@ -128,14 +113,8 @@ fn user(cluster: &Cluster, project: &Project, root_of: &str) -> Admin {
         "{config}"
     );
     let roots = cluster.folder(&format!("roots-of-{root_of}"));
-    write_files(
-        &cluster.manifests.secret(&format!("{root_of}-msp")),
-        None,
-        None,
-        &roots,
-    );
+    cluster.write_secret(&format!("{root_of}-msp"), &roots);
     let msp = project
-        .path()
         .join("crypto-config/peerOrganizations/org1.example.com/users/User1@org1.example.com/msp");
     Admin::new(cluster, pod)
         .acting_as(&msp, "Org1MSP")

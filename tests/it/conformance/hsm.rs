@@ -28,8 +28,8 @@ fn fabric_signs_with_keys_in_an_hsm() {
     let bin = programs_from(2, 5);
     let library = std::env::var("FABKUBE_PKCS11_LIBRARY").expect("FABKUBE_PKCS11_LIBRARY is set");
     let project = Project::sample();
-    project.run(&["render"]).ok();
-    let tokens = project.path().join("tokens");
+    project.ok("render");
+    let tokens = project.join("tokens");
     let configure = |tokens: &std::path::Path| {
         let text = format!("directories.tokendir = {}\n", tokens.display());
         std::fs::write(tokens.join("softhsm2.conf"), text).unwrap();
@@ -62,29 +62,19 @@ fn fabric_signs_with_keys_in_an_hsm() {
             .fold(commands, |text, (old, new)| text.replace(old, new)));
     }
     project.write("hsm.yaml", &VALUES.replace("LIBRARY", &library));
-    let stream = project
-        .run(&[
-            "render",
-            "-f",
-            "values.yaml",
-            "-f",
-            "hsm.yaml",
-            "--set",
-            "administrators.secrets=true",
-        ])
-        .ok()
-        .stdout;
+    let stream =
+        project.stdout("render -f values.yaml -f hsm.yaml --set administrators.secrets=true");
     let secret =
         format!("---\nkind: Secret\nmetadata: {{name: hsm}}\ndata: {{pin: {BASE64_OF_PIN}}}\n");
     let manifests = Manifests::read(&(stream + &secret));
     assert!(!manifests.secret("org1-peer0-msp").contains_key("key.pem"));
-    let mut cluster = Cluster::new(manifests, bin, &[]);
+    let mut cluster = Cluster::new(manifests, &bin, &[]);
     let claim = cluster.folder("claims/tokens");
     copy_tree(&tokens, &claim);
     configure(&claim);
     leave_couchdb_out(&mut cluster, "keys in an HSM");
     let block = format!("channel-artifacts/{CHANNEL}.block");
-    let block = project.path().join(block);
+    let block = project.join(block);
     cluster.start("orderer");
     join_orderers(&cluster, &[], block.to_str().unwrap());
     cluster.start("peer");

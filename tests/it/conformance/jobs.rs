@@ -76,7 +76,7 @@ impl<'a> Jobs<'a> {
         let count = running.jobs.len();
         let said = running.end_with(3);
         let line = format!("{reason}: run `fabkube apply`\n");
-        assert_eq!(said.matches(&line).count(), count, "{said}");
+        assert_count!(said, &line, count);
     }
 
     /// Starts all Jobs at once, as Kubernetes does.
@@ -98,7 +98,8 @@ impl<'a> Jobs<'a> {
     pub fn shell(&self, command: &str) -> Result<String, String> {
         let answers = Answers::Come;
         let pod = Self { answers, ..*self }.pods(ALL).pop().unwrap();
-        let (mut invocation, folder) = (pod.invocation(), self.project.path());
+        let mut invocation = pod.invocation();
+        let folder = self.project.path();
         invocation.folders.push((folder.into(), Access::ReadWrite));
         let script = format!("{OPTIONS}cd {}\n{command}", folder.display());
         let invocation = Invocation {

@@ -6,7 +6,7 @@ use super::cluster::Peers;
 use super::kubernetes::Kubernetes;
 use super::lifecycle;
 use super::network::{leave_couchdb_out, no_secret_is_logged};
-use super::programs::{programs_from, programs_of_k8s_builder, say};
+use super::programs::{passed, programs_from, programs_of_k8s_builder};
 use crate::cluster::{Cluster, Request};
 use crate::network_policies::OF_JOBS;
 use crate::properties::restricted::violations;
@@ -23,10 +23,12 @@ const NAMESPACE: &str = "fabric-chaincode";
 fn k8s_builder_runs_chaincode() {
     let bin = programs_from(2, 5);
     let builder = programs_of_k8s_builder();
-    let (case, begun) = ("a chaincode that Kubernetes runs", Instant::now());
+    let case = "a chaincode that Kubernetes runs";
+    let begun = Instant::now();
     let project = lifecycle::project("chaincode: {runtime: k8s}");
-    let (mut cluster, program) = lifecycle::lay_out(&project, bin, Peers::OneOfEach);
-    let (sandbox, jobs) = (cluster.sandbox.clone(), cluster.folder("jobs"));
+    let (mut cluster, program) = lifecycle::lay_out(&project, &bin, Peers::OneOfEach);
+    let sandbox = cluster.sandbox.clone();
+    let jobs = cluster.folder("jobs");
     // One API server per peer, so that each request can be attributed.
     let mut apis = Vec::new();
     for pod in cluster
@@ -51,7 +53,7 @@ fn k8s_builder_runs_chaincode() {
     leave_couchdb_out(&mut cluster, case);
     lifecycle::answers(&cluster, &project);
 
-    let rendered = Cluster::read(&project.run(&["render"]).ok().stdout);
+    let rendered = Cluster::read(&project.stdout("render"));
     for (peer, api) in &apis {
         let asked = api.asked();
         may_ask(&rendered, peer, &asked);
@@ -61,10 +63,7 @@ fn k8s_builder_runs_chaincode() {
         is_admitted(&rendered, &job.unwrap().1["spec"]["template"]);
     }
     no_secret_is_logged(&cluster);
-    say(&format!(
-        "conformance: {case}: passed in {:.0?}",
-        begun.elapsed()
-    ));
+    passed(case, begun);
 }
 
 /// Checks that the Roles allow every request from a peer's builder.
@@ -96,7 +95,8 @@ fn may_ask(rendered: &Cluster, peer: &str, asked: &[(Request, Value)]) {
 /// Checks that the namespace admits a Job's pod, that its service account exists, and that network
 /// policies select it.
 fn is_admitted(rendered: &Cluster, template: &Value) {
-    let (labels, pod) = (&template["metadata"]["labels"], &template["spec"]);
+    let labels = &template["metadata"]["labels"];
+    let pod = &template["spec"];
     let namespace = rendered
         .of_kind("Namespace")
         .find(|namespace| namespace["metadata"]["name"] == NAMESPACE)

@@ -7,7 +7,7 @@ use super::net::{self, Listener};
 use super::pod::Pod;
 use super::process::{Process, Sandbox};
 use crate::cluster::Request;
-use crate::objects::{Job, StatefulSet, StatefulSetSpec};
+use crate::objects::StatefulSet;
 use serde_json::{Value, json};
 use std::io::{self, Write};
 use std::net::TcpStream;
@@ -138,16 +138,8 @@ impl Answers {
 
     /// Starts the pod of a Job.
     fn run(&mut self, object: &Value) {
-        let job: Job = serde_json::from_value(object.clone()).unwrap();
-        let name = name_of(&job).to_owned();
-        let spec = StatefulSetSpec {
-            template: job.spec.unwrap().template,
-            ..StatefulSetSpec::default()
-        };
-        let set = StatefulSet {
-            metadata: job.metadata,
-            spec: Some(spec),
-        };
+        let set: StatefulSet = serde_json::from_value(object.clone()).unwrap();
+        let name = name_of(&set).to_owned();
         let folder = self.folder.join(&name);
         let mut pod = Pod::lay_out(&set, &self.secrets, net::loopback(), &folder);
         pod.run_as(&self.program);

@@ -7,7 +7,7 @@ use super::manifests::Manifests;
 use super::network::join_orderers;
 use super::pod::Pod;
 use super::process::FABRIC_PATIENCE;
-use crate::support::{Project, root};
+use crate::support::{Project, root, stdout_of};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -41,13 +41,13 @@ pub fn with_chaincode(project: Project, values: &str) -> Project {
       image: {IMAGE}
       channels: [{{name: mychannel, policy: \"AND('Org1MSP.peer', 'Org2MSP.peer')\"}}]\n"
     );
-    project.write("network.yaml", &(project.read("network.yaml") + &chaincode));
+    project.append("network.yaml", &chaincode);
     project.write("values.yaml", values);
     project
 }
 
 /// Lays out the cluster without starting it, and builds the chaincode binary.
-pub fn lay_out(project: &Project, bin: PathBuf, peers: Peers) -> (Cluster, PathBuf) {
+pub fn lay_out(project: &Project, bin: &Path, peers: Peers) -> (Cluster, PathBuf) {
     let manifests = Manifests::of(project, &[]);
     let cluster = Cluster::with(manifests, bin, &[], peers);
     let program = build(&cluster);
@@ -61,18 +61,9 @@ pub fn build(cluster: &Cluster) -> PathBuf {
 
 /// Builds a Go program from this repository to the given path.
 pub fn build_at(program: &Path, sources: &str) -> PathBuf {
-    let build = Command::new("go")
-        .args(["build", "-o"])
-        .arg(program)
-        .arg(".")
-        .current_dir(root().join(sources))
-        .output()
-        .expect("`go` is installed");
-    assert!(
-        build.status.success(),
-        "{}",
-        String::from_utf8_lossy(&build.stderr)
-    );
+    let mut go = Command::new("go");
+    go.args(["build", "-o"]).arg(program).arg(".");
+    stdout_of(go.current_dir(root().join(sources)));
     program.to_owned()
 }
 
@@ -125,9 +116,7 @@ struct Org {
 impl<'a> Orgs<'a> {
     /// Starts the nodes and joins them to the channel.
     fn join(cluster: &'a Cluster, project: &'a Project) -> Self {
-        let block = project
-            .path()
-            .join(format!("channel-artifacts/{CHANNEL}.block"));
+        let block = project.join(format!("channel-artifacts/{CHANNEL}.block"));
         let block = block.to_str().unwrap();
         cluster.start("orderer");
         join_orderers(cluster, &[], block);
@@ -155,7 +144,7 @@ impl<'a> Orgs<'a> {
     /// Each org installs its package and approves the definition; the first org commits it.
     fn define(&self) {
         for (org, name) in self.peers.iter().zip(["Org1", "Org2"]) {
-            let package = self.project.path().join(format!("{name}.tgz"));
+            let package = self.project.join(format!("{name}.tgz"));
             let package = package.to_str().unwrap();
             let id = self
                 .project
@@ -181,10 +170,7 @@ impl<'a> Orgs<'a> {
             );
             self.ask(org, &["lifecycle", "chaincode", "install", package]);
             let installed = self.ask(org, &["lifecycle", "chaincode", "queryinstalled"]);
-            assert!(
-                installed.contains(&format!("Package ID: {id}, Label: ")),
-                "{installed}"
-            );
+            assert_contains!(installed, &format!("Package ID: {id}, Label: "));
             self.send(
                 org,
                 &[

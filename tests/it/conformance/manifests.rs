@@ -1,9 +1,6 @@
 //! The rendered manifests as typed objects, looked up by kind and name. `pod` turns them into pods.
 
-use crate::objects::{
-    ByteString, ConfigMap, Deployment, EndpointSlice, Job, Object, Secret, Service, StatefulSet,
-    StatefulSetSpec,
-};
+use crate::objects::{ByteString, ConfigMap, EndpointSlice, Object, Secret, Service, StatefulSet};
 use crate::support::Project;
 use fabkube_model::yaml;
 use serde::de::DeserializeOwned;
@@ -20,9 +17,9 @@ pub struct Manifests {
     pub stateful_sets: Vec<StatefulSet>,
     /// Prometheus Operator objects and dashboards.
     pub monitoring: Vec<serde_json::Value>,
-    /// Converted to StatefulSets without volume claims, since their pods work the same way.
+    /// Read as StatefulSets without volume claims, since their pods work the same way.
     pub deployments: Vec<StatefulSet>,
-    /// Also converted to StatefulSets.
+    /// Also read as StatefulSets.
     pub jobs: Vec<StatefulSet>,
 }
 
@@ -43,14 +40,14 @@ impl Manifests {
             match document.get("kind").and_then(|kind| kind.as_str()) {
                 Some("ServiceMonitor" | "PrometheusRule") => found.monitoring.push(json(&document)),
                 Some("ConfigMap") if is_dashboard(&document) => {
-                    found.monitoring.push(json(&document))
+                    found.monitoring.push(json(&document));
                 }
                 Some("ConfigMap") => found.config_maps.push(typed(&document)),
                 Some("Secret") => found.secrets.push(typed(&document)),
                 Some("Service") => found.services.push(typed(&document)),
                 Some("EndpointSlice") => found.endpoint_slices.push(typed(&document)),
-                Some("Deployment") => found.deployments.push(as_set(typed(&document))),
-                Some("Job") => found.jobs.push(of_job(typed(&document))),
+                Some("Deployment") => found.deployments.push(typed(&document)),
+                Some("Job") => found.jobs.push(typed(&document)),
                 Some("StatefulSet") => found.stateful_sets.push(typed(&document)),
                 _ => {}
             }
@@ -109,34 +106,20 @@ impl Manifests {
 
     /// The endpoints of a Service without a selector.
     pub fn endpoints(&self, service: &str) -> Vec<(Ipv4Addr, u16)> {
-        let label = |slice: &&EndpointSlice| {
-            slice
-                .metadata
-                .labels
-                .as_ref()?
-                .get("kubernetes.io/service-name")
-                .cloned()
-        };
-        let slices = self
-            .endpoint_slices
-            .iter()
-            .filter(|slice| label(slice).as_deref() == Some(service));
-        let of_slice = |slice: &EndpointSlice| {
-            let port = slice
-                .ports
-                .iter()
-                .flatten()
-                .find_map(|port| port.port)
-                .expect("a slice has a port");
-            let addresses = slice
-                .endpoints
-                .iter()
-                .flat_map(|endpoint| &endpoint.addresses);
-            addresses
-                .map(|ip| (ip.parse().unwrap(), u16::try_from(port).unwrap()))
-                .collect::<Vec<_>>()
-        };
-        slices.flat_map(of_slice).collect()
+        let mut found = Vec::new();
+        for slice in &self.endpoint_slices {
+            if slice.metadata.labels.as_ref().unwrap()["kubernetes.io/service-name"] != service {
+                continue;
+            }
+            let port = slice.ports.iter().flatten().find_map(|port| port.port);
+            let port = u16::try_from(port.expect("a slice has a port")).unwrap();
+            for endpoint in &slice.endpoints {
+                for ip in &endpoint.addresses {
+                    found.push((ip.parse().unwrap(), port));
+                }
+            }
+        }
+        found
     }
 
     /// Values that must never be logged: passwords and one line of every private key, each with its
@@ -157,31 +140,6 @@ impl Manifests {
             }
         }
         found
-    }
-}
-
-fn as_set(deployment: Deployment) -> StatefulSet {
-    let spec = deployment.spec.expect("a Deployment has a spec");
-    let spec = StatefulSetSpec {
-        selector: spec.selector,
-        template: spec.template,
-        ..StatefulSetSpec::default()
-    };
-    StatefulSet {
-        metadata: deployment.metadata,
-        spec: Some(spec),
-    }
-}
-
-fn of_job(job: Job) -> StatefulSet {
-    let template = job.spec.expect("a Job has a spec").template;
-    let spec = StatefulSetSpec {
-        template,
-        ..StatefulSetSpec::default()
-    };
-    StatefulSet {
-        metadata: job.metadata,
-        spec: Some(spec),
     }
 }
 

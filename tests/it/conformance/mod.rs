@@ -46,7 +46,7 @@ use client::CHANNEL;
 use cluster::Cluster;
 use manifests::Manifests;
 use network::{join_orderers, leave_couchdb_out, no_secret_is_logged, transact};
-use programs::{programs, programs_from, programs_of, say, version};
+use programs::{passed, programs, programs_from, programs_of, say, version};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
@@ -87,9 +87,9 @@ fn fabric_2_3_and_2_4_run_the_sample() {
 fn fabric_starts_the_namespaces_sample() {
     let bin = programs_from(2, 5);
     let begun = Instant::now();
-    let project = Project::copy_of(&root().join("samples/namespaces"));
+    let project = Project::other_sample("namespaces");
     let manifests = Manifests::of(&project, &[]);
-    let cluster = Cluster::new(manifests, bin, &[]);
+    let cluster = Cluster::new(manifests, &bin, &[]);
     // The sample has one peer org, but `transact` needs two. Other tests cover traffic between
     // namespaces.
     cluster.start("orderer");
@@ -97,16 +97,12 @@ fn fabric_starts_the_namespaces_sample() {
         &cluster,
         &[],
         project
-            .path()
             .join(format!("channel-artifacts/{CHANNEL}.block"))
             .to_str()
             .unwrap(),
     );
     no_secret_is_logged(&cluster);
-    say(&format!(
-        "conformance: orderers of the namespaces sample: passed in {:.0?}",
-        begun.elapsed()
-    ));
+    passed("orderers of the namespaces sample", begun);
 }
 
 /// Covers operations TLS, limits, custom settings, and nodes that connect to each other by their
@@ -115,7 +111,7 @@ fn fabric_starts_the_namespaces_sample() {
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_the_production_sample() {
     programs_from(2, 5);
-    let project = Project::copy_of(&root().join("samples/production"));
+    let project = Project::other_sample("production");
     // Match the version of the local binaries, and use a port that does not require root.
     project.replace("values.yaml", "version: 2.5.16", "version: \"2.5\"");
     project.replace(
@@ -142,18 +138,14 @@ fn fabric_runs_the_production_sample() {
         .iter()
         .map(|(host, node)| (host.as_str(), *node))
         .collect();
-    let block = project
-        .path()
-        .join(format!("channel-artifacts/{CHANNEL}.block"));
+    let block = project.join(format!("channel-artifacts/{CHANNEL}.block"));
     runs("the production sample", &dns, manifests, &block);
 }
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_3_runs_the_bft_sample() {
-    conforms_in_fabric_3("the BFT sample", || {
-        Project::copy_of(&root().join("samples/bft"))
-    });
+    conforms_in_fabric_3("the BFT sample", || Project::other_sample("bft"));
 }
 
 #[test]
@@ -200,14 +192,7 @@ fn fabric_runs_a_network_with_custom_settings() {
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_two_orgs_with_fresh_keys() {
     conforms("two orgs, fresh keys", &[], || {
-        let project = Project::empty();
-        for name in ["crypto-config.yaml", "configtx.yaml"] {
-            project.write(
-                name,
-                &crate::support::read(&root().join("tests/fixtures/raft-two-orgs").join(name)),
-            );
-        }
-        project
+        Project::fixture("raft-two-orgs")
     });
 }
 
@@ -230,13 +215,13 @@ fn fabric_runs_with_per_org_namespaces() {
 fn fabric_runs_after_moving_to_per_org_namespaces() {
     conforms("renewed certificates in other namespaces", &[], || {
         let project = Project::sample();
-        project.run(&["render"]).ok();
+        project.ok("render");
         project.replace(
             "values.yaml",
             "network:\n",
             "namespaces: {mode: per-org}\nnetwork:\n",
         );
-        project.run(&["crypto", "renew", "--missing-sans"]).ok();
+        project.ok("crypto renew --missing-sans");
         // Recreate the channel, because the old block contains the old addresses.
         project.remove("channel-artifacts");
         project.remove("fabkube.lock");
@@ -275,9 +260,9 @@ fn fabric_runs_unmodified_cryptogen_and_configtxgen_output() {
                 &format!("Host: {host}\n        Port: {port}"),
             )
     });
-    assert!(configtx.contains("Port: 9050"), "{configtx}");
+    assert_contains!(configtx, "Port: 9050");
     project.write("configtx.yaml", &configtx);
-    std::fs::create_dir(project.path().join("channel-artifacts")).unwrap();
+    std::fs::create_dir(project.join("channel-artifacts")).unwrap();
     let block = format!("channel-artifacts/{CHANNEL}.block");
     let run = |program: &str, args: &[&str]| {
         let ran = std::process::Command::new(bin.join(program))
@@ -314,8 +299,8 @@ fn fabric_runs_a_network_with_renewed_certificates_on_the_keys_of_cryptogen() {
     conforms("renewed certificates for cryptogen's keys", &[], || {
         let project = with_keys(&keys);
         project.write("values.yaml", "addressing: service\n");
-        project.run(&["render"]).wrong();
-        project.run(&["crypto", "renew", "--missing-sans"]).ok();
+        project.fabkube("render").wrong();
+        project.ok("crypto renew --missing-sans");
         project
     });
 }
@@ -329,7 +314,7 @@ fn keys_of_cryptogen() -> PathBuf {
 fn with_keys(keys: &Path) -> Project {
     let project = Project::copy_of(&root().join("tests/fixtures/raft-two-orgs"));
     project.remove("crypto-config");
-    copy_tree(keys, &project.path().join("crypto-config"));
+    copy_tree(keys, &project.join("crypto-config"));
     project
 }
 
@@ -338,7 +323,7 @@ fn with_keys(keys: &Path) -> Project {
 fn fabric_runs_with_certificates_newer_than_the_block() {
     conforms("renewed certificates", &[], || {
         let project = Project::sample();
-        project.run(&["render"]).ok();
+        project.ok("render");
         let block = project.tree("channel-artifacts");
         // The channel keeps the old CA certificates.
         let cas = [
@@ -347,17 +332,10 @@ fn fabric_runs_with_certificates_newer_than_the_block() {
             "ca.org1.example.com",
             "tlsca.org1.example.com",
         ];
-        let cas = cas.into_iter().flat_map(|ca| ["--ca", ca]);
-        project
-            .run(
-                &["crypto", "renew", "--expiring", "20y"]
-                    .into_iter()
-                    .chain(cas)
-                    .collect::<Vec<_>>(),
-            )
-            .ok();
-        let said = project.run(&["render", "--frozen"]).ok().stderr;
-        assert!(!said.contains("warning"), "{said}");
+        let cas = cas.join(" --ca ");
+        project.ok(&format!("crypto renew --expiring 20y --ca {cas}"));
+        let said = project.stderr("render --frozen");
+        assert_lacks!(said, "warning");
         assert!(project.tree("channel-artifacts") == block);
         project
     });
@@ -374,7 +352,7 @@ fn fabric_runs_a_network_under_a_company_ca() {
             "peerOrganizations/org2.example.com",
         ] {
             for ca in ["ca", "tlsca"] {
-                let dir = project.path().join("crypto-config").join(org).join(ca);
+                let dir = project.join("crypto-config").join(org).join(ca);
                 company_ca(&dir, P384);
                 for name in ["extensions", "root.key", "root.csr", "ca.csr"] {
                     std::fs::remove_file(dir.join(name)).unwrap();
@@ -436,20 +414,11 @@ fn fabric_3_runs_a_network_with_ed25519_keys() {
         let own = own.replace("Count:", "PublicKeyAlgorithm: ed25519\n      Count:");
         project.write("crypto-config.yaml", &format!("{others}{own}"));
         // Ed25519 keys need this capability, which requires Fabric 3.
-        let channel = project.read("configtx.yaml");
-        let (before, channel) = channel.split_at(
-            channel
-                .find("\nChannel: ")
-                .expect("ChannelDefaults is defined"),
-        );
-        project.write(
-            "configtx.yaml",
-            &format!("{before}{}", channel.replacen("V2_0", "V3_0", 1)),
-        );
-        project.run(&["crypto", "generate"]).ok();
-        let listed = project.run(&["crypto", "list"]).ok().stdout;
+        calls::raise_to_3(&project);
+        project.ok("crypto generate");
+        let listed = project.stdout("crypto list");
         // Six CAs, plus two key pairs each for three orderers, two peers and one user.
-        assert_eq!(listed.matches(" Ed25519 ").count(), 18, "{listed}");
+        assert_count!(listed, " Ed25519 ", 18);
         project
     });
 }
@@ -468,9 +437,7 @@ fn brings_up(case: &str, dns: &[(&str, &str)], project: &Project) {
         case,
         dns,
         manifests,
-        &project
-            .path()
-            .join(format!("channel-artifacts/{CHANNEL}.block")),
+        &project.join(format!("channel-artifacts/{CHANNEL}.block")),
     );
 }
 
@@ -489,16 +456,13 @@ fn runs(case: &str, dns: &[(&str, &str)], manifests: Manifests, block: &Path) {
 fn up(case: &str, dns: &[(&str, &str)], manifests: Manifests, block: &Path) -> Cluster {
     let bin = programs();
     let begun = Instant::now();
-    let mut cluster = Cluster::new(manifests, bin, dns);
+    let mut cluster = Cluster::new(manifests, &bin, dns);
     leave_couchdb_out(&mut cluster, case);
     cluster.start("orderer");
     join_orderers(&cluster, dns, block.to_str().unwrap());
     cluster.start("peer");
     transact(&cluster, dns, block.to_str().unwrap());
     no_secret_is_logged(&cluster);
-    say(&format!(
-        "conformance: {case}: passed in {:.0?}",
-        begun.elapsed()
-    ));
+    passed(case, begun);
     cluster
 }

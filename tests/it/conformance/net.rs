@@ -128,17 +128,13 @@ pub fn get_by_tls((ip, port): (Ipv4Addr, u16), path: &str, tls: &Tls) -> Result<
         "--write-out",
         "\n%{http_code}",
     ]);
-    let host = match &tls.server {
-        Some((ca, name)) => {
-            curl.arg("--cacert")
-                .arg(ca)
-                .args(["--resolve", &format!("{name}:{port}:{ip}")]);
-            name.clone()
-        }
-        None => {
-            curl.arg("--insecure");
-            ip.to_string()
-        }
+    let host = if let Some((ca, name)) = &tls.server {
+        curl.arg("--cacert").arg(ca);
+        curl.args(["--resolve", &format!("{name}:{port}:{ip}")]);
+        name.clone()
+    } else {
+        curl.arg("--insecure");
+        ip.to_string()
     };
     if let Some((certificate, key)) = &tls.client {
         curl.arg("--cert").arg(certificate).arg("--key").arg(key);
@@ -179,9 +175,7 @@ pub fn request(client: impl Read) -> io::Result<(String, String, Vec<u8>)> {
     let mut body = vec![0; length.unwrap_or(0)];
     reader.read_exact(&mut body)?;
     let mut words = head.split(' ').map(str::to_owned);
-    let (method, target) = (
-        words.next().unwrap_or_default(),
-        words.next().unwrap_or_default(),
-    );
+    let method = words.next().unwrap_or_default();
+    let target = words.next().unwrap_or_default();
     Ok((method, target, body))
 }

@@ -50,11 +50,9 @@ pub fn join_orderers(cluster: &Cluster, dns: &[(&str, &str)], block: &str) {
         let admin = Admin::new(cluster, orderer);
         let at = address(cluster, dns, &orderer.name, "admin");
         cluster.wait(&format!("{} in the channel", orderer.name), || {
-            let (status, body) = admin.osnadmin(cluster, &at, &["list", "--channelID", CHANNEL])?;
-            let info: serde_json::Value =
-                serde_json::from_str(&body).map_err(|e| format!("{e} in {status} {body}"))?;
+            let info = admin.channel_info(cluster, &at)?;
             let good = info["status"] == "active" && info["consensusRelation"] == "consenter";
-            good.then_some(()).ok_or(format!("{status} {body}"))
+            good.then_some(()).ok_or(info.to_string())
         });
     }
     let (is_leader, nodes) = leader_metrics(cluster);
@@ -107,19 +105,18 @@ fn orderers_agree(cluster: &Cluster, dns: &[(&str, &str)], blocks: u64) {
         let admin = Admin::new(cluster, orderer);
         let at = address(cluster, dns, &orderer.name, "admin");
         cluster.wait(&format!("{blocks} blocks on {}", orderer.name), || {
-            let (status, body) = admin.osnadmin(cluster, &at, &["list", "--channelID", CHANNEL])?;
-            let info: serde_json::Value =
-                serde_json::from_str(&body).map_err(|e| format!("{e} in {status} {body}"))?;
+            let info = admin.channel_info(cluster, &at)?;
             (info["height"].as_u64() >= Some(blocks))
                 .then_some(())
-                .ok_or(body)
+                .ok_or(info.to_string())
         });
     }
 }
 
 /// Joins the peers and checks that each org's transaction reaches the peers of both orgs.
 pub fn transact(cluster: &Cluster, dns: &[(&str, &str)], block: &str) {
-    let (orderers, nodes) = (cluster.nodes("orderer"), cluster.nodes("peer"));
+    let orderers = cluster.nodes("orderer");
+    let nodes = cluster.nodes("peer");
     let peers: Vec<(Admin, String)> = nodes
         .iter()
         .map(|pod| {
@@ -133,9 +130,7 @@ pub fn transact(cluster: &Cluster, dns: &[(&str, &str)], block: &str) {
         panic!("expected two peer orgs, found {}", peers.len())
     };
     for (admin, at) in &peers {
-        admin
-            .peer(cluster, at, &["channel", "join", "-b", block])
-            .unwrap_or_else(|e| panic!("{e}{}", cluster.tails()));
+        admin.join_peer(cluster, at, block);
     }
     // Send one transaction through an orderer's own Service, and the next through the shared
     // Service.
@@ -150,12 +145,7 @@ pub fn transact(cluster: &Cluster, dns: &[(&str, &str)], block: &str) {
     for (blocks, (admin, at), orderer) in [(2, first, &own), (3, second, &shared)] {
         admin.approve(cluster, at, orderer, &ca(orderers[2]));
         for (admin, at) in &peers {
-            cluster.wait(&format!("{blocks} blocks on {at}"), || {
-                let height = admin.height(cluster, at)?;
-                (height >= blocks)
-                    .then_some(())
-                    .ok_or(format!("height is {height}"))
-            });
+            admin.wait_for_height(cluster, at, blocks);
         }
     }
     orderers_agree(cluster, dns, 3);
@@ -170,7 +160,10 @@ pub fn transact(cluster: &Cluster, dns: &[(&str, &str)], block: &str) {
             },
         );
     }
-    for (pod, (admin, _)) in nodes.iter().zip(&peers).filter(|_| dns.is_empty()) {
+    if !dns.is_empty() {
+        return;
+    }
+    for (pod, (admin, _)) in nodes.iter().zip(&peers) {
         let gateway = address(
             cluster,
             dns,

@@ -6,11 +6,11 @@ use super::cluster::Cluster;
 use super::manifests::Manifests;
 use super::net::{self, Tls};
 use super::network::leader_metrics;
-use super::pod::{Pod, write_files};
+use super::pod::Pod;
 use super::programs::{programs_from, say};
 use super::up;
 use crate::objects::IntOrString;
-use crate::support::{Project, root};
+use crate::support::{Project, has_extension};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -40,7 +40,7 @@ fn prometheus_scrapes_monitored_bft_metrics_of_fabric_3() {
     programs_from(3, 0);
     watched(
         "the BFT sample, monitored over TLS",
-        Project::copy_of(&root().join("samples/bft")),
+        Project::other_sample("bft"),
     );
 }
 
@@ -57,21 +57,10 @@ fn prometheus_uses_a_custom_client_certificate() {
             "{enabled: true, clientSecret: prometheus}}\nm",
         ),
     );
-    let stream = project
-        .run(&[
-            "render",
-            "-f",
-            "values.yaml",
-            "-f",
-            "own.yaml",
-            "--set",
-            "administrators.secrets=true",
-        ])
-        .ok()
-        .stdout;
+    let stream = project.stdout("render -f own.yaml --set administrators.secrets=true");
     let mut manifests = Manifests::read(&stream);
     manifests.copy_secret("org2-admin-tls", "prometheus");
-    let cluster = Cluster::new(manifests, bin, &[]);
+    let cluster = Cluster::new(manifests, &bin, &[]);
     cluster.start("orderer");
     for pod in cluster.nodes("orderer") {
         scrape(&cluster, pod).unwrap_or_else(|e| panic!("{e}"));
@@ -84,22 +73,9 @@ fn prometheus_uses_a_custom_client_certificate() {
 
 /// Starts a network and scrapes every node as its ServiceMonitor specifies.
 fn watched(case: &str, project: Project) {
-    project.write("own.yaml", WATCHED);
-    let stream = project
-        .run(&[
-            "render",
-            "-f",
-            "values.yaml",
-            "-f",
-            "own.yaml",
-            "--set",
-            "administrators.secrets=true",
-        ])
-        .ok()
-        .stdout;
-    let block = project
-        .path()
-        .join(format!("channel-artifacts/{CHANNEL}.block"));
+    let project = project.with_values(WATCHED);
+    let stream = project.stdout("render -f own.yaml --set administrators.secrets=true");
+    let block = project.join(format!("channel-artifacts/{CHANNEL}.block"));
     let cluster = up(case, &[], Manifests::read(&stream), &block);
     told(&cluster, case);
 }
@@ -216,12 +192,10 @@ fn scrape(cluster: &Cluster, pod: &Pod) -> Result<String, String> {
     let endpoint = &monitor.expect("each org has a ServiceMonitor")["spec"]["endpoints"][0];
     let tls = &endpoint["tlsConfig"];
     let file = |reference: &Value| {
-        let (name, key) = (
-            reference["name"].as_str().unwrap(),
-            reference["key"].as_str().unwrap(),
-        );
+        let name = reference["name"].as_str().unwrap();
+        let key = reference["key"].as_str().unwrap();
         let folder = cluster.folder(&format!("secret-{name}"));
-        write_files(&cluster.manifests.secret(name), None, None, &folder);
+        cluster.write_secret(name, &folder);
         folder.join(key)
     };
     let by = Tls {
@@ -242,12 +216,7 @@ fn scrape(cluster: &Cluster, pod: &Pod) -> Result<String, String> {
 /// Uses the node's own key pair as the client certificate.
 fn own_pair(cluster: &Cluster, pod: &Pod) -> Tls {
     let folder = cluster.folder(&format!("own-{}", pod.name));
-    write_files(
-        &cluster.manifests.secret(&format!("{}-tls", pod.name)),
-        None,
-        None,
-        &folder,
-    );
+    cluster.write_secret(&format!("{}-tls", pod.name), &folder);
     Tls {
         server: None,
         client: Some((folder.join("tls.crt"), folder.join("tls.key"))),
@@ -257,9 +226,9 @@ fn own_pair(cluster: &Cluster, pod: &Pod) -> Tls {
 /// Every metric used by an alert or a dashboard panel.
 fn asked_for(objects: &[Value]) -> BTreeSet<String> {
     let mut expressions = Vec::new();
-    objects
-        .iter()
-        .for_each(|object| collect(object, &mut expressions));
+    for object in objects {
+        collect(object, &mut expressions);
+    }
     let is_name = |c: char| c.is_ascii_alphanumeric() || c == '_';
     let mut names = BTreeSet::new();
     for expression in expressions {
@@ -281,8 +250,8 @@ fn collect(value: &Value, found: &mut Vec<String>) {
             for (key, value) in map {
                 match value.as_str() {
                     Some(text) if key == "expr" => found.push(text.to_owned()),
-                    Some(text) if key.ends_with(".json") => {
-                        collect(&serde_json::from_str(text).unwrap(), found)
+                    Some(text) if has_extension(key, "json") => {
+                        collect(&serde_json::from_str(text).unwrap(), found);
                     }
                     _ => collect(value, found),
                 }

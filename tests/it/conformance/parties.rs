@@ -7,9 +7,9 @@ use super::lifecycle;
 use super::manifests::Manifests;
 use super::net;
 use super::network::{leave_couchdb_out, no_secret_is_logged};
-use super::programs::{ccaas_builder, programs_from, say};
+use super::programs::{ccaas_builder, passed, programs_from};
 use crate::parties::by_common_names;
-use crate::support::{Project, root};
+use crate::support::{Project, root, unlines};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
@@ -46,7 +46,7 @@ fn party(name: &str) -> Project {
          \"AND('HarborMSP.peer', 'MillMSP.peer')\"}}]}}\n",
         lifecycle::IMAGE
     );
-    project.write("network.yaml", &(project.read("network.yaml") + &chaincode));
+    project.append("network.yaml", &chaincode);
     project
 }
 
@@ -75,18 +75,11 @@ fn updates(at: Jobs) -> Vec<PathBuf> {
     let fetch = "rm -rf updates && mkdir updates && peer channel fetch config config.block -c \
                  trade $orderer";
     at.cluster.wait("the configuration", || at.shell(fetch));
-    let compute = [
-        "channel",
-        "update",
-        "--from",
-        "config.block",
-        "-o",
-        "updates/update.pb",
-    ];
-    at.project.run(&compute).ok();
+    at.project
+        .ok("channel update --from config.block -o updates/update.pb");
     let names = at.project.tree("updates").into_keys();
     names
-        .map(|name| at.project.path().join("updates").join(name))
+        .map(|name| at.project.join("updates").join(name))
         .collect()
 }
 
@@ -128,16 +121,15 @@ fn start(
     case: &str,
 ) -> Cluster {
     let manifests = Manifests::of(project, &[]);
-    let mut cluster =
-        Cluster::beside_others(manifests, bin.to_path_buf(), dns, (Peers::All, world));
+    let mut cluster = Cluster::beside_others(manifests, bin, dns, Peers::All, world);
     leave_couchdb_out(&mut cluster, case);
     if !cluster.nodes("chaincode").is_empty() {
         let program = lifecycle::build(&cluster);
         lifecycle::serve(&mut cluster, &program, &ccaas_builder(bin));
     }
-    ["orderer", "peer", "chaincode"]
-        .into_iter()
-        .for_each(|component| cluster.start(component));
+    for component in ["orderer", "peer", "chaincode"] {
+        cluster.start(component);
+    }
     cluster
 }
 
@@ -216,21 +208,22 @@ fn company_joins_without_external_host_names() {
             told: &told[index],
         }
     };
-    let (harbor, mill) = (company(0, "harbor"), company(1, "mill"));
-    harbor.project.write(
-        "values.yaml",
-        &(harbor.project.read("values.yaml") + "orderer: {expose: {type: nodePort}}\n"),
-    );
+    let harbor = company(0, "harbor");
+    let mill = company(1, "mill");
+    harbor
+        .project
+        .append("values.yaml", "orderer: {expose: {type: nodePort}}\n");
     // Exports are normally imported once the network runs. But the routes to other companies are in
     // the manifests, which this cluster only reads once.
-    mill.project.run(&["crypto", "generate"]).ok();
+    mill.project.ok("crypto generate");
     pass_with(&mill.project, &harbor.project, "mill.yaml", mill.told);
     join("two companies without names", &harbor, &mill);
 }
 
 /// Harbor creates a channel; Mill joins it and reads what Harbor writes.
 fn join(case: &str, first: &Company, second: &Company) {
-    let (harbor, mill) = (&first.project, &second.project);
+    let harbor = &first.project;
+    let mill = &second.project;
     let bin = programs_from(2, 5);
     let begun = std::time::Instant::now();
     // Harbor starts as the only member.
@@ -267,10 +260,7 @@ fn join(case: &str, first: &Company, second: &Company) {
     [&of_harbor, &of_mill]
         .into_iter()
         .for_each(no_secret_is_logged);
-    say(&format!(
-        "conformance: {case}: passed in {:.0?}",
-        begun.elapsed()
-    ));
+    passed(case, begun);
 }
 
 /// Each company has one orderer, so none has a quorum on its own.
@@ -286,12 +276,10 @@ fn companies_create_a_channel_together() {
         "  chaincodes:\n    - {{name: store, image: {}, channels: [{{name: trade}}]}}\n",
         lifecycle::IMAGE
     );
-    parties
-        .iter()
-        .for_each(|party| party.write("network.yaml", &(party.read("network.yaml") + &chaincode)));
-    parties
-        .iter()
-        .for_each(|party| drop(party.run(&["crypto", "generate"]).ok()));
+    for party in &parties {
+        party.append("network.yaml", &chaincode);
+        party.ok("crypto generate");
+    }
     let everybody_tells = || {
         for (from, name) in parties.iter().zip(names) {
             for to in parties.iter().filter(|to| to.path() != from.path()) {
@@ -300,7 +288,7 @@ fn companies_create_a_channel_together() {
         }
     };
     everybody_tells();
-    parties[0].run(&["channel", "genesis", "--found"]).ok();
+    parties[0].ok("channel genesis --found");
     everybody_tells();
 
     let hosts = names.map(founders_hosts);
@@ -310,12 +298,7 @@ fn companies_create_a_channel_together() {
     };
     let mut clusters = Vec::new();
     for (party, hosts) in parties.iter().zip(&hosts) {
-        let dns: Vec<(&str, &str)> = hosts
-            .iter()
-            .map(|(host, service)| (host.as_str(), service.as_str()))
-            .collect();
-        let cluster = start(party, &dns, (&bin, &world), case);
-        clusters.push(cluster);
+        clusters.push(start_at(party, hosts, (&bin, &world), case));
     }
     let jobs = |index: usize| Jobs::of(&parties[index], &clusters[index]);
     for index in 0..names.len() {
@@ -324,9 +307,9 @@ fn companies_create_a_channel_together() {
     (0..names.len()).for_each(|index| drop(jobs(index).run(&["peers"])));
 
     // Two of three must sign.
-    parties
-        .iter()
-        .for_each(|party| party.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s"));
+    for party in &parties {
+        party.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s");
+    }
     update(jobs(0), &[&parties[1]]);
     clusters[2].wait("the third company to receive the update", || {
         let updates = updates(jobs(2));
@@ -339,13 +322,10 @@ fn companies_create_a_channel_together() {
     // Two of three approvals are enough to commit a chaincode.
     let waiting = jobs(1).start(CHAINCODES);
     let said = jobs(0).run(CHAINCODES);
-    assert!(said.contains("trade: store 1.0 is ready"), "{said}");
+    assert_contains!(said, "trade: store 1.0 is ready");
     waiting.end_with(0);
     clusters.iter().for_each(no_secret_is_logged);
-    say(&format!(
-        "conformance: {case}: passed in {:.0?}",
-        begun.elapsed()
-    ));
+    passed(case, begun);
 }
 
 /// Writes a configtx.yaml whose channel contains only these parties.
@@ -369,8 +349,7 @@ fn only(project: &Project, parties: &[&str]) {
             .collect::<Vec<_>>()
             .join(", ")
     };
-    let text = lines.map(|line| format!("{line}\n")).collect::<String>();
-    let text = text
+    let text = unlines(lines)
         .replace(
             "*HarborOrderer, *MillOrderer, *QuayOrderer",
             &orgs("Orderer"),
@@ -402,7 +381,7 @@ fn a_company_joins_with_an_orderer() {
     at_harbor.run(CHANNELS);
 
     pass(&harbor, &mill, "harbor.yaml");
-    mill.run(&["crypto", "generate"]).ok();
+    mill.ok("crypto generate");
     only(&mill, &["Harbor", "Mill"]);
     let of_mill = start(&mill, &hosts[1]);
     let at_mill = Jobs::of(&mill, &of_mill);
@@ -420,10 +399,7 @@ fn a_company_joins_with_an_orderer() {
     [&of_harbor, &of_mill]
         .into_iter()
         .for_each(no_secret_is_logged);
-    say(&format!(
-        "conformance: {case}: passed in {:.0?}",
-        begun.elapsed()
-    ));
+    passed(case, begun);
 }
 
 /// A founder's external hosts and the Services behind them.

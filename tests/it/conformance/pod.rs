@@ -47,12 +47,8 @@ impl Pod {
         let name = name_of(set).to_owned();
         let spec = set.spec.as_ref().expect("a StatefulSet has a spec");
         let template = spec.template.spec.clone().expect("a StatefulSet has pods");
-        let labels = spec
-            .template
-            .metadata
-            .as_ref()
-            .and_then(|metadata| metadata.labels.clone())
-            .unwrap_or_default();
+        let metadata = spec.template.metadata.clone().unwrap_or_default();
+        let labels = metadata.labels.unwrap_or_default();
         let selected = spec
             .selector
             .match_labels
@@ -73,12 +69,7 @@ impl Pod {
             .flatten()
             .map(name_of)
             .collect();
-        let annotations = spec
-            .template
-            .metadata
-            .as_ref()
-            .and_then(|metadata| metadata.annotations.clone())
-            .unwrap_or_default();
+        let annotations = metadata.annotations.unwrap_or_default();
         let volumes = Volumes {
             manifests,
             template: &template,

@@ -28,9 +28,9 @@ fn jobs_set_up_a_network_and_refuse_to_change_it() {
          channels: [{{name: mychannel, policy: \"OR('Org2MSP.peer')\"}}]}}\n",
         lifecycle::IMAGE
     );
-    project.write("network.yaml", &(project.read("network.yaml") + &audit));
+    project.append("network.yaml", &audit);
 
-    let (mut cluster, program) = lifecycle::lay_out(&project, bin, Peers::All);
+    let (mut cluster, program) = lifecycle::lay_out(&project, &bin, Peers::All);
     leave_couchdb_out(&mut cluster, "populate");
     lifecycle::serve(&mut cluster, &program, &builder);
     for component in ["orderer", "peer", "chaincode"] {
@@ -123,23 +123,18 @@ fn refuse_an_empty_orderer(jobs: Jobs) {
             "the channel is in use, but the orderer at {}.",
             emptied[0].name
         );
-        assert!(
-            said.contains(&line) && said.contains("`fabkube apply`"),
-            "{said}"
-        );
+        assert_contains!(said, &line);
+        assert_contains!(said, "`fabkube apply`");
     }
 }
 
 fn refuse_another_genesis_block(jobs: Jobs) {
     jobs.project
         .replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s");
-    let replace = ["channel", "genesis", "--replace", "--channel", "mychannel"];
-    jobs.project.run(&replace).ok();
+    jobs.project
+        .ok("channel genesis --replace --channel mychannel");
     let said = jobs.start(&["peers"]).end_with(3);
-    assert!(
-        said.contains("has joined another channel with the same name"),
-        "{said}"
-    );
+    assert_contains!(said, "has joined another channel with the same name");
 }
 
 /// Up to Fabric 2.5, a transaction makes the orderers create a channel.
@@ -151,7 +146,7 @@ fn jobs_create_a_channel_with_a_system_channel() {
     let project = system_channel::raft();
     let settings = format!("fabric.version={of_version},chaincode.runtime=none");
     let set = ["--set", &settings];
-    let cluster = Cluster::with(Manifests::of(&project, &set), bin, &[], Peers::All);
+    let cluster = Cluster::with(Manifests::of(&project, &set), &bin, &[], Peers::All);
     cluster.start("orderer");
     cluster.start("peer");
 
@@ -161,7 +156,7 @@ fn jobs_create_a_channel_with_a_system_channel() {
     };
     for answers in [Answers::AreLost, Answers::Come] {
         let said = Jobs { answers, ..jobs }.run(CHANNELS);
-        assert_eq!(said.matches("is in the channel").count(), 2, "{said}");
+        assert_count!(said, "is in the channel", 2);
         // One update for the anchor peers of each org.
         cluster.wait("three blocks", || {
             let fetched =
@@ -185,14 +180,11 @@ fn jobs_instantiate_a_chaincode_on_fabric_1_4() {
         "    - name: store\n      version: v1\n      language: golang\n      path: store\n      \
          channels: [{{name: mychannel, policy: \"{policy}\"}}]\n"
     );
-    project.write(
-        "network.yaml",
-        &format!("{}  chaincodes:\n{chaincode}", project.read("network.yaml")),
-    );
+    project.append("network.yaml", &format!("  chaincodes:\n{chaincode}"));
     let of_version = format!("fabric.version={of_version}");
     let set = ["--set", &of_version];
     let manifests = Manifests::of(&project, &set);
-    let mut cluster = Cluster::with(manifests, bin, &[], Peers::All);
+    let mut cluster = Cluster::with(manifests, &bin, &[], Peers::All);
     let program = lifecycle::build(&cluster);
     for pod in &mut cluster.pods {
         pod.env
@@ -201,7 +193,8 @@ fn jobs_instantiate_a_chaincode_on_fabric_1_4() {
     cluster.start("orderer");
     cluster.start_but_ready("peer", r#""component":"docker""#);
     let command = [program.to_str().unwrap().to_owned()];
-    let (id, mut running) = ("store:v1", Vec::new());
+    let id = "store:v1";
+    let mut running = Vec::new();
     for peer in cluster.nodes("peer") {
         let variables = [
             (
@@ -230,11 +223,7 @@ fn jobs_instantiate_a_chaincode_on_fabric_1_4() {
     };
     for answers in [Answers::AreLost, Answers::Come] {
         let said = Jobs { answers, ..jobs }.run(ALL);
-        assert_eq!(
-            said.matches("mychannel: store v1 is ready").count(),
-            2,
-            "{said}"
-        );
+        assert_count!(said, "mychannel: store v1 is ready", 2);
     }
     let call = r#"peer chaincode invoke -C mychannel -n store -c '{"Args":["put","what","1.4"]}' --waitForEvent -o "$1" &&
         peer chaincode query -C mychannel -n store -c '{"Args":["get","what"]}'"#;

@@ -66,8 +66,8 @@ pub struct Invocation<'a> {
 
 impl Sandbox {
     /// Creates a sandbox with this hosts file. Panics if the machine does not support it.
-    pub fn new(bin: PathBuf, etc: PathBuf, hosts: &str) -> Self {
-        std::fs::create_dir_all(&etc).unwrap();
+    pub fn new(bin: &Path, etc: &Path, hosts: &str) -> Self {
+        std::fs::create_dir_all(etc).unwrap();
         for (name, text) in [
             ("hosts", hosts),
             ("nsswitch.conf", "hosts: files\n"),
@@ -78,8 +78,8 @@ impl Sandbox {
         let mut last = String::new();
         for unshare in [&["--mount"][..], &["--user", "--map-root-user", "--mount"]] {
             let sandbox = Self {
-                bin: bin.clone(),
-                etc: etc.clone(),
+                bin: bin.to_owned(),
+                etc: etc.to_owned(),
                 unshare,
             };
             let nothing = BTreeMap::new();
@@ -91,7 +91,7 @@ impl Sandbox {
             };
             match sandbox.command(&invocation).output() {
                 Ok(output) if output.status.success() => return sandbox,
-                Ok(output) => last = String::from_utf8_lossy(&output.stderr).trim().to_owned(),
+                Ok(output) => last = String::from_utf8_lossy(&output.stderr).into_owned(),
                 Err(e) => {
                     panic!("`unshare` of util-linux is needed for a private hosts file: {e}");
                 }
@@ -155,9 +155,27 @@ impl Sandbox {
         }
     }
 
+    /// Like [`Self::run`], for a client that works in one writable directory.
+    pub fn run_in(
+        &self,
+        folder: &Path,
+        command: &[&str],
+        env: &BTreeMap<String, String>,
+    ) -> Result<String, String> {
+        let command: Vec<String> = command.iter().map(|word| (*word).to_owned()).collect();
+        let invocation = Invocation {
+            command: &command,
+            env,
+            folders: vec![(folder.to_owned(), Access::ReadWrite)],
+            working_dir: folder,
+        };
+        self.run(&invocation, folder)
+    }
+
     /// Runs a program to completion. Returns its stdout, or all its output if it fails.
     pub fn run(&self, invocation: &Invocation, scratch: &Path) -> Result<String, String> {
-        let (out, err) = (scratch.join("stdout"), scratch.join("stderr"));
+        let out = scratch.join("stdout");
+        let err = scratch.join("stderr");
         let mut command = self.command(invocation);
         let child = command
             .stdout(File::create(&out).unwrap())
@@ -228,9 +246,12 @@ impl Processes {
                         .map(|status| format!("{} exited with {status}\n", process.name))
                 })
                 .collect();
-            if begun.elapsed() > PATIENCE || !ended.is_empty() {
-                panic!("{what}: {answer}\n{}{}", ended.concat(), self.tails());
-            }
+            assert!(
+                begun.elapsed() <= PATIENCE && ended.is_empty(),
+                "{what}: {answer}\n{}{}",
+                ended.concat(),
+                self.tails()
+            );
             std::thread::sleep(PAUSE);
         }
     }

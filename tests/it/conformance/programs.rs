@@ -102,6 +102,14 @@ pub fn ccaas_builder(bin: &Path) -> PathBuf {
     builder
 }
 
+/// Prints that a case has passed, and how long it took.
+pub fn passed(case: &str, begun: std::time::Instant) {
+    say(&format!(
+        "conformance: {case}: passed in {:.0?}",
+        begun.elapsed()
+    ));
+}
+
 /// Prints a line, bypassing the test harness's output capture.
 pub fn say(line: &str) {
     drop(writeln!(std::io::stderr(), "{line}"));

@@ -4,7 +4,7 @@
 
 use super::programs::{legacy_programs, programs_from};
 use super::system_channel;
-use crate::support::{Project, write_program};
+use crate::support::{Project, stdout_of, words, write_program};
 use std::collections::BTreeMap;
 use std::io::Read;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -127,7 +127,8 @@ fn legacy_package_matches_fabric_1_4() {
     let bin = legacy_programs();
     require_go();
     let project = system_channel::solo();
-    let (go, node) = ("gopath/src/example.com/store", "node");
+    let go = "gopath/src/example.com/store";
+    let node = "node";
     for (path, text) in [
         (
             "main.go",
@@ -158,40 +159,20 @@ fn legacy_package_matches_fabric_1_4() {
              mychannel}}]}}\n"
         )
     });
-    project.write(
+    project.append(
         "network.yaml",
-        &format!(
-            "{}  chaincodes:\n{}",
-            project.read("network.yaml"),
-            listed.concat()
-        ),
+        &format!("  chaincodes:\n{}", listed.concat()),
     );
     // Every `peer` command needs an identity.
-    project.run(&["crypto", "generate"]).ok();
+    project.ok("crypto generate");
     for (language, path) in [("golang", "example.com/store"), ("node", node)] {
-        let (theirs, ours) = (format!("{language}.theirs"), format!("{language}.ours"));
-        peer(
-            &bin,
-            &project,
-            &[
-                "chaincode",
-                "package",
-                "-n",
-                language,
-                "-v",
-                "1.0",
-                "-l",
-                language,
-                "-p",
-                path,
-                &theirs,
-            ],
-        );
-        project
-            .run(&["chaincode", "package", language, "-o", &ours])
-            .ok();
-        let [theirs, ours] =
-            [theirs, ours].map(|name| std::fs::read(project.path().join(name)).unwrap());
+        let theirs = format!("{language}.theirs");
+        let ours = format!("{language}.ours");
+        let package =
+            format!("chaincode package -n {language} -v 1.0 -l {language} -p {path} {theirs}");
+        peer(&bin, &project, &words(&package));
+        project.ok(&format!("chaincode package {language} -o {ours}"));
+        let [theirs, ours] = [theirs, ours].map(|name| std::fs::read(project.join(name)).unwrap());
         // The gzipped sources follow the chaincode spec.
         let [(their_spec, theirs), (our_spec, ours)] = [&theirs, &ours].map(|bytes| {
             let begin = bytes
@@ -223,10 +204,7 @@ fn is_packed_alike(language: &str, folder: &str, files: &[(&str, &str)]) {
         "  - {{name: store, language: {language}, path: {folder}, channels: [{{name: \
          mychannel}}]}}\n"
     );
-    project.write(
-        "network.yaml",
-        &format!("{}  chaincodes:\n{chaincode}", project.read("network.yaml")),
-    );
+    project.append("network.yaml", &format!("  chaincodes:\n{chaincode}"));
     project.write("own.yaml", "chaincode: {runtime: dind}\n");
     for path in STRAY_FILES {
         project.write(&format!("{folder}/{path}"), path);
@@ -242,7 +220,7 @@ fn is_packed_alike(language: &str, folder: &str, files: &[(&str, &str)]) {
     }
     let long = "long/".repeat(50);
     project.write(&format!("{folder}/{long}file"), "long");
-    let dir = project.path().join(folder);
+    let dir = project.join(folder);
     std::fs::create_dir(dir.join("empty")).unwrap();
     symlink("../.gitignore", dir.join("lib/link")).unwrap();
     std::fs::set_permissions(dir.join("README.md"), PermissionsExt::from_mode(0o755)).unwrap();
@@ -264,24 +242,14 @@ fn is_packed_alike(language: &str, folder: &str, files: &[(&str, &str)]) {
         "--label",
         "store_1.0",
     ]);
-    let own = ["-f", "values.yaml", "-f", "own.yaml"];
-    let id = project
-        .run(
-            &[
-                &["chaincode", "package", "store", "-o", "fabkube.tgz"],
-                &own[..],
-            ]
-            .concat(),
-        )
-        .ok()
-        .stdout;
+    let id = project.stdout("chaincode package store -o fabkube.tgz -f own.yaml");
     assert_eq!(
         peer(&["calculatepackageid", "fabkube.tgz"]).trim(),
         id.trim()
     );
 
     let [mut theirs, mut ours] =
-        ["fabric.tgz", "fabkube.tgz"].map(|name| Package::read(&project.path().join(name)));
+        ["fabric.tgz", "fabkube.tgz"].map(|name| Package::read(&project.join(name)));
     // Peers only use the path for Go modules. For other languages Fabric records the path as typed,
     // which would affect the package ID.
     if language != "golang" {
@@ -342,13 +310,7 @@ fn peer(bin: &Path, project: &Project, args: &[&str]) -> String {
             ),
         );
     }
-    let output = peer.output().unwrap();
-    assert!(
-        output.status.success(),
-        "{args:?}: {}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    String::from_utf8(output.stdout).unwrap()
+    stdout_of(&mut peer)
 }
 
 /// The contents of a package.

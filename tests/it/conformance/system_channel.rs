@@ -8,8 +8,8 @@ use super::network::{metric, no_secret_is_logged};
 use super::operations;
 use super::pod::Pod;
 use super::process::FABRIC_PATIENCE;
-use super::programs::{programs, programs_with_system_channel, say, version};
-use crate::support::{Project, root};
+use super::programs::{passed, programs, programs_with_system_channel, say, version};
+use crate::support::{Project, words};
 use fabkube_model::network::FabricVersion;
 use std::path::Path;
 use std::time::Instant;
@@ -17,13 +17,13 @@ use std::time::Instant;
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_the_solo_sample() {
-    conforms("the Solo sample", solo());
+    conforms("the Solo sample", &solo());
 }
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_raft_with_a_system_channel() {
-    conforms("Raft with a system channel", raft());
+    conforms("Raft with a system channel", &raft());
 }
 
 #[test]
@@ -31,7 +31,7 @@ fn fabric_runs_raft_with_a_system_channel() {
 fn fabric_runs_raft_without_tls_for_clients() {
     conforms(
         "Raft with a system channel, clients without TLS",
-        without_tls(raft()),
+        &without_tls(raft()),
     );
 }
 
@@ -39,18 +39,15 @@ fn fabric_runs_raft_without_tls_for_clients() {
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_exports_monitored_metrics_with_a_system_channel() {
     let project = raft();
-    project.write(
-        "values.yaml",
-        &format!("{}{}", project.read("values.yaml"), operations::WATCHED),
-    );
-    conforms("Raft with a system channel, monitored over TLS", project);
+    project.append("values.yaml", operations::WATCHED);
+    conforms("Raft with a system channel, monitored over TLS", &project);
 }
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn kafka_sample_starts_and_dials_its_brokers() {
     let case = "the Kafka sample";
-    let project = Project::copy_of(&root().join("samples/kafka"));
+    let project = Project::other_sample("kafka");
     // Fabric's Kafka client only logs at this level.
     let log = "orderer.logSpec=info:orderer.consensus.kafka.sarama=debug";
     let (cluster, _, begun) = cluster(&[log], &project);
@@ -80,10 +77,7 @@ fn kafka_sample_starts_and_dials_its_brokers() {
     // The orderers must still pass their probes.
     cluster.are_well("orderer");
     no_secret_is_logged(&cluster);
-    say(&format!(
-        "conformance: {case}, without running brokers: passed in {:.0?}",
-        begun.elapsed()
-    ));
+    passed(&format!("{case}, without running brokers"), begun);
 }
 
 /// Docker is not available here, so it must be the only health check that fails. Fabric 2.0 peers
@@ -111,14 +105,11 @@ fn peer_starts_without_its_docker_sidecar() {
     } else {
         cluster.start_but_ready("peer", r#""component":"docker""#);
     }
-    say(&format!(
-        "conformance: Solo peers start without their Docker sidecar: passed in {:.0?}",
-        begun.elapsed()
-    ));
+    passed("Solo peers start without their Docker sidecar", begun);
 }
 
 pub fn solo() -> Project {
-    Project::copy_of(&root().join("samples/solo"))
+    Project::other_sample("solo")
 }
 
 /// The Solo sample converted to Raft, with three orderers in two orgs.
@@ -207,7 +198,7 @@ fn cluster(set: &[&str], project: &Project) -> (Cluster, Vec<String>, Instant) {
         &["channel", "tx", "--channel", CHANNEL, "-o", "my.tx"],
         &set,
     );
-    (Cluster::new(manifests, bin, &[]), set, begun)
+    (Cluster::new(manifests, &bin, &[]), set, begun)
 }
 
 fn made(project: &Project, command: &[&str], set: &[String]) -> String {
@@ -220,7 +211,7 @@ fn made(project: &Project, command: &[&str], set: &[String]) -> String {
 
 /// Starts a network, creates a channel, joins the peers and checks that every orderer participates.
 /// Docker sidecars are disabled, because Docker is not available here.
-fn conforms(case: &str, project: Project) {
+fn conforms(case: &str, project: &Project) {
     let has_docker = |bin: &Path| {
         version(bin)
             .parse()
@@ -231,38 +222,23 @@ fn conforms(case: &str, project: Project) {
     } else {
         &[]
     };
-    let (cluster, set, begun) = cluster(without, &project);
+    let (cluster, set, begun) = cluster(without, project);
     cluster.start("orderer");
     cluster.start("peer");
-    let (orderers, peers) = (cluster.nodes("orderer"), cluster.nodes("peer"));
-    let peers: Vec<(Admin, Address)> = peers
-        .iter()
-        .map(|pod| {
-            (
-                Admin::new(&cluster, pod),
-                address(&cluster, &[], &pod.name, "grpc"),
-            )
-        })
-        .collect();
+    let orderers = cluster.nodes("orderer");
+    let [admins, peers] = ["orderer", "peer"].map(|component| administrators(&cluster, component));
     let block = peers[0].0.folder().join("my.block");
-    let admins: Vec<(Admin, Address)> = orderers
-        .iter()
-        .map(|pod| {
-            (
-                Admin::new(&cluster, pod),
-                address(&cluster, &[], &pod.name, "grpc"),
-            )
-        })
-        .collect();
     let has_tls = orderers[0].variable("ORDERER_GENERAL_TLS_ENABLED") == "true";
     let send = |number: usize, args: &[&str], orderer: usize| {
-        let ((admin, at), (its_admin, orderer)) = (&peers[number], &admins[orderer]);
+        let (admin, at) = &peers[number];
+        let (its_admin, orderer) = &admins[orderer];
         let ca = its_admin.ca();
         let tls = ["-o", orderer, "--tls", "--cafile", ca.to_str().unwrap()];
         admin.send(&cluster, at, if has_tls { &tls } else { &tls[..2] }, args)
     };
-    let transaction = project.path().join("my.tx");
-    let (file, output) = (transaction.to_str().unwrap(), block.to_str().unwrap());
+    let transaction = project.join("my.tx");
+    let file = transaction.to_str().unwrap();
+    let output = block.to_str().unwrap();
     let create = [
         "channel",
         "create",
@@ -278,27 +254,13 @@ fn conforms(case: &str, project: Project) {
     // Retries until Raft has elected a leader.
     send(0, &create, 0);
     for (admin, at) in &peers {
-        admin
-            .peer(&cluster, at, &["channel", "join", "-b", output])
-            .unwrap_or_else(|e| panic!("{e}{}", cluster.tails()));
+        admin.join_peer(&cluster, at, output);
     }
     for (number, org) in ["Org1MSP", "Org2MSP"].into_iter().enumerate() {
         let file = format!("{org}.tx");
-        made(
-            &project,
-            &[
-                "channel",
-                "anchors",
-                "--channel",
-                CHANNEL,
-                "--org",
-                org,
-                "-o",
-                &file,
-            ],
-            &set,
-        );
-        let file = project.path().join(&file);
+        let anchors = format!("channel anchors --channel {CHANNEL} --org {org} -o {file}");
+        made(project, &words(&anchors), &set);
+        let file = project.join(&file);
         // Send each update to a different orderer, if there are several.
         let update = [
             "channel",
@@ -311,12 +273,7 @@ fn conforms(case: &str, project: Project) {
         send(number, &update, (number + 1) % orderers.len());
     }
     for (admin, at) in &peers {
-        cluster.wait(&format!("three blocks on {at}"), || {
-            let height = admin.height(&cluster, at)?;
-            (height >= 3)
-                .then_some(())
-                .ok_or(format!("height is {height}"))
-        });
+        admin.wait_for_height(&cluster, at, 3);
     }
     if let several @ [_, _, ..] = orderers.as_slice() {
         raft_agrees(&cluster, several);
@@ -330,6 +287,16 @@ fn conforms(case: &str, project: Project) {
         &set[1]["fabric.version=".len()..],
         begun.elapsed()
     ));
+}
+
+/// The administrator and the address of each node of a component.
+fn administrators(cluster: &Cluster, component: &str) -> Vec<(Admin, Address)> {
+    let mut all = Vec::new();
+    for pod in cluster.nodes(component) {
+        let at = address(cluster, &[], &pod.name, "grpc");
+        all.push((Admin::new(cluster, pod), at));
+    }
+    all
 }
 
 fn raft_agrees(cluster: &Cluster, orderers: &[&Pod]) {
@@ -346,7 +313,7 @@ fn raft_agrees(cluster: &Cluster, orderers: &[&Pod]) {
                 )?,
             ));
         }
-        let agreed = seen.iter().any(|(leads, _)| *leads == 1.0)
+        let agreed = seen.iter().any(|(leads, _)| *leads > 0.0)
             && seen.iter().all(|(_, block)| *block >= 2.0);
         agreed
             .then_some(())

@@ -6,8 +6,8 @@ use super::cluster::Cluster;
 use super::manifests::Manifests;
 use super::network::{join_orderers, leave_couchdb_out};
 use super::pod::Pod;
-use super::programs::{programs, programs_from, say};
-use crate::support::Project;
+use super::programs::{passed, programs, programs_from};
+use crate::support::{Project, words};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -27,10 +27,7 @@ pub fn project_before() -> Project {
     )
     .replace("Org2", "Org3")
     .replace("org2", "org3");
-    project.write(
-        "crypto-config.yaml",
-        &format!("{}{org3}", project.read("crypto-config.yaml")),
-    );
+    project.append("crypto-config.yaml", &org3);
     project
 }
 
@@ -82,17 +79,14 @@ fn fabric_accepts_updates_to_a_running_channel() {
     let begun = Instant::now();
     let project = project_before();
     let manifests = Manifests::of(&project, &[]);
-    let block = project
-        .path()
-        .join(format!("channel-artifacts/{CHANNEL}.block"));
-    let mut cluster = Cluster::new(manifests, bin, &[]);
+    let block = project.join(format!("channel-artifacts/{CHANNEL}.block"));
+    let mut cluster = Cluster::new(manifests, &bin, &[]);
     leave_couchdb_out(&mut cluster, "updates");
     cluster.start("orderer");
     join_orderers(&cluster, &[], block.to_str().unwrap());
     cluster.start("peer");
-    let orderer_admin = project
-        .path()
-        .join("crypto-config/ordererOrganizations/example.com/users/Admin@example.com/msp");
+    let orderer_admin =
+        project.join("crypto-config/ordererOrganizations/example.com/users/Admin@example.com/msp");
     let running = Running {
         cluster: &cluster,
         project: &project,
@@ -102,9 +96,7 @@ fn fabric_accepts_updates_to_a_running_channel() {
     // One update changes an org, a consenter, the batch size and an anchor peer.
     change(&project);
     running.fetch(1);
-    let said = project
-        .run(&["channel", "update", "--from", "1.block", "-o", "1.pb"])
-        .ok();
+    let said = project.ok("channel update --from 1.block -o 1.pb");
     for line in [
         "+ /Channel/Application/Org3MSP\n",
         "  /Channel/Orderer BatchSize MaxMessageCount 500 → 100\n",
@@ -122,17 +114,9 @@ fn fabric_accepts_updates_to_a_running_channel() {
         &[],
     );
     let second = second_administrator(&project, "org2.example.com");
-    project
-        .run(&[
-            "channel",
-            "sign",
-            "1.pb",
-            "--msp-dir",
-            second,
-            "--msp-id",
-            "Org2MSP",
-        ])
-        .ok();
+    project.ok(&format!(
+        "channel sign 1.pb --msp-dir {second} --msp-id Org2MSP"
+    ));
     running.sign(
         "1.pb",
         "peerOrganizations/org1.example.com",
@@ -148,39 +132,41 @@ fn fabric_accepts_updates_to_a_running_channel() {
     let [.., new] = orderers.as_slice() else {
         panic!("no orderers found")
     };
-    running.join(new, &project.path().join("2.block"));
+    running.join(new, &project.join("2.block"));
     let peers = cluster.nodes("peer");
     let org3 = peers
         .iter()
         .find(|pod| pod.label("org") == "org3")
         .expect("a peer of Org3");
-    let (admin, at) = (
-        Admin::new(&cluster, org3),
-        address(&cluster, &[], &org3.name, "grpc"),
-    );
-    admin
-        .peer(
-            &cluster,
-            &at,
-            &["channel", "join", "-b", block.to_str().unwrap()],
-        )
-        .unwrap_or_else(|e| panic!("{e}{}", cluster.tails()));
+    let admin = Admin::new(&cluster, org3);
+    let at = address(&cluster, &[], &org3.name, "grpc");
+    admin.join_peer(&cluster, &at, block.to_str().unwrap());
     cluster.wait("the new org's peer to have both blocks", || {
         let height = admin.height(&cluster, &at)?;
         (height == 2)
             .then_some(())
             .ok_or(format!("height is {height}"))
     });
-    let same = project
-        .run(&["channel", "update", "--from", "2.block", "-o", "none.pb"])
-        .ok();
+    let same = project.ok("channel update --from 2.block -o none.pb");
     assert!(
-        same.stderr.contains("no update needed") && !project.path().join("none.pb").exists(),
+        same.stderr.contains("no update needed") && !project.join("none.pb").exists(),
         "{}",
         same.stderr
     );
 
-    // Remove two consenters, one at a time. Fabric's `peer` adds a signature too.
+    remove_two_consenters(&running, &admin, &at);
+    enter_and_leave_maintenance(&running);
+    // Expiry times are rounded to the minute, so an earlier renewal would not extend them.
+    std::thread::sleep(Duration::from_secs(61).saturating_sub(begun.elapsed()));
+    add_renewed_cas(&running);
+    computed_alike(&cluster, &project);
+    passed("updates", begun);
+}
+
+/// Removes them one at a time. Fabric's `peer` adds a signature too.
+fn remove_two_consenters(running: &Running, admin: &Admin, at: &super::client::Address) {
+    let project = running.project;
+    let cluster = running.cluster;
     let name = "configtx.yaml";
     project.replace(
         name,
@@ -191,17 +177,7 @@ fn fabric_accepts_updates_to_a_running_channel() {
         ),
         "",
     );
-    project
-        .run(&[
-            "channel",
-            "update",
-            "--from",
-            "2.block",
-            "-o",
-            "update.pb",
-            "--envelope",
-        ])
-        .ok();
+    project.ok("channel update --from 2.block -o update.pb --envelope");
     for (update, after) in [("update.1.pb", 3), ("update.2.pb", 4)] {
         running.sign(
             update,
@@ -210,20 +186,22 @@ fn fabric_accepts_updates_to_a_running_channel() {
             &[],
         );
         let signed = admin.folder().join(update);
-        std::fs::copy(project.path().join(update), &signed).unwrap();
+        std::fs::copy(project.join(update), &signed).unwrap();
         admin
             .peer(
-                &cluster,
-                &at,
+                cluster,
+                at,
                 &["channel", "signconfigtx", "-f", signed.to_str().unwrap()],
             )
             .unwrap_or_else(|e| panic!("{e}{}", cluster.tails()));
-        std::fs::copy(&signed, project.path().join(update)).unwrap();
+        std::fs::copy(&signed, project.join(update)).unwrap();
         running.send(update);
         running.fetch(after);
     }
+}
 
-    // Enter and leave maintenance mode without changing anything else.
+fn enter_and_leave_maintenance(running: &Running) {
+    let project = running.project;
     for (state, before, after) in [("maintenance", "4.block", 5), ("normal", "5.block", 6)] {
         let update = format!("{state}.pb");
         project
@@ -240,80 +218,40 @@ fn fabric_accepts_updates_to_a_running_channel() {
         running.send(&update);
         running.fetch(after);
     }
+}
 
-    // Renewed CAs are added to the channel, and only their own org has to sign. Wait first, because
-    // expiry times are rounded to the minute.
-    std::thread::sleep(Duration::from_secs(61).saturating_sub(begun.elapsed()));
-    let renew = ["crypto", "renew", "--ca", "ca.org1.example.com"];
-    let renew = [&renew[..], &["--ca", "tlsca.org1.example.com"]].concat();
-    project.run(&renew).ok();
-    let update = ["channel", "update", "--from", "6.block", "-o", "renewed.pb"];
-    let said = project.run(&update).ok().stderr;
-    assert_eq!(said.matches("+ /Channel/").count(), 2, "{said}");
+/// Renewed CAs are added to the channel, and only their own org has to sign.
+fn add_renewed_cas(running: &Running) {
+    let project = running.project;
+    project.ok("crypto renew --ca ca.org1.example.com --ca tlsca.org1.example.com");
+    let said = project.stderr("channel update --from 6.block -o renewed.pb");
+    assert_count!(said, "+ /Channel/", 2);
     let org1 = "peerOrganizations/org1.example.com";
     running.sign("renewed.pb", org1, "Org1MSP", &["--envelope"]);
     running.send("renewed.pb");
     running.fetch(7);
-    computed_alike(&cluster, &project);
-    say(&format!(
-        "conformance: updates: passed in {:.0?}",
-        begun.elapsed()
-    ));
 }
 
 /// Creates a second administrator for an org, with a P-384 key, and returns its MSP directory.
 fn second_administrator(project: &Project, domain: &str) -> &'static str {
-    let (folder, ca) = (
-        "second",
-        format!("crypto-config/peerOrganizations/{domain}/ca"),
-    );
+    let folder = "second";
+    let ca = format!("crypto-config/peerOrganizations/{domain}/ca");
     for below in ["signcerts", "keystore"] {
-        std::fs::create_dir_all(project.path().join(folder).join(below)).unwrap();
+        std::fs::create_dir_all(project.join(folder).join(below)).unwrap();
     }
     let certificate = format!("{ca}/ca.{domain}-cert.pem");
-    let (key, request) = ("second/keystore/key.pem", "second/request");
+    let key = "second/keystore/key.pem";
+    let request = "second/request";
     let subject = format!("/OU=admin/CN=Second@{domain}");
-    for args in [
-        &[
-            "genpkey",
-            "-algorithm",
-            "EC",
-            "-pkeyopt",
-            "ec_paramgen_curve:P-384",
-            "-out",
-            key,
-        ][..],
-        &[
-            "req", "-new", "-key", key, "-subj", &subject, "-out", request,
-        ],
-        &[
-            "x509",
-            "-req",
-            "-in",
-            request,
-            "-CA",
-            &certificate,
-            "-CAkey",
-            &format!("{ca}/priv_sk"),
-            "-CAcreateserial",
-        ][..],
+    for line in [
+        format!("genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-384 -out {key}"),
+        format!("req -new -key {key} -subj {subject} -out {request}"),
+        format!(
+            "x509 -req -in {request} -CA {certificate} -CAkey {ca}/priv_sk -CAcreateserial \
+             -days 9 -sha256 -out second/signcerts/cert.pem"
+        ),
     ] {
-        let out = if args[0] == "x509" {
-            &["-days", "9", "-sha256", "-out", "second/signcerts/cert.pem"][..]
-        } else {
-            &[]
-        };
-        let done = Command::new("openssl")
-            .args(args)
-            .args(out)
-            .current_dir(project.path())
-            .output();
-        let done = done.expect("openssl is required");
-        assert!(
-            done.status.success(),
-            "{}",
-            String::from_utf8_lossy(&done.stderr)
-        );
+        project.execute(Command::new("openssl").args(words(&line)));
     }
     folder
 }
@@ -346,16 +284,14 @@ impl Running<'_> {
     }
 
     fn file(&self, name: &str) -> PathBuf {
-        self.project.path().join(name)
+        self.project.join(name)
     }
 
     /// Waits for config block `number`, counting from 1, and saves it as `<number>.block`.
     fn fetch(&self, number: u64) {
         let (admin, at, [orderer, ca]) = self.orderer_org();
-        let (name, written) = (
-            format!("{number}.block"),
-            admin.folder().join("config.block"),
-        );
+        let name = format!("{number}.block");
+        let written = admin.folder().join("config.block");
         let fetch = [
             "channel",
             "fetch",
@@ -374,7 +310,7 @@ impl Running<'_> {
             std::fs::copy(&written, self.file(&name)).unwrap();
             let listed = self
                 .project
-                .run(&["channel", "update", "--from", &name, "--to", &name])
+                .fabkube(&format!("channel update --from {name} --to {name}"))
                 .stderr;
             let block = format!("(block {})", number - 1);
             listed.contains(&block).then_some(()).ok_or(listed)
@@ -394,7 +330,9 @@ impl Running<'_> {
             )
             .ok();
         self.project
-            .run(&["channel", "sign", file, "--msp-dir", &msp, "--msp-id", id])
+            .fabkube(&format!(
+                "channel sign {file} --msp-dir {msp} --msp-id {id}"
+            ))
             .wrong();
     }
 
@@ -418,21 +356,16 @@ impl Running<'_> {
     }
 
     fn join(&self, orderer: &Pod, block: &Path) {
-        let (admin, at) = (
-            Admin::new(self.cluster, orderer),
-            address(self.cluster, &[], &orderer.name, "admin"),
-        );
+        let admin = Admin::new(self.cluster, orderer);
+        let at = address(self.cluster, &[], &orderer.name, "admin");
         admin.join(self.cluster, &at, block.to_str().unwrap());
         self.cluster
             .wait("the new orderer to be a consenter with all blocks", || {
-                let (status, body) =
-                    admin.osnadmin(self.cluster, &at, &["list", "--channelID", CHANNEL])?;
-                let info: serde_json::Value =
-                    serde_json::from_str(&body).map_err(|e| format!("{e} in {status} {body}"))?;
+                let info = admin.channel_info(self.cluster, &at)?;
                 let good = info["status"] == "active"
                     && info["consensusRelation"] == "consenter"
                     && info["height"] == 2;
-                good.then_some(()).ok_or(format!("{status} {body}"))
+                good.then_some(()).ok_or(info.to_string())
             });
     }
 }
@@ -446,24 +379,8 @@ fn computed_alike(cluster: &Cluster, project: &Project) {
         "FABKUBE_FABRIC_BIN has no `configtxlator`"
     );
     let translate = |command: &str, kind: &str, from: &str, to: &str| {
-        let [input, output] = [from, to].map(|name| project.path().join(name));
-        let done = Command::new(bin.join("configtxlator"))
-            .args([
-                command,
-                "--type",
-                kind,
-                "--input",
-                input.to_str().unwrap(),
-                "--output",
-                output.to_str().unwrap(),
-            ])
-            .output()
-            .unwrap();
-        assert!(
-            done.status.success(),
-            "{}",
-            String::from_utf8_lossy(&done.stderr)
-        );
+        let args = [command, "--type", kind, "--input", from, "--output", to];
+        project.execute(Command::new(bin.join("configtxlator")).args(args));
     };
     let json =
         |name: &str| -> serde_json::Value { serde_json::from_str(&project.read(name)).unwrap() };
@@ -484,47 +401,15 @@ fn computed_alike(cluster: &Cluster, project: &Project) {
                 &format!("{block}.config"),
             );
         }
-        let [theirs, ours] = ["theirs.pb", "ours.pb"].map(|name| project.path().join(name));
-        drop(std::fs::remove_file(&ours));
-        let paths = [from, to].map(|block| {
-            project
-                .path()
-                .join(format!("{block}.config"))
-                .to_str()
-                .unwrap()
-                .to_owned()
-        });
-        let computed = Command::new(bin.join("configtxlator"))
-            .args([
-                "compute_update",
-                "--channel_id",
-                CHANNEL,
-                "--original",
-                &paths[0],
-                "--updated",
-                &paths[1],
-            ])
-            .args(["--output", theirs.to_str().unwrap()])
-            .output()
-            .unwrap();
-        assert!(
-            computed.status.success(),
-            "{}",
-            String::from_utf8_lossy(&computed.stderr)
+        drop(std::fs::remove_file(project.join("ours.pb")));
+        let compute = format!(
+            "compute_update --channel_id {CHANNEL} --original {from}.config \
+             --updated {to}.config --output theirs.pb"
         );
-        let (from_block, to_config) = (format!("{from}.block"), format!("{to}.config"));
-        project
-            .run(&[
-                "channel",
-                "update",
-                "--from",
-                &from_block,
-                "--to",
-                &to_config,
-                "-o",
-                "ours.pb",
-            ])
-            .ok();
+        project.execute(Command::new(bin.join("configtxlator")).args(words(&compute)));
+        project.ok(&format!(
+            "channel update --from {from}.block --to {to}.config -o ours.pb"
+        ));
         for name in ["theirs", "ours"] {
             translate(
                 "proto_decode",

@@ -1,26 +1,19 @@
 //! What an editor of ConfigMaps can and cannot do.
 
-use super::words;
 use crate::live::{routed_server, run_in};
-use crate::support::Project;
+use crate::support::{Project, has_extension};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::network::names;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 #[test]
 fn no_script_comes_from_a_config_map() {
     let project = Project::sample_with_stores();
     let command = "render --populate --set addressing=domain,cli.enabled=true";
-    let manifests = project.run(&words(command)).ok().stdout;
-    for document in serde_yaml::Deserializer::from_str(&manifests) {
-        let object = Value::deserialize(document).unwrap();
-        let names = object["data"]
-            .as_object()
-            .into_iter()
-            .flat_map(|data| data.keys());
-        for name in names.filter(|_| object["kind"] == "ConfigMap") {
-            assert!(!name.ends_with(".sh"), "{name}");
+    let manifests = project.stdout(command);
+    for map in crate::cluster::Cluster::read(&manifests).of_kind("ConfigMap") {
+        for (name, _) in map["data"].as_object().into_iter().flatten() {
+            assert!(!has_extension(name, "sh"), "{name}");
         }
     }
 }
@@ -59,8 +52,9 @@ fn with_edited_record(certificate: String) -> String {
 
 #[test]
 fn a_record_cannot_widen_what_is_deleted() {
-    let (project, other) = (Project::sample_with_stores(), Project::sample());
-    other.run(&["crypto", "generate"]).ok();
+    let project = Project::sample_with_stores();
+    let other = Project::sample();
+    other.ok("crypto generate");
     let ca = "crypto-config/peerOrganizations/org1.example.com/ca/ca.org1.example.com-cert.pem";
 
     let of_other = with_edited_record(other.read(ca));
@@ -75,7 +69,7 @@ fn a_record_cannot_widen_what_is_deleted() {
         "`other`",
         "`fabric/data-postgres-0` stays",
     ] {
-        assert!(destroy.contains(text), "{destroy}");
+        assert_contains!(destroy, text);
     }
 
     let plan = run_in(
@@ -84,8 +78,6 @@ fn a_record_cannot_widen_what_is_deleted() {
         "{}",
         "plan",
     );
-    assert!(
-        plan.contains("delete Secret: other/keys") && plan.contains("; 1 destructive"),
-        "{plan}"
-    );
+    assert_contains!(plan, "delete Secret: other/keys");
+    assert_contains!(plan, "; 1 destructive");
 }

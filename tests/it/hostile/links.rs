@@ -4,8 +4,8 @@
 //!
 //! Each attack meets one of the commands; with `FABKUBE_EVERY_COMMAND=1`, all of them.
 
-use super::{append, link, words};
-use crate::support::{Project, copy_tree, files, read, root};
+use super::link;
+use crate::support::{Project, copy_tree, files, read, root, words};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use rayon::prelude::*;
 use std::collections::BTreeSet;
@@ -47,15 +47,16 @@ const COMMANDS: [&str; 22] = [
 
 /// A project that uses every kind of file, with a partner and its export.
 fn project() -> Project {
-    let (world, partner) = (Project::empty(), Project::empty());
+    let world = Project::empty();
+    let partner = Project::empty();
     let init = "init --peers 1 --orderers 1 --org";
-    partner.run(&words(&format!("{init} Bolt"))).ok();
-    let export = partner.run(&words("export --same-cluster --org Bolt")).ok();
+    partner.ok(&format!("{init} Bolt"));
+    let export = partner.ok("export --same-cluster --org Bolt");
 
     let project = Project::empty();
-    project.run(&words(&format!("{init} Acme"))).ok();
+    project.ok(&format!("{init} Acme"));
     project.write("bolt.yaml", &export.stdout);
-    project.run(&["import", "bolt.yaml"]).ok();
+    project.ok("import bolt.yaml");
     let entry = format!(
         "{{Name: BoltMSP, ID: BoltMSP, MSPDir: {PARTNER}/msp, Policies: {{Readers: &any {{Type: \
          Signature, Rule: \"OR('BoltMSP.member')\"}}, Writers: *any, Admins: *any, Endorsement: \
@@ -96,20 +97,12 @@ fn project() -> Project {
     ] {
         project.write(file, text);
     }
-    project.run(&words("channel genesis --found")).ok();
-    project
-        .run(&words(
-            "render --output-dir manifests --secrets redact -s Service/acme-peer0",
-        ))
-        .ok();
+    project.ok("channel genesis --found");
+    project.ok("render --output-dir manifests --secrets redact -s Service/acme-peer0");
     project.replace("configtx.yaml", "BatchTimeout: 300ms", "BatchTimeout: 3s");
-    project
-        .run(&words(
-            "channel update --from channel-artifacts/mychannel.block -o update.pb",
-        ))
-        .ok();
+    project.ok("channel update --from channel-artifacts/mychannel.block -o update.pb");
 
-    copy_tree(project.path(), &world.path().join(PROJECT));
+    copy_tree(project.path(), &world.join(PROJECT));
     world.write("outside/key", &read(&root().join(OTHER_KEY)));
     world.write("outside/canary", CANARY);
     world
@@ -140,7 +133,7 @@ fn attacks(world: &Project) -> Vec<Attack> {
         "outside/canary".into(),
         format!("{PROJECT}/{OWN_KEY}"),
     ];
-    let mut all = files(&world.path().join(PROJECT));
+    let mut all = files(&world.join(PROJECT));
     all.retain(|path, _| !path.starts_with(".git"));
     let folders: BTreeSet<&Path> = all
         .keys()
@@ -186,7 +179,9 @@ fn attacks(world: &Project) -> Vec<Attack> {
                 .iter()
                 .flat_map(|secret| [(secret, true), (secret, false)])
             {
-                let (file, old, secret) = (file.to_owned(), old.clone(), secret.clone());
+                let file = file.to_owned();
+                let old = old.clone();
+                let secret = secret.clone();
                 attacks.push(Attack::Path {
                     file,
                     old,
@@ -201,10 +196,8 @@ fn attacks(world: &Project) -> Vec<Attack> {
 
 impl Attack {
     fn prepare(&self, world: &Project) {
-        let (project, copy) = (
-            world.path().join(PROJECT),
-            world.path().join("outside/copy"),
-        );
+        let project = world.join(PROJECT);
+        let copy = world.join("outside/copy");
         let fill = |from: &Path, secret: Option<&String>| {
             copy_tree(from, &copy);
             for (file, secret) in files(&copy).into_keys().zip(secret.into_iter().cycle()) {
@@ -227,17 +220,17 @@ impl Attack {
                 is_absolute,
             } => {
                 let (key, path) = old.split_at(old.find(' ').map_or(0, |space| space + 1));
-                let target = match project.join(path).is_dir() {
-                    true => {
-                        fill(&project.join(path), Some(secret));
-                        "outside/copy"
-                    }
-                    false => secret,
+                let target = if project.join(path).is_dir() {
+                    fill(&project.join(path), Some(secret));
+                    "outside/copy"
+                } else {
+                    secret
                 };
                 let is_of_msp = !path.starts_with("crypto-config/") && path.contains('/');
-                let start = match is_absolute {
-                    true => format!("{}/", world.path().display()),
-                    false => "../".repeat(if is_of_msp { 5 } else { 1 }),
+                let start = if *is_absolute {
+                    format!("{}/", world.path().display())
+                } else {
+                    "../".repeat(if is_of_msp { 5 } else { 1 })
                 };
                 world.replace(
                     &format!("{PROJECT}/{file}"),
@@ -248,8 +241,7 @@ impl Attack {
                     let unit = format!(
                         "{{OrganizationalUnitIdentifier: a, Certificate: {start}{target}}}"
                     );
-                    append(
-                        world,
+                    world.append(
                         &format!("{PROJECT}/{file}"),
                         &format!("OrganizationalUnitIdentifiers: [{unit}]\n"),
                     );
@@ -288,7 +280,7 @@ fn damage(original: &Project, attack: &Attack, command: &str) -> Option<String> 
         .chain(after.keys())
         .filter(|path| before.get(*path) != after.get(*path))
     {
-        if !path.starts_with(world.path().join(PROJECT)) || path.ends_with(OWN_KEY) {
+        if !path.starts_with(world.join(PROJECT)) || path.ends_with(OWN_KEY) {
             return Some(format!("changed {}", path.display()));
         }
         let bytes = std::fs::read(path).unwrap_or_default();

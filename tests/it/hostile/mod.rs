@@ -21,7 +21,7 @@ fn link(path: &Path, target: impl AsRef<Path>) {
 #[track_caller]
 fn refused(project: &Project, command: &str, code: &str) -> String {
     let before = project.state();
-    let Ran { stdout, stderr, .. } = project.run(&words(command)).wrong();
+    let Ran { stdout, stderr, .. } = project.fabkube(command).wrong();
     let printed = stdout + &stderr;
     let (_, problem) = printed
         .split_once(&format!("error[{code}]"))
@@ -33,12 +33,4 @@ fn refused(project: &Project, command: &str, code: &str) -> String {
     );
     assert!(project.state() == before, "`{command}` has changed files");
     printed
-}
-
-fn words(command: &str) -> Vec<&str> {
-    command.split(' ').collect()
-}
-
-fn append(project: &Project, file: &str, text: &str) {
-    project.write(file, &(project.read(file) + text));
 }

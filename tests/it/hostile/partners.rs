@@ -1,6 +1,6 @@
 //! What the export of a dishonest partner can and cannot do.
 
-use super::{append, refused, words};
+use super::refused;
 use crate::support::{Project, root};
 
 const MILL: &str = "crypto-config/peerOrganizations/mill.example.com";
@@ -13,10 +13,10 @@ fn company(name: &str) -> Project {
 fn harbor() -> Project {
     let harbor = company("harbor");
     for name in ["mill", "quay"] {
-        let export = company(name).run(&["export"]).ok().stdout;
+        let export = company(name).stdout("export");
         harbor.write(&format!("{name}.yaml"), &export);
     }
-    harbor.run(&["crypto", "generate"]).ok();
+    harbor.ok("crypto generate");
     harbor
 }
 
@@ -24,36 +24,36 @@ fn harbor() -> Project {
 fn an_msp_cannot_name_our_files() {
     let units = "OrganizationalUnitIdentifiers: [{OrganizationalUnitIdentifier: a, Certificate: \
                  ../../harbor.example.com/ca/priv_sk}]\n";
-    let (harbor, mill) = (harbor(), company("mill"));
-    mill.run(&["crypto", "generate"]).ok();
-    append(&mill, &format!("{MILL}/msp/config.yaml"), units);
-    harbor.write("hostile.yaml", &mill.run(&["export"]).ok().stdout);
+    let harbor = harbor();
+    let mill = company("mill");
+    mill.ok("crypto generate");
+    mill.append(&format!("{MILL}/msp/config.yaml"), units);
+    harbor.write("hostile.yaml", &mill.stdout("export"));
     refused(&harbor, "import hostile.yaml", "FK0914");
 
     // The same MSP, if it was copied or imported earlier.
-    harbor.run(&words("import mill.yaml quay.yaml")).ok();
-    append(&harbor, &format!("{MILL}/msp/config.yaml"), units);
+    harbor.ok("import mill.yaml quay.yaml");
+    harbor.append(&format!("{MILL}/msp/config.yaml"), units);
     refused(&harbor, "channel genesis --found", "FK0118");
 }
 
 #[test]
 fn only_certificates_of_other_folders_are_published() {
     let harbor = harbor();
-    harbor.run(&words("import mill.yaml quay.yaml")).ok();
-    append(
-        &harbor,
+    harbor.ok("import mill.yaml quay.yaml");
+    harbor.append(
         &format!("{MILL}/msp/cacerts/ca.mill.example.com-cert.pem"),
         "password",
     );
-    harbor.run(&words("channel genesis --found")).ok();
-    let block = std::fs::read(harbor.path().join("channel-artifacts/trade.block")).unwrap();
+    harbor.ok("channel genesis --found");
+    let block = harbor.bytes("channel-artifacts/trade.block");
     assert!(!String::from_utf8_lossy(&block).contains("password"));
 }
 
 #[test]
 fn an_import_chooses_neither_a_namespace_nor_new_addresses() {
     let harbor = harbor();
-    harbor.run(&words("import mill.yaml quay.yaml")).ok();
+    harbor.ok("import mill.yaml quay.yaml");
     let redirected = "host: db.shop.svc.cluster.local\n        at: 203.0.113.9:5432";
     harbor.replace("mill.yaml", "host: mill-peer1.mill.example.com", redirected);
     let printed = refused(&harbor, "import mill.yaml", "FK0917");
@@ -61,8 +61,8 @@ fn an_import_chooses_neither_a_namespace_nor_new_addresses() {
 
     let import = format!("import mill.yaml --trust {fingerprint}");
     assert!(refused(&harbor, &import, "FK0930").contains("--> mill.yaml"));
-    append(&harbor, "values.yaml", "namespaces: {partners: [shop]}\n");
-    harbor.run(&words(&import)).ok();
+    harbor.append("values.yaml", "namespaces: {partners: [shop]}\n");
+    harbor.ok(&import);
 }
 
 #[test]
@@ -74,10 +74,7 @@ fn an_msp_id_that_looks_like_a_known_one_is_reported() {
         "import mill.yaml quay.yaml --deny-warnings",
         "FK0931",
     );
-    assert!(
-        printed.contains("`MiIIMSP` looks like `MillMSP`"),
-        "{printed}"
-    );
+    assert_contains!(printed, "`MiIIMSP` looks like `MillMSP`");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! What the files of a stranger's pull request can and cannot do.
 
-use super::{CA_KEY, append, link, refused, words};
-use crate::support::{OWN_IMAGE, Project, read, root, write_program};
+use super::{CA_KEY, link, refused};
+use crate::support::{OWN_IMAGE, Project, read, root, words, write_program};
 use std::process::Command;
 
 const RENDER: &str = "render --output-dir manifests --secrets redact";
@@ -11,55 +11,39 @@ const MANIFEST: &str = "manifests/fabric/org1-peer0.service.yaml";
 fn with_chaincode(settings: &str) -> Project {
     let project = Project::sample_with_stores();
     let entry = format!("{{name: assets, path: cc, channels: [{{name: mychannel}}], {settings}}}");
-    append(
-        &project,
-        "network.yaml",
-        &format!("  chaincodes:\n  - {entry}\n"),
-    );
+    project.append("network.yaml", &format!("  chaincodes:\n  - {entry}\n"));
     project.write("cc/go.mod", "module cc\n");
     project.write("cc/package.json", "{}");
     project
 }
 
 fn git(project: &Project, arguments: &str) {
-    let mut command = Command::new("git");
-    let ended = command
-        .args(words(arguments))
-        .current_dir(project.path())
-        .output();
-    assert!(ended.unwrap().status.success(), "git {arguments}");
+    project.execute(Command::new("git").args(words(arguments)));
 }
 
 #[test]
 fn links_in_the_output_folder_are_neither_read_nor_written() {
     let project = Project::sample_with_stores();
-    project.run(&words(RENDER)).ok();
+    project.ok(RENDER);
     for target in [&format!("../../{CA_KEY}"), "/proc/self/environ", "/gone"] {
-        link(&project.path().join(MANIFEST), target);
+        link(&project.join(MANIFEST), target);
         refused(&project, RENDER, "FK0118");
         let printed = refused(&project, &format!("{RENDER} --check"), "FK0118");
-        assert!(
-            !printed.contains("KEY") && !printed.contains("PATH="),
-            "{printed}"
-        );
+        assert_lacks!(printed, "KEY");
+        assert_lacks!(printed, "PATH=");
     }
 
-    link(&project.path().join("manifests"), "crypto-config");
+    link(&project.join("manifests"), "crypto-config");
     refused(&project, RENDER, "FK0118");
 }
 
 #[test]
 fn a_diff_hides_secrets_that_were_rendered_earlier() {
     let project = Project::sample_with_stores();
-    project.run(&["render", "--output-dir", "manifests"]).ok();
-    let diff = project
-        .run(&words(&format!("{RENDER} --check")))
-        .wrong()
-        .stdout;
-    assert!(
-        diff.contains("not shown") && !diff.contains("\n-  "),
-        "{diff}"
-    );
+    project.ok("render --output-dir manifests");
+    let diff = project.fabkube(&format!("{RENDER} --check")).wrong().stdout;
+    assert_contains!(diff, "not shown");
+    assert_lacks!(diff, "\n-  ");
 
     // The new template says nothing about the old file.
     let empty = "{apiVersion: v1, kind: SECRET, metadata: {name: {{ peer.name ~ '-couchdb' }}, \
@@ -69,22 +53,17 @@ fn a_diff_hides_secrets_that_were_rendered_earlier() {
         "manifests/fabric/org1-peer0-couchdb.secret.yaml",
         "kind: Secret\ndata: {password: hunter2}\n",
     );
-    let ran = project.run(&words(&format!("{RENDER} --check --templates own")));
+    let ran = project.fabkube(&format!("{RENDER} --check --templates own"));
     let diff = ran.wrong().stdout;
-    assert!(
-        diff.contains("peer0-couchdb") && !diff.contains("hunter2"),
-        "{diff}"
-    );
+    assert_contains!(diff, "peer0-couchdb");
+    assert_lacks!(diff, "hunter2");
 }
 
 #[test]
 fn a_link_cannot_disguise_a_file_as_a_template_or_an_index() {
     let project = with_chaincode("image: 'assets:1'");
-    link(
-        &project.path().join("own"),
-        CA_KEY.trim_end_matches("/priv_sk"),
-    );
-    link(&project.path().join("own/_key.j2"), "priv_sk");
+    link(&project.join("own"), CA_KEY.trim_end_matches("/priv_sk"));
+    link(&project.join("own/_key.j2"), "priv_sk");
     refused(
         &project,
         "render --secrets redact --templates own",
@@ -93,20 +72,21 @@ fn a_link_cannot_disguise_a_file_as_a_template_or_an_index() {
     project.remove("own/_key.j2");
 
     project.write("cc/.env", "TOKEN=hunter2");
-    link(&project.path().join("cc/META-INF/notes.txt"), "../.env");
+    link(&project.join("cc/META-INF/notes.txt"), "../.env");
     refused(&project, "check", "FK0118");
 }
 
 #[test]
 fn a_project_stays_confined_if_its_files_move() {
-    let (project, outside) = (Project::empty(), Project::empty());
+    let project = Project::empty();
+    let outside = Project::empty();
     for name in ["configtx.yaml", "crypto-config.yaml"] {
         project.write(
             &format!("cfg/{name}"),
             &read(&root().join("samples").join(name)),
         );
     }
-    link(&project.path().join("manifests"), outside.path());
+    link(&project.join("manifests"), outside.path());
     refused(&project, RENDER, "FK0118");
 }
 
@@ -115,7 +95,7 @@ fn links_cannot_leave_a_chaincode() {
     for settings in ["image: 'assets:1'", "version: '1'"] {
         let project = with_chaincode(settings);
         for target in [&format!("../../{CA_KEY}"), "/proc/self/environ"] {
-            link(&project.path().join("cc/META-INF/notes.txt"), target);
+            link(&project.join("cc/META-INF/notes.txt"), target);
             refused(&project, "check", "FK0118");
             refused(&project, "render --secrets redact", "FK0118");
         }
@@ -130,7 +110,7 @@ fn a_chaincode_can_contain_test_keys_but_no_keys_of_the_network() {
     let printed = refused(&project, "check", "FK0822");
     let remedy = printed.split('`').find(|text| text.starts_with("testKeys"));
     project.replace("network.yaml", "version: '1'", remedy.unwrap());
-    project.run(&["check"]).ok();
+    project.ok("check");
     let packed = "render --secrets redact --set chaincode.runtime=dind";
     for option in ["--populate", "--set operator.enabled=true"] {
         project
@@ -177,19 +157,21 @@ fn a_key_in_a_setting_does_not_reach_a_manifest() {
 #[test]
 fn a_key_in_a_stored_block_does_not_reach_the_jobs() {
     let project = Project::sample_with_stores();
-    let path = project.path().join("channel-artifacts/mychannel.block");
-    let (mut block, key) = (std::fs::read(&path).unwrap(), project.read(CA_KEY));
+    let path = project.join("channel-artifacts/mychannel.block");
+    let mut block = std::fs::read(&path).unwrap();
+    let key = project.read(CA_KEY);
     // As an unknown field, so that the block stays valid.
     prost::encoding::string::encode(15, &key, &mut block);
     std::fs::write(path, block).unwrap();
     project.remove("fabkube.lock");
-    project.run(&["render"]).ok();
+    project.ok("render");
     refused(&project, "render --populate --secrets redact", "FK0606");
 }
 
 #[test]
 fn configtx_yaml_cannot_choose_keys_outside_of_the_project() {
-    let (project, other) = (Project::sample(), Project::sample_with_stores());
+    let project = Project::sample();
+    let other = Project::sample_with_stores();
     let keys = other.path().join("crypto-config").display().to_string();
     project.replace("configtx.yaml", "crypto-config/", &format!("{keys}/"));
     assert!(refused(&project, "render", "FK0118").contains(&format!("`--crypto-dir {keys}`")));
@@ -198,13 +180,14 @@ fn configtx_yaml_cannot_choose_keys_outside_of_the_project() {
 
 #[test]
 fn keys_can_be_in_a_mounted_secret() {
-    let (project, mount) = (Project::sample_with_stores(), Project::empty());
-    let expected = project.run(&["render", "--frozen"]).ok().stdout;
-    let keys = project.path().join("crypto-config");
-    std::fs::rename(keys, mount.path().join("..2026_01_01")).unwrap();
-    link(&mount.path().join("..data"), "..2026_01_01");
+    let project = Project::sample_with_stores();
+    let mount = Project::empty();
+    let expected = project.stdout("render --frozen");
+    let keys = project.join("crypto-config");
+    std::fs::rename(keys, mount.join("..2026_01_01")).unwrap();
+    link(&mount.join("..data"), "..2026_01_01");
     for name in ["ordererOrganizations", "peerOrganizations"] {
-        link(&mount.path().join(name), format!("..data/{name}"));
+        link(&mount.join(name), format!("..data/{name}"));
     }
     let ran = project.run(&["render", "--crypto-dir", mount.path().to_str().unwrap()]);
     assert!(ran.ok().stdout == expected);
@@ -213,9 +196,9 @@ fn keys_can_be_in_a_mounted_secret() {
 #[test]
 fn control_characters_in_files_do_not_reach_the_terminal() {
     let project = Project::sample();
-    append(&project, "values.yaml", "\"\\e[2J\\n::error::x\": 1\n");
-    let printed = project.run(&["check", "--color", "always"]).wrong().stdout;
-    assert!(printed.contains("`\\u001b[2J ::error::x`"), "{printed}");
+    project.append("values.yaml", "\"\\e[2J\\n::error::x\": 1\n");
+    let printed = project.fabkube("check --color always").wrong().stdout;
+    assert_contains!(printed, "`\\u001b[2J ::error::x`");
 }
 
 #[test]
@@ -223,20 +206,20 @@ fn control_characters_in_files_do_not_reach_the_terminal() {
 fn keys_with_other_names_are_reported_with_git() {
     let project = Project::sample();
     git(&project, "init");
-    project.run(&["crypto", "generate"]).ok();
-    project.run(&["check", "--deny-warnings"]).ok();
+    project.ok("crypto generate");
+    project.ok("check --deny-warnings");
 
     let usual = CA_KEY.replace("priv_sk", "ca-key.pem");
     project.write(&usual, &project.read(CA_KEY));
     project.remove(CA_KEY);
-    project.run(&["check", "--deny-warnings"]).ok();
+    project.ok("check --deny-warnings");
 
     let renamed = CA_KEY.replace("priv_sk", "private.pem");
     project.write(&renamed, &project.read(&usual));
     project.remove(&usual);
     assert!(refused(&project, "check --deny-warnings", "FK0604").contains(&renamed));
-    append(&project, "crypto-config/.gitignore", "private.pem\n");
-    project.run(&["check", "--deny-warnings"]).ok();
+    project.append("crypto-config/.gitignore", "private.pem\n");
+    project.ok("check --deny-warnings");
 }
 
 #[test]
@@ -245,19 +228,20 @@ fn a_committed_repository_starts_no_program_with_git() {
     let project = Project::sample_with_stores();
     git(&project, "init");
     git(&project, "init --bare manifests");
-    let (program, proof) = (project.path().join("hook"), project.path().join("ran"));
+    let program = project.join("hook");
+    let proof = project.join("ran");
     write_program(&program, &format!("#!/bin/sh\ntouch {}\n", proof.display()));
     let settings = format!(
         "bare = false\nworktree = .\nfsmonitor = {}",
         program.display()
     );
     project.replace("manifests/config", "bare = true", &settings);
-    project.run(&["render", "--output-dir", "manifests"]).ok();
+    project.ok("render --output-dir manifests");
 
     // An archive can even contain a work tree.
     git(&project, "init crypto-config");
     let monitor = format!("[core]\nfsmonitor = {}\n", program.display());
-    append(&project, "crypto-config/.git/config", &monitor);
-    project.run(&["check"]).ok();
+    project.append("crypto-config/.git/config", &monitor);
+    project.ok("check");
     assert!(!proof.exists());
 }

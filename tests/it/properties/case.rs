@@ -2,7 +2,7 @@
 
 use crate::cluster::Cluster;
 use crate::generated;
-use crate::support::Project;
+use crate::support::{Project, unlines};
 use fabkube_generate::cluster_config::{Hosts, Outside, rewrites};
 use fabkube_generate::crypto::Names;
 use fabkube_generate::pipeline::{self, Founding, Generated, RunOptions};
@@ -149,15 +149,8 @@ pub fn make(
     };
     let made = pipeline::generate(options, &mut problems);
     made.unwrap_or_else(|stop| {
-        panic!(
-            "{stop}: {}\n{}",
-            problems
-                .iter()
-                .map(|p| p.to_string())
-                .collect::<Vec<_>>()
-                .join("\n"),
-            context()
-        )
+        let problems = unlines(problems.iter().map(ToString::to_string));
+        panic!("{stop}: {problems}{}", context())
     })
 }
 

@@ -9,20 +9,20 @@ use std::collections::BTreeSet;
 /// Every address in blocks and pod environments resolves, through a Service, to a listener whose
 /// certificate covers the host name.
 pub fn every_address_has_a_listener(case: &Case) {
-    let Case {
-        name,
-        external,
-        made,
-        cluster,
-        ..
-    } = case;
-    assert!(!made.artifacts.blocks.is_empty());
-    for block in &made.artifacts.blocks {
+    addresses_in_blocks(case);
+    addresses_in_cli_pods(case);
+    addresses_of_nodes(case);
+}
+
+fn addresses_in_blocks(case: &Case) {
+    let Case { name, cluster, .. } = case;
+    assert!(!case.made.artifacts.blocks.is_empty());
+    for block in &case.made.artifacts.blocks {
         let addresses = crate::block::addresses(&block.bytes);
         assert!(!addresses.is_empty());
         for dialled in addresses
             .iter()
-            .filter(|dialled| !external.contains(&dialled.address))
+            .filter(|dialled| !case.external.contains(&dialled.address))
         {
             let sets = cluster
                 .answering(&dialled.address)
@@ -37,7 +37,12 @@ pub fn every_address_has_a_listener(case: &Case) {
             }
         }
     }
-    for cli in made.network.orgs.iter().filter_map(|org| org.cli.as_ref()) {
+}
+
+fn addresses_in_cli_pods(case: &Case) {
+    let Case { name, cluster, .. } = case;
+    let orgs = &case.made.network.orgs;
+    for cli in orgs.iter().filter_map(|org| org.cli.as_ref()) {
         let exported = |line: &str| {
             let (name, value) = line["export ".len()..].split_once('=').unwrap();
             EnvVar::plain(name, value.trim_matches('\''))
@@ -80,12 +85,12 @@ pub fn every_address_has_a_listener(case: &Case) {
             assert!(roots["data"].get(file).is_some(), "{name}: {file}");
         }
     }
-    for ca in made
-        .network
-        .orgs
-        .iter()
-        .filter_map(|org| org.fabric_ca.as_ref())
-    {
+}
+
+fn addresses_of_nodes(case: &Case) {
+    let Case { name, cluster, .. } = case;
+    let orgs = &case.made.network.orgs;
+    for ca in orgs.iter().filter_map(|org| org.fabric_ca.as_ref()) {
         cluster
             .answering(&ca.address)
             .unwrap_or_else(|e| panic!("{name}: {}: {e}", ca.address));
@@ -135,22 +140,15 @@ pub fn every_address_has_a_listener(case: &Case) {
 
 /// An exposed host is in its node's certificate, or in every peer's for a gateway. No two endpoints
 /// share an address.
-pub fn external_hosts_are_in_certificates(
-    Case {
-        name,
-        made,
-        cluster,
-        ..
-    }: &Case,
-) {
+pub fn external_hosts_are_in_certificates(case: &Case) {
+    let Case { name, cluster, .. } = case;
+    let network = &case.made.network;
     let mut known = BTreeSet::new();
     let mut ports = BTreeSet::new();
-    let nodes = made
-        .network
+    let nodes = network
         .nodes()
         .filter_map(|node| Some((vec![node], node.exposure.as_ref()?)));
-    let gateways = made
-        .network
+    let gateways = network
         .orgs
         .iter()
         .filter_map(|org| Some((org.nodes.iter().collect(), org.exposure.as_ref()?)));
@@ -201,7 +199,7 @@ pub fn monitor_and_profile_hosts_are_in_certificates(Case { name, cluster, .. }:
         let profile: Value = serde_json::from_str(profile).unwrap();
         let parts = ["peers", "orderers", "certificateAuthorities"]
             .into_iter()
-            .flat_map(|key| profile[key].as_object());
+            .filter_map(|key| profile[key].as_object());
         let urls: Vec<&str> = parts
             .flatten()
             .map(|(_, part)| part["url"].as_str().unwrap())

@@ -56,7 +56,8 @@ fn corrupt_input_never_causes_a_panic_or_internal_error() {
             .split_inclusive(|byte| *byte == b'\n')
             .map(<[u8]>::to_vec)
             .collect();
-        let (one, other) = (dice.below(lines.len()), dice.below(lines.len()));
+        let one = dice.below(lines.len());
+        let other = dice.below(lines.len());
         match dice.below(6) {
             0 => bytes.truncate(dice.below(bytes.len())),
             1 => {

@@ -1,6 +1,7 @@
 //! Object names and namespaces.
 
 use super::case::Case;
+use crate::cluster::entries;
 use fabkube_model::network::Role;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -23,10 +24,8 @@ pub fn names_are_unique_and_within_limits(
     };
     let mut known = BTreeSet::new();
     for object in &cluster.objects {
-        let (kind, name) = (
-            object["kind"].as_str().unwrap(),
-            object["metadata"]["name"].as_str().unwrap(),
-        );
+        let kind = object["kind"].as_str().unwrap();
+        let name = object["metadata"]["name"].as_str().unwrap();
         assert!(
             known.insert((kind, object["metadata"]["namespace"].as_str(), name)),
             "{case}: duplicate {kind} {name}"
@@ -44,7 +43,7 @@ pub fn names_are_unique_and_within_limits(
             values.for_each(|value| label(value, 63));
         }
         let mut ports = BTreeSet::new();
-        for port in object["spec"]["ports"].as_array().into_iter().flatten() {
+        for port in entries(&object["spec"]["ports"]) {
             label(port["name"].as_str().unwrap(), 15);
             assert!((1..=65535).contains(&port["port"].as_u64().unwrap()));
             assert!(
@@ -57,14 +56,9 @@ pub fn names_are_unique_and_within_limits(
 
 /// Every object is in a rendered namespace. Across all namespaces, budgets allow evicting only as
 /// many orderers as consensus tolerates.
-pub fn namespaces_and_orderer_budgets_are_consistent(
-    Case {
-        name,
-        cluster,
-        made,
-        ..
-    }: &Case,
-) {
+pub fn namespaces_and_orderer_budgets_are_consistent(case: &Case) {
+    let Case { name, cluster, .. } = case;
+    let network = &case.made.network;
     let text = |value: &Value| value.as_str().unwrap().to_owned();
     let mut made_ones: BTreeSet<String> = cluster
         .of_kind("Namespace")
@@ -91,8 +85,7 @@ pub fn namespaces_and_orderer_budgets_are_consistent(
         .iter()
         .flat_map(|budget| cluster.selected(budget, &budget["spec"]["selector"]["matchLabels"]))
         .count();
-    let orderers = made
-        .network
+    let orderers = network
         .nodes()
         .filter(|node| node.role == Role::Orderer)
         .count();
@@ -100,8 +93,7 @@ pub fn namespaces_and_orderer_budgets_are_consistent(
         .iter()
         .map(|budget| budget["spec"]["maxUnavailable"].as_u64().unwrap())
         .sum();
-    let services = made
-        .network
+    let services = network
         .channels
         .iter()
         .filter_map(|channel| channel.config.orderer.as_ref());
@@ -109,5 +101,5 @@ pub fn namespaces_and_orderer_budgets_are_consistent(
         .map(|service| service.consensus.may_be_down(orderers))
         .min()
         .unwrap();
-    assert_eq!((covered, evicted as usize), (orderers, survived), "{name}");
+    assert_eq!((covered, evicted), (orderers, survived as u64), "{name}");
 }

@@ -1,7 +1,7 @@
 //! Everything an object refers to exists: objects, keys, ports, volumes and files.
 
 use super::case::Case;
-use crate::cluster::{containers, services_of_monitor};
+use crate::cluster::{containers, entries, services_of_monitor};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -113,7 +113,8 @@ fn monitors(case: &Case) {
 
 /// Asserts that an object exists and has the key. User-provided Secrets are not checked.
 fn data(case: &Case, beside: &Value, kind: &str, name: &Value, key: &Value) {
-    let (name, key) = (name.as_str().unwrap(), key.as_str().unwrap());
+    let name = name.as_str().unwrap();
+    let key = key.as_str().unwrap();
     if case.brought.contains(&name) {
         return;
     }
@@ -136,7 +137,8 @@ fn pod(case: &Case, set: &Value) {
         brought,
         ..
     } = case;
-    let (of, pod) = (&set["metadata"]["name"], &set["spec"]["template"]["spec"]);
+    let of = &set["metadata"]["name"];
+    let pod = &set["spec"]["template"]["spec"];
     if set["kind"] == "StatefulSet" {
         assert!(
             cluster
@@ -150,7 +152,7 @@ fn pod(case: &Case, set: &Value) {
         cluster.find(set, "ServiceAccount", account).is_some(),
         "{name}: no ServiceAccount for {of}"
     );
-    for secret in pod["imagePullSecrets"].as_array().into_iter().flatten() {
+    for secret in entries(&pod["imagePullSecrets"]) {
         assert!(
             brought.contains(&secret["name"].as_str().unwrap()),
             "{name}: {secret}"
@@ -158,7 +160,7 @@ fn pod(case: &Case, set: &Value) {
     }
     let files = volumes(case, set);
     for container in containers(set) {
-        for variable in container["env"].as_array().into_iter().flatten() {
+        for variable in entries(&container["env"]) {
             for (key, kind) in [("secretKeyRef", "Secret"), ("configMapKeyRef", "ConfigMap")] {
                 let Some(reference) = variable["valueFrom"].get(key) else {
                     continue;
@@ -186,7 +188,7 @@ fn pod(case: &Case, set: &Value) {
                 assert!(files.contains(part), "{name}: {of} mounts {mount}");
             }
         }
-        for variable in container["env"].as_array().into_iter().flatten() {
+        for variable in entries(&container["env"]) {
             for path in paths(variable["value"].as_str().unwrap_or_default()) {
                 assert_path_exists(
                     name,
@@ -242,10 +244,7 @@ fn assert_path_exists(
 /// user supplies the contents.
 fn volumes(case: &Case, set: &Value) -> BTreeMap<String, Option<BTreeSet<String>>> {
     let mut found = BTreeMap::new();
-    let claims = set["spec"]["volumeClaimTemplates"]
-        .as_array()
-        .into_iter()
-        .flatten();
+    let claims = entries(&set["spec"]["volumeClaimTemplates"]);
     found
         .extend(claims.map(|claim| (claim["metadata"]["name"].as_str().unwrap().to_owned(), None)));
     for volume in set["spec"]["template"]["spec"]["volumes"]
@@ -266,9 +265,9 @@ fn volumes(case: &Case, set: &Value) -> BTreeMap<String, Option<BTreeSet<String>
             .into_iter()
             .flatten()
             .collect();
-        items
-            .iter()
-            .for_each(|item| data(case, set, kind, object, &item["key"]));
+        for item in &items {
+            data(case, set, kind, object, &item["key"]);
+        }
         let paths = items
             .iter()
             .map(|item| item["path"].as_str().unwrap().to_owned());

@@ -1,7 +1,7 @@
 //! Checks pods against the Kubernetes Pod Security Standards and fabkube's own guarantees.
 
 use super::case::Case;
-use crate::cluster::containers;
+use crate::cluster::{containers, entries};
 use crate::support::{read, root};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -12,9 +12,10 @@ use std::collections::BTreeSet;
 pub fn pods_are_restricted_unless_they_use_docker(Case { name, cluster, .. }: &Case) {
     let mut open = BTreeSet::new();
     for set in cluster.workloads() {
-        let (of, pod) = (&set["metadata"]["name"], &set["spec"]["template"]["spec"]);
+        let of = &set["metadata"]["name"];
+        let pod = &set["spec"]["template"]["spec"];
         let against = violations(pod, "restricted");
-        let mut volumes = pod["volumes"].as_array().into_iter().flatten();
+        let mut volumes = entries(&pod["volumes"]);
         let has_docker = containers(set).any(|container| container["name"] == "dind")
             || volumes.any(|volume| volume["hostPath"]["path"] == "/var/run/docker.sock");
         assert_eq!(!against.is_empty(), has_docker, "{name}: {of}: {against:?}");
@@ -28,7 +29,8 @@ pub fn pods_are_restricted_unless_they_use_docker(Case { name, cluster, .. }: &C
         );
         assert_eq!(pod["enableServiceLinks"], false, "{name}: {of}");
         for container in containers(set) {
-            let (what, docker) = (&container["name"], container["name"] == "dind");
+            let what = &container["name"];
+            let docker = container["name"] == "dind";
             assert!(
                 container["resources"]["requests"].is_object(),
                 "{name}: {of}: {what} requests no resources"
@@ -52,10 +54,12 @@ pub fn pods_are_restricted_unless_they_use_docker(Case { name, cluster, .. }: &C
         let is_of_jobs = cluster
             .of_kind("LimitRange")
             .any(|limits| limits["metadata"]["namespace"] == metadata["name"]);
-        let level = match open.contains(&metadata["name"].to_string()) {
-            true => "privileged",
-            false if is_of_jobs => "baseline",
-            false => "restricted",
+        let level = if open.contains(&metadata["name"].to_string()) {
+            "privileged"
+        } else if is_of_jobs {
+            "baseline"
+        } else {
+            "restricted"
         };
         for mode in ["enforce", "warn", "audit"] {
             assert_eq!(
@@ -82,7 +86,7 @@ pub fn violations(pod: &Value, level: &str) -> Vec<String> {
         pod["securityContext"].get("sysctls").is_some(),
         "sysctls".to_owned(),
     );
-    const VOLUMES: &[&str] = &[
+    let allowed = [
         "configMap",
         "csi",
         "downwardAPI",
@@ -92,25 +96,24 @@ pub fn violations(pod: &Value, level: &str) -> Vec<String> {
         "projected",
         "secret",
     ];
-    for volume in pod["volumes"].as_array().into_iter().flatten() {
+    for volume in entries(&pod["volumes"]) {
         let kinds = volume
             .as_object()
             .unwrap()
             .keys()
             .filter(|key| *key != "name");
-        kinds.for_each(|kind| {
-            say(
-                kind == "hostPath" || is_strict && !VOLUMES.contains(&kind.as_str()),
-                format!("{kind} volume"),
-            )
-        });
+        for kind in kinds {
+            let is_forbidden = kind == "hostPath" || is_strict && !allowed.contains(&kind.as_str());
+            say(is_forbidden, format!("{kind} volume"));
+        }
     }
     let of_pod = &pod["securityContext"];
     let all = ["initContainers", "containers"]
         .into_iter()
-        .flat_map(|key| pod[key].as_array().into_iter().flatten());
+        .flat_map(|key| entries(&pod[key]));
     for container in all {
-        let (name, own) = (&container["name"], &container["securityContext"]);
+        let name = &container["name"];
+        let own = &container["securityContext"];
         // Container settings override pod settings.
         let said = |key: &str| {
             if own.get(key).is_some() {
@@ -141,9 +144,9 @@ pub fn violations(pod: &Value, level: &str) -> Vec<String> {
             is_strict && own["capabilities"]["drop"] != json!(["ALL"]),
             format!("{name}: keeps capabilities"),
         );
-        let added = own["capabilities"]["add"].as_array().into_iter().flatten();
+        let mut added = entries(&own["capabilities"]["add"]);
         say(
-            added.into_iter().any(|one| one != "NET_BIND_SERVICE"),
+            added.any(|one| one != "NET_BIND_SERVICE"),
             format!("{name}: adds capabilities"),
         );
         say(
@@ -153,9 +156,9 @@ pub fn violations(pod: &Value, level: &str) -> Vec<String> {
         for key in ["seLinuxOptions", "appArmorProfile", "windowsOptions"] {
             say(!said(key).is_null(), format!("{name}: {key}"));
         }
-        let ports = container["ports"].as_array().into_iter().flatten();
+        let mut ports = entries(&container["ports"]);
         say(
-            ports.into_iter().any(|port| port.get("hostPort").is_some()),
+            ports.any(|port| port.get("hostPort").is_some()),
             format!("{name}: uses a host port"),
         );
     }

@@ -132,7 +132,7 @@ pub fn are_never_printed(case: &Case) {
     let path = format!("crypto-config/{}", path.display());
     let text = String::from_utf8(bytes).unwrap();
     case.folder.write(&path, &text.replacen('M', "!", 1));
-    let ran = case.folder.run(&["render", "--frozen"]).wrong();
+    let ran = case.folder.fabkube("render --frozen").wrong();
     lacks(
         case,
         &confidential,
@@ -158,7 +158,8 @@ pub fn modes_agree(case: &Case) {
             .collect::<Vec<String>>()
     };
     let of_mode = |made: &Generated, secrets: Secrets| text(&objects(made, secrets));
-    let (omitted, only) = (of_mode(made, Secrets::Omit), of_mode(made, Secrets::Only));
+    let omitted = of_mode(made, Secrets::Omit);
+    let only = of_mode(made, Secrets::Only);
     let both: BTreeSet<&String> = omitted.iter().chain(&only).collect();
     assert_eq!(both, text(included).iter().collect(), "{name}");
     assert_eq!(both.len(), omitted.len() + only.len());
@@ -170,12 +171,7 @@ pub fn modes_agree(case: &Case) {
         "a redacted object",
         &redacted.concat(),
     );
-    for path in folder.tree(".").into_keys() {
-        let file = path.file_name().unwrap().to_string_lossy().into_owned();
-        if file.ends_with("_sk") || file.ends_with(".key") {
-            std::fs::remove_file(folder.path().join(&path)).unwrap();
-        }
-    }
+    folder.remove_private_keys(".");
     let without = make(folder, Generate::Never, Keys::NotNeeded, &|| {
         format!("{name}, without keys")
     });

@@ -1,7 +1,7 @@
 //! Every selector matches exactly the intended pods or Services.
 
 use super::case::Case;
-use crate::cluster::{Cluster, selects, services_of_monitor};
+use crate::cluster::{Cluster, entries, selects, services_of_monitor};
 use fabkube_model::network::{Network, Node, Role};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,75 +29,44 @@ fn named(node: &Node) -> Name {
 /// The in-cluster Services that a network should have, and the workloads behind each.
 fn meant(network: &Network) -> BTreeMap<Name, BTreeSet<Name>> {
     let mut meant = BTreeMap::new();
-    let mut add = |namespace: &str, name: &str, behind: BTreeSet<Name>| {
-        assert!(
-            meant
-                .insert((namespace.to_owned(), name.to_owned()), behind)
-                .is_none(),
-            "duplicate Service `{name}`"
-        );
+    let mut add = |namespace: &str, name: &str, workloads: &[&str]| {
+        let key = |name: &str| (namespace.to_owned(), name.to_owned());
+        let earlier = meant.insert(key(name), workloads.iter().copied().map(key).collect());
+        assert!(earlier.is_none(), "duplicate Service `{name}`");
     };
     for org in &network.orgs {
         for node in &org.nodes {
-            add(&node.namespace, &node.name, [named(node)].into());
+            add(&node.namespace, &node.name, &[&node.name]);
         }
         if let Some(service) = &org.service {
-            add(
-                &org.namespace,
-                &service.name,
-                org.nodes.iter().map(named).collect(),
-            );
+            let nodes: Vec<&str> = org.nodes.iter().map(|node| &*node.name).collect();
+            add(&org.namespace, &service.name, &nodes);
         }
         for server in &org.chaincodes {
-            add(
-                &server.namespace,
-                &server.name,
-                [(server.namespace.clone(), server.name.clone())].into(),
-            );
+            add(&server.namespace, &server.name, &[&server.name]);
         }
         if let Some(docker) = &org.docker {
-            add(
-                &docker.namespace,
-                &docker.name,
-                [(docker.namespace.clone(), docker.name.clone())].into(),
-            );
+            add(&docker.namespace, &docker.name, &[&docker.name]);
         }
         if let Some(ca) = &org.fabric_ca {
-            add(
-                &ca.namespace,
-                &ca.name,
-                [(ca.namespace.clone(), ca.name.clone())].into(),
-            );
+            add(&ca.namespace, &ca.name, &[&ca.name]);
         }
     }
     if let Some(kafka) = &network.kafka {
         for pods in [&kafka.pods, &kafka.zookeeper.pods] {
-            add(
-                &pods.namespace,
-                &pods.headless,
-                [(pods.namespace.clone(), pods.name.clone())].into(),
-            );
+            add(&pods.namespace, &pods.headless, &[&pods.name]);
         }
         if let Some(service) = &kafka.service {
-            add(
-                &kafka.pods.namespace,
-                service,
-                [(kafka.pods.namespace.clone(), kafka.pods.name.clone())].into(),
-            );
+            add(&kafka.pods.namespace, service, &[&kafka.pods.name]);
         }
     }
     meant
 }
 
-pub fn services_select_only_their_pods(
-    Case {
-        name,
-        cluster,
-        made,
-        ..
-    }: &Case,
-) {
-    let mut meant = meant(&made.network);
+pub fn services_select_only_their_pods(case: &Case) {
+    let Case { name, cluster, .. } = case;
+    let network = &case.made.network;
+    let mut meant = meant(network);
     for service in cluster.of_kind("Service") {
         let (namespace, service_name) = name_of(service);
         let found = selected(cluster, service);
@@ -137,14 +106,8 @@ pub fn services_select_only_their_pods(
 /// pods of the same component.
 fn check_anti_affinity(name: &str, cluster: &Cluster, set: &Value) {
     let affinity = &set["spec"]["template"]["spec"]["affinity"]["podAntiAffinity"];
-    let hard = affinity["requiredDuringSchedulingIgnoredDuringExecution"]
-        .as_array()
-        .into_iter()
-        .flatten();
-    let soft = affinity["preferredDuringSchedulingIgnoredDuringExecution"]
-        .as_array()
-        .into_iter()
-        .flatten();
+    let hard = entries(&affinity["requiredDuringSchedulingIgnoredDuringExecution"]);
+    let soft = entries(&affinity["preferredDuringSchedulingIgnoredDuringExecution"]);
     for term in hard.chain(soft.map(|weighted| &weighted["podAffinityTerm"])) {
         let labels = |set: &Value| set["spec"]["template"]["metadata"]["labels"].clone();
         let component = |set: &Value| labels(set)["app.kubernetes.io/component"].clone();
@@ -162,21 +125,15 @@ fn check_anti_affinity(name: &str, cluster: &Cluster, set: &Value) {
                 component(set),
                 "{name}: {}",
                 set["metadata"]["name"]
-            )
+            );
         });
     }
 }
 
 /// A pod with two budgets cannot be evicted, and a budget that mixes node types protects neither.
-pub fn budgets_cover_one_node_type_and_do_not_overlap(
-    Case {
-        name,
-        cluster,
-        made,
-        ..
-    }: &Case,
-) {
-    let network = &made.network;
+pub fn budgets_cover_one_node_type_and_do_not_overlap(case: &Case) {
+    let Case { name, cluster, .. } = case;
+    let network = &case.made.network;
     let mut groups: BTreeSet<BTreeSet<Name>> = BTreeSet::new();
     for org in &network.orgs {
         groups.insert(
@@ -214,14 +171,9 @@ pub fn budgets_cover_one_node_type_and_do_not_overlap(
 
 /// A policy that selects no pods has no effect, and a ServiceMonitor that selects too much scrapes
 /// Services without metrics.
-pub fn policies_and_monitors_select_their_targets(
-    Case {
-        name,
-        cluster,
-        made,
-        ..
-    }: &Case,
-) {
+pub fn policies_and_monitors_select_their_targets(case: &Case) {
+    let Case { name, cluster, .. } = case;
+    let network = &case.made.network;
     for policy in cluster.of_kind("NetworkPolicy") {
         let found = cluster.selected(policy, &policy["spec"]["podSelector"]["matchLabels"]);
         let components: BTreeSet<&str> = found
@@ -251,7 +203,7 @@ pub fn policies_and_monitors_select_their_targets(
             );
         }
     }
-    for org in &made.network.orgs {
+    for org in &network.orgs {
         let monitors = cluster.of_kind("ServiceMonitor").filter(|monitor| {
             monitor["metadata"]["namespace"] == org.namespace.as_str()
                 && monitor["metadata"]["labels"]["org"] == org.name.as_str()

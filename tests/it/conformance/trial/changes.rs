@@ -36,7 +36,7 @@ impl Changes {
         self.seed = self.seed.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.seed ^ (self.seed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (mixed ^ (mixed >> 31)) as usize % limit
+        usize::try_from((mixed ^ (mixed >> 31)) % limit as u64).unwrap()
     }
 
     fn pick<T: Clone>(&mut self, all: &[T]) -> T {
@@ -81,7 +81,8 @@ impl Changes {
             0 => drop(policies.remove(&name)),
             1 => policies[&name]["mod_policy"] = self.pick(&REFERENCES).into(),
             2..=6 if path == section => {
-                let (rule, below) = (self.pick(&["ANY", "ALL", "MAJORITY"]), self.pick(&NAMES));
+                let rule = self.pick(&["ANY", "ALL", "MAJORITY"]);
+                let below = self.pick(&NAMES);
                 policies[&name]["policy"] =
                     json!({"type": 3, "value": {"rule": rule, "sub_policy": below}});
             }
@@ -101,7 +102,8 @@ impl Changes {
                 rules.push(self.gate(own, depth - 1, principals));
                 continue;
             }
-            let (other, role) = (self.pick(&ORGS).1, self.pick(&ROLES));
+            let other = self.pick(&ORGS).1;
+            let role = self.pick(&ROLES);
             let msp_id = self.pick(&[own, own, own, own, other, "Org1"]);
             rules.push(json!({"signed_by": principals.len()}));
             let principal = json!({"msp_identifier": msp_id, "role": role});
@@ -113,10 +115,8 @@ impl Changes {
     fn msp(&mut self, root: &mut Value) {
         let config = |org: usize| format!("{}/values/MSP/value/config", ORGS[org].0);
         let (of_list, list) = self.pick(&self.revocations.clone());
-        let (kind, other) = (
-            self.below(9),
-            root.pointer(&config(self.below(3))).unwrap().clone(),
-        );
+        let kind = self.below(9);
+        let other = root.pointer(&config(self.below(3))).unwrap().clone();
         let msp = root
             .pointer_mut(&config(if kind < 2 { of_list } else { self.below(3) }))
             .unwrap();
@@ -126,12 +126,12 @@ impl Changes {
             0 | 1 => msp["revocation_list"] = json!([list]),
             2 => ous[unit] = Value::Null,
             3 if !ous[&unit].is_null() => {
-                ous[unit]["organizational_unit_identifier"] = "other".into()
+                ous[unit]["organizational_unit_identifier"] = "other".into();
             }
             3 | 4 => (ous[&unit], ous[&second]) = (ous[&second].clone(), ous[&unit].clone()),
             5 => {
                 msp["organizational_unit_identifiers"] =
-                    json!([ous["admin_ou_identifier"], ous[unit]])
+                    json!([ous["admin_ou_identifier"], ous[unit]]);
             }
             6 => msp["crypto_config"]["signature_hash_family"] = "SHA3".into(),
             7 => {
@@ -140,7 +140,7 @@ impl Changes {
             }
             _ => {
                 let roots = [&msp["root_certs"][0], &other["root_certs"][0]];
-                msp["root_certs"] = json!(roots[..1 + usize::from(roots[0] != roots[1])]);
+                msp["root_certs"] = json!(roots[..=usize::from(roots[0] != roots[1])]);
             }
         }
     }

@@ -46,12 +46,13 @@ enum Verdict {
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_confirms_the_verdicts_on_random_updates() {
     let number = |name, default| std::env::var(name).map_or(default, |text| text.parse().unwrap());
-    let (bin, project) = (programs_from(2, 5), project());
-    let (mut cluster, server) = lifecycle::lay_out(&project, bin.clone(), Peers::OneOfEach);
+    let bin = programs_from(2, 5);
+    let project = project();
+    let (mut cluster, server) = lifecycle::lay_out(&project, &bin, Peers::OneOfEach);
     lifecycle::serve(&mut cluster, &server, &ccaas_builder(&bin));
-    ["chaincode", "orderer", "peer"]
-        .into_iter()
-        .for_each(|component| cluster.start(component));
+    for component in ["chaincode", "orderer", "peer"] {
+        cluster.start(component);
+    }
     let mut changes = Changes {
         seed: number("FABKUBE_SEED", 0),
         revocations: revocations(&project),
@@ -94,18 +95,9 @@ fn fabric_confirms_the_verdicts_on_random_updates() {
 fn project() -> Project {
     let project = Project::empty();
     let chaincode = format!("store={IMAGE}");
-    project
-        .run(&[
-            "init",
-            ".",
-            "--peers",
-            "1",
-            "--orderers",
-            "1",
-            "--chaincode",
-            &chaincode,
-        ])
-        .ok();
+    project.ok(&format!(
+        "init . --peers 1 --orderers 1 --chaincode {chaincode}"
+    ));
     project.write("values.yaml", "peer: {stateDatabase: leveldb}\n");
     project.replace(
         "configtx.yaml",
@@ -132,7 +124,8 @@ fn revocations(project: &Project) -> Vec<(usize, String)> {
         (2, "User1@"),
     ];
     let revoke = |(org, name): (usize, &str)| {
-        let (copy, folder) = (Project::copy_of(project.path()), ORGS[org].0);
+        let copy = Project::copy_of(project.path());
+        let folder = ORGS[org].0;
         let name = format!("{name}{}", folder.split_once('/').unwrap().1);
         // A single consenter gets no new key, and the sample has three.
         for file in ["crypto-config.yaml", "configtx.yaml", "network.yaml"] {
@@ -140,16 +133,9 @@ fn revocations(project: &Project) -> Vec<(usize, String)> {
         }
         copy.remove("fabkube.lock");
         copy.remove("channel-artifacts");
-        copy.run(&["crypto", "generate"]).ok();
-        copy.run(&["crypto", "renew", "--new-key", "--node", &name])
-            .ok();
-        let lists = files(
-            &copy
-                .path()
-                .join("crypto-config")
-                .join(folder)
-                .join("msp/crls"),
-        );
+        copy.ok("crypto generate");
+        copy.ok(&format!("crypto renew --new-key --node {name}"));
+        let lists = files(&copy.join("crypto-config").join(folder).join("msp/crls"));
         (org, BASE64_STANDARD.encode(lists.values().next().unwrap()))
     };
     names.into_iter().map(revoke).collect()
@@ -186,7 +172,7 @@ impl<'a> Court<'a> {
                     "crypto-config/{folder}/users/User1@{}/msp",
                     folder.split_once('/').unwrap().1
                 );
-                Admin::new(cluster, node).acting_as(&project.path().join(user), msp_id)
+                Admin::new(cluster, node).acting_as(&project.join(user), msp_id)
             });
         Self {
             admins: admins.collect(),
@@ -228,12 +214,11 @@ impl<'a> Court<'a> {
     ) -> Result<String, String> {
         let root = |index: usize| self.admins[index].0.ca().display().to_string();
         let mut args = format!("{args} -o {} --tls --cafile {}", self.admins[0].1, root(0));
-        for index in (1..3).filter(|_| matches!(endorsers, Peers::All)) {
-            args += &format!(
-                " --peerAddresses {} --tlsRootCertFiles {}",
-                self.admins[index].1,
-                root(index)
-            );
+        if endorsers == Peers::All {
+            for index in 1..3 {
+                let at = &self.admins[index].1;
+                args += &format!(" --peerAddresses {at} --tlsRootCertFiles {}", root(index));
+            }
         }
         user.peer(self.cluster, at, &args.split(' ').collect::<Vec<_>>())
     }
@@ -260,7 +245,9 @@ impl<'a> Court<'a> {
 
     /// Starts a channel with the chaincode, and returns its group `/Channel`.
     fn new_channel(&mut self) -> Value {
-        let (cluster, project, orderer) = (self.cluster, self.project, &self.admins[0].0);
+        let cluster = self.cluster;
+        let project = self.project;
+        let orderer = &self.admins[0].0;
         let at = &address(cluster, &[], &cluster.nodes("orderer")[0].name, "admin");
         cluster.wait("the admin port", || {
             orderer.osnadmin(cluster, at, &["remove", "--channelID", &self.channel])
@@ -275,7 +262,7 @@ impl<'a> Court<'a> {
             "network.yaml",
             &format!("network: {{{channels}, {chaincodes}}}"),
         );
-        project.run(&["channel", "genesis"]).ok();
+        project.ok("channel genesis");
         self.channel.clone_from(&name);
         let block = &format!(
             "{}/channel-artifacts/{name}.block",
@@ -301,9 +288,7 @@ impl<'a> Court<'a> {
                     .peer(cluster, at, &["lifecycle", "chaincode", "install", package])
                     .unwrap();
             }
-            admin
-                .peer(cluster, at, &["channel", "join", "-b", block])
-                .unwrap();
+            admin.join_peer(cluster, at, block);
             let approve = format!(
                 "lifecycle chaincode approveformyorg {definition} --package-id {}",
                 id.trim()
@@ -312,10 +297,8 @@ impl<'a> Court<'a> {
                 self.send(admin, at, Peers::OneOfEach, &approve)
             });
         }
-        let ((admin, at), commit) = (
-            &self.admins[1],
-            format!("lifecycle chaincode commit {definition}"),
-        );
+        let (admin, at) = &self.admins[1];
+        let commit = format!("lifecycle chaincode commit {definition}");
         cluster.wait("the commit", || self.send(admin, at, Peers::All, &commit));
 
         let json =
@@ -382,7 +365,7 @@ impl<'a> Court<'a> {
     fn verdict(&self) -> (Verdict, String) {
         // It reads the running configuration from a block.
         let config = std::fs::read(self.file("old")).unwrap();
-        std::fs::write(self.file("block"), block_with(&self.channel, config)).unwrap();
+        std::fs::write(self.file("block"), block_with(&self.channel, &config)).unwrap();
         let ran = self.project.run(&[
             "channel",
             "update",
@@ -406,17 +389,16 @@ impl<'a> Court<'a> {
     /// Whether any user can write a value that both peers then have.
     fn transact(&mut self) -> bool {
         self.count += 1;
-        let (height, value) = (self.heights("orderer")[0], self.count.to_string());
+        let height = self.heights("orderer")[0];
+        let value = self.count.to_string();
         let call = |verb, args: &str| {
             format!(
                 r#"chaincode {verb} -C {} -n store -c {{"Args":[{args}]}}"#,
                 self.channel
             )
         };
-        let (put, get) = (
-            call("invoke", &format!(r#""put","key","{value}""#)),
-            call("query", r#""get","key""#),
-        );
+        let put = call("invoke", &format!(r#""put","key","{value}""#));
+        let get = call("query", r#""get","key""#);
         let admins = self.admins[1..].iter().map(|(admin, _)| admin);
         self.reach("peer", height)
             && self.clients.iter().chain(admins).any(|user| {
@@ -458,9 +440,9 @@ fn envelope(channel: &str, kind: i32, content: &impl Message) -> Vec<u8> {
 }
 
 /// A block with an encoded `Config`.
-fn block_with(channel: &str, config: Vec<u8>) -> Vec<u8> {
+fn block_with(channel: &str, config: &[u8]) -> Vec<u8> {
     let content = ConfigEnvelope {
-        config: Config::decode(&*config).ok(),
+        config: Config::decode(config).ok(),
         last_update: None,
     };
     let data = envelope(channel, HEADER_TYPE_CONFIG, &content);
