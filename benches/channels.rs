@@ -1,7 +1,6 @@
-//! How long a first block takes: `cargo bench --bench channels` makes one for a hundred orgs and
-//! prints figures. Where `CONFIGTXGEN` names Fabric's configtxgen, it makes the same from the same
-//! files in turn. `FABKUBE_BENCH_RUNS` says how often (5). Judge by the ratio: machines differ, and
-//! so do minutes.
+//! `cargo bench --bench channels` measures a genesis block with a hundred organizations. If
+//! `CONFIGTXGEN` names Fabric's configtxgen, that creates the same block in turn.
+//! `FABKUBE_BENCH_RUNS` sets the number of runs (5). Compare ratios, because times vary.
 
 #![allow(clippy::unwrap_used, clippy::print_stdout, clippy::disallowed_methods)]
 

@@ -1,7 +1,7 @@
-//! How long keys take: `cargo bench --bench keys` makes the material of networks of several sizes
-//! and prints figures. Where `CRYPTOGEN` names Fabric's cryptogen, it makes the same in turn, on
-//! the same disk. `FABKUBE_BENCH_RUNS` says how often (5). Judge by the ratio: machines differ, and
-//! so do minutes. Nothing is deleted while runs are counted, since file systems remember.
+//! `cargo bench --bench keys` measures `crypto generate` for networks of several sizes. If
+//! `CRYPTOGEN` names Fabric's cryptogen, that generates the same in turn, on the same disk.
+//! `FABKUBE_BENCH_RUNS` sets the number of runs (5). Compare ratios, because times vary. Nothing is
+//! deleted between the runs of a size, because that would slow down the file system.
 
 #![allow(clippy::unwrap_used, clippy::print_stdout, clippy::disallowed_methods)]
 

@@ -19,13 +19,12 @@ fn main() {
     let mut questions =
         questions(&serde_json::from_slice(&status.output().unwrap().stdout).unwrap());
 
-    let pair = |_| {
-        (
-            seconds(&mut status),
-            questions.iter_mut().map(seconds).sum::<f64>(),
-        )
-    };
-    let (ours, theirs): (Vec<f64>, Vec<f64>) = (0..shared::runs()).map(pair).unzip();
+    let mut ours = Vec::new();
+    let mut theirs = Vec::new();
+    for _ in 0..shared::runs() {
+        ours.push(seconds(&mut status));
+        theirs.push(questions.iter_mut().map(seconds).sum());
+    }
     println!(
         "status {}{}",
         figures(&ours),

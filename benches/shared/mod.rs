@@ -1,5 +1,4 @@
-//! What the benches have in common: how often something runs, how long it takes, and how figures
-//! are told.
+//! Helpers of all benches: they time commands and format the results.
 
 // Not every bench uses everything.
 #![allow(dead_code)]
@@ -15,8 +14,7 @@ pub fn runs() -> usize {
         .unwrap_or(5)
 }
 
-/// The ordering org of both networks, with five orderers, and peer orgs of as many peers and users
-/// each.
+/// A crypto-config.yaml with five orderers, and with this many peers and users in each peer org.
 pub fn crypto_config(orgs: usize, peers: usize, users: usize) -> String {
     let mut text = String::from(
         "OrdererOrgs:\n\
@@ -32,7 +30,7 @@ pub fn crypto_config(orgs: usize, peers: usize, users: usize) -> String {
     text
 }
 
-/// How long a command takes that prints nothing.
+/// How long a command takes. Its output is discarded.
 pub fn seconds(command: &mut Command) -> f64 {
     let begun = Instant::now();
     let status = command
@@ -44,7 +42,6 @@ pub fn seconds(command: &mut Command) -> f64 {
     begun.elapsed().as_secs_f64()
 }
 
-/// The middle one.
 pub fn median(values: &[f64]) -> f64 {
     let sorted = sorted(values);
     sorted[sorted.len() / 2]
@@ -61,8 +58,7 @@ pub fn figures(values: &[f64]) -> String {
     )
 }
 
-/// The same beside those of another program, and of the ratios run by run; nothing where that did
-/// not run.
+/// The figures of another program, and of our times divided by its times. Empty if it did not run.
 pub fn beside(ours: &[f64], program: &str, theirs: &[f64]) -> String {
     if theirs.is_empty() {
         return String::new();

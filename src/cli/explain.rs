@@ -85,15 +85,9 @@ fn without_comments(text: &str) -> String {
 }
 
 fn guides() -> impl Iterator<Item = &'static str> {
-    let names = DOCS
-        .files()
-        .filter(|file| {
-            file.path()
-                .extension()
-                .is_some_and(|extension| extension == "md")
-        })
-        .filter_map(|file| file.path().file_stem()?.to_str());
-    names.filter(|name| !GENERATED.contains(name))
+    DOCS.files()
+        .filter_map(|file| file.path().to_str()?.strip_suffix(".md"))
+        .filter(|name| !GENERATED.contains(name))
 }
 
 /// Every guide and every code, with its title.

@@ -368,22 +368,18 @@ pub fn reference() -> String {
             "\n## `{name}`\n\n```text\n{}\n```\n",
             command.render_long_help().to_string().trim_end()
         ));
-        let below: Vec<_> = command
-            .get_subcommands()
-            .filter(|sub| sub.get_name() != "help" && !sub.is_hide_set())
-            .map(|sub| {
-                (
-                    format!("{name} {}", sub.get_name()),
-                    sub.clone()
-                        .mut_args(|arg| {
-                            let is_global = arg.is_global_set();
-                            arg.hide(is_global)
-                        })
-                        .bin_name(format!("{name} {}", sub.get_name()))
-                        .term_width(100),
-                )
-            })
-            .collect();
+        let mut below = Vec::new();
+        for sub in command.get_subcommands() {
+            if sub.get_name() == "help" || sub.is_hide_set() {
+                continue;
+            }
+            let name = format!("{name} {}", sub.get_name());
+            let sub = sub.clone().bin_name(&name).term_width(100).mut_args(|arg| {
+                let is_global = arg.is_global_set();
+                arg.hide(is_global)
+            });
+            below.push((name, sub));
+        }
         pending.extend(below.into_iter().rev());
     }
     text

@@ -178,17 +178,15 @@ fn namespace_line(namespace: &Namespace, network: &Network) -> String {
         [] => "Kafka".to_owned(),
         orgs => orgs.join(", "),
     };
-    let is_orderer = |node: &&Node| node.role == Role::Orderer && node.namespace == namespace.name;
-    let evictions = namespace
-        .orderers_budget
-        .as_ref()
-        .map_or(String::new(), |budget| {
-            format!(
-                ", {} of {} orderers can be evicted at once",
-                budget.max_unavailable,
-                network.nodes().filter(is_orderer).count()
-            )
-        });
+    let mut evictions = String::new();
+    if let Some(budget) = &namespace.orderers_budget {
+        let most = budget.max_unavailable;
+        let all = network
+            .nodes()
+            .filter(|node| node.role == Role::Orderer && node.namespace == namespace.name)
+            .count();
+        evictions = format!(", {most} of {all} orderers can be evicted at once");
+    }
     let level = namespace.pod_security.as_str();
     let security = if namespace.create {
         format!("Pod Security {level}")
@@ -236,20 +234,17 @@ fn org_line(org: &Org) -> String {
 /// Lists all ports of the Service, because one can differ from the default to make room for a port
 /// that the user set.
 fn node_line(node: &Node, network: &Network) -> String {
-    let exposed = || {
-        node.exposure
-            .iter()
-            .flat_map(|exposure| exposure.ports.iter().map(move |port| (exposure, port)))
-    };
-    let is_open = |offered: u16| {
-        exposed().any(|(exposure, port)| {
-            port.node_port == Some(offered) && network.is_allotted_now(exposure, port)
-        })
-    };
-    let ports = node.service_ports.iter().filter(|port| !is_open(port.port));
-    let ports: Vec<String> = ports
-        .map(|port| format!("{} {}", port.target.as_str(), port.port))
-        .collect();
+    let mut ports = Vec::new();
+    for port in &node.service_ports {
+        let is_unallocated = node.exposure.as_ref().is_some_and(|exposure| {
+            exposure.ports.iter().any(|exposed| {
+                exposed.node_port == Some(port.port) && network.is_allotted_now(exposure, exposed)
+            })
+        });
+        if !is_unallocated {
+            ports.push(format!("{} {}", port.target.as_str(), port.port));
+        }
+    }
     let outside = outside(node.exposure.as_ref(), network);
     format!(
         "{}  {}  {}  [{}]{outside}",

@@ -25,9 +25,9 @@ impl Table {
     /// Removes the column with this heading.
     pub fn remove(&mut self, heading: &str) {
         if let Some(column) = self.rows[0].iter().position(|cell| cell == heading) {
-            self.rows
-                .iter_mut()
-                .for_each(|row| drop(row.remove(column)));
+            for row in &mut self.rows {
+                row.remove(column);
+            }
         }
     }
 
@@ -44,14 +44,15 @@ impl Table {
                 *width = cell.chars().count().min(WIDEST).max(*width);
             }
         }
-        let line = |row: &Vec<String>| {
-            let cells = row
-                .iter()
-                .zip(&widths)
-                .map(|(cell, width)| format!("{cell:width$}"));
-            format!("{}\n", cells.collect::<Vec<_>>().join("  ").trim_end())
-        };
-        self.rows.iter().map(line).collect()
+        let mut text = String::new();
+        for row in &self.rows {
+            let mut line = String::new();
+            for (cell, width) in row.iter().zip(&widths) {
+                line += &format!("{cell:width$}  ");
+            }
+            text.extend([line.trim_end(), "\n"]);
+        }
+        text
     }
 }
 

@@ -47,7 +47,8 @@ impl Command {
 fn list(own: Option<&Path>, problems: &mut Problems) -> Result<String, Stop> {
     let templates = Templates::load(own, problems)?;
     problems.stop_on_errors()?;
-    let line = |template: &Template| {
+    let mut text = String::new();
+    for template in templates.iter() {
         let what = match (template.scope(), template.is_partial()) {
             (_, true) => "partial".to_owned(),
             (Some(scope), false) => format!("one {}", scope.folder()),
@@ -57,24 +58,18 @@ fn list(own: Option<&Path>, problems: &mut Problems) -> Result<String, Stop> {
             Origin::BuiltIn(_) => "built in".to_owned(),
             Origin::User(path) => path.display().to_string(),
         };
-        format!("{:36} {what:14} {origin}\n", template.name)
-    };
-    Ok(templates.iter().map(line).collect())
+        text += &format!("{:36} {what:14} {origin}\n", template.name);
+    }
+    Ok(text)
 }
 
 impl Eject {
     fn run(&self, problems: &mut Problems) -> Result<String, Stop> {
         let templates = Templates::built_in();
-        let chosen: Vec<&Template> = templates
-            .iter()
-            .filter(|template| {
-                self.names.is_empty()
-                    || self
-                        .names
-                        .iter()
-                        .any(|pattern| pattern.matches(&template.name))
-            })
-            .collect();
+        let mut chosen: Vec<&Template> = templates.iter().collect();
+        if !self.names.is_empty() {
+            chosen.retain(|template| self.names.iter().any(|name| name.matches(&template.name)));
+        }
         if chosen.is_empty() {
             let problem = Problem::new(Code::FK0601, "no template matches these names");
             problems.push(problem.help("`fabkube templates list` prints all names"));

@@ -60,17 +60,14 @@ impl Text {
 /// Later lines are indented past a label, a number or a bullet.
 fn wrap(line: &str, width: usize) -> String {
     let length = |text: &str| strip_str(text).flat_map(str::chars).count();
-    let indent = line.len() - line.trim_start_matches(' ').len();
+    let mut indent = line.len() - line.trim_start_matches(' ').len();
     let label = strip_str(line[indent..].split(' ').next().unwrap_or_default()).to_string();
     let has_label = label.ends_with(':')
         || label.starts_with(char::is_numeric)
         || !label.contains(char::is_alphabetic);
-    let indent = indent
-        + if has_label {
-            length(&label).min("help:".len()) + 1
-        } else {
-            0
-        };
+    if has_label {
+        indent += length(&label).min("help:".len()) + 1;
+    }
 
     let mut text = String::new();
     let mut column = 0;

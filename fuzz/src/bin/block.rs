@@ -2,9 +2,9 @@
 
 #![no_main]
 
+use fabkube_fuzz::SAMPLE;
 use fabkube_generate::channel::{self, Current, Inspection};
 use fabkube_model::diag::{Place, Problems};
-use fabkube_fuzz::SAMPLE;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let problems = &mut Problems::new();

@@ -2,20 +2,25 @@
 
 #![no_main]
 
+use fabkube_fuzz::{SAMPLE, project};
+use fabkube_generate::party::{self, LocalState, PartyFile};
 use fabkube_model::diag::Problems;
 use fabkube_model::lock::Lock;
-use fabkube_generate::party::{self, LocalState, PartyFile};
 use fabkube_model::store::{Generate, Store};
-use fabkube_fuzz::{SAMPLE, project};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
-    let file = PartyFile { file: "export.yaml".into(), bytes: bytes.to_vec() };
+    let file = PartyFile {
+        file: "export.yaml".into(),
+        bytes: bytes.to_vec(),
+    };
     SAMPLE.with(|sample| {
         let local = LocalState {
             network: &sample.generated.network,
             lock: &Lock::default(),
-            keys: &Store::open(&project().crypto_store(), Generate::Never).expect("a folder without links"),
-            blocks: &Store::open(&project().artifacts_store(), Generate::Never).expect("a folder without links"),
+            keys: &Store::open(&project().crypto_store(), Generate::Never)
+                .expect("a folder without links"),
+            blocks: &Store::open(&project().artifacts_store(), Generate::Never)
+                .expect("a folder without links"),
             trusted: &[],
         };
         if let Ok(mut import) = party::read(&[file], local, &mut Problems::new()) {

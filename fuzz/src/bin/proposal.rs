@@ -2,9 +2,9 @@
 
 #![no_main]
 
+use fabkube_fuzz::SAMPLE;
 use fabkube_generate::channel::{Current, Signable, Standing};
 use fabkube_model::diag::{Place, Problems};
-use fabkube_fuzz::SAMPLE;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let problems = &mut Problems::new();
@@ -13,9 +13,20 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     };
     SAMPLE.with(|sample| {
         let payload = &sample.deployment.payload;
-        let current = Current::from_bytes(&payload.beginnings["mychannel"], Place::default(), problems);
-        if let Standing::Open(review) = current.unwrap().review(&proposal, payload.configs.get("mychannel")) {
-            let _ = (review.missing(), review.changes.iter().map(ToString::to_string).collect::<Vec<_>>());
+        let current =
+            Current::from_bytes(&payload.beginnings["mychannel"], Place::default(), problems);
+        if let Standing::Open(review) = current
+            .unwrap()
+            .review(&proposal, payload.configs.get("mychannel"))
+        {
+            let _ = (
+                review.missing(),
+                review
+                    .changes
+                    .iter()
+                    .map(ToString::to_string)
+                    .collect::<Vec<_>>(),
+            );
         }
     });
 });

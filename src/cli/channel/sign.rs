@@ -67,19 +67,13 @@ impl Sign {
             problems.push(problem.help("sign with another identity: `--msp-dir DIR --msp-id ID`"));
             return Err(Stop::Reported);
         };
+
+        let mut names = Vec::new();
         for identity in &identities {
             update.sign(identity, problems)?;
+            let name = &identity.certificate().common_name;
+            names.push(format!("`{name}` of `{}`", identity.msp_id()));
         }
-        let mut names: Vec<String> = identities
-            .iter()
-            .map(|identity| {
-                format!(
-                    "`{}` of `{}`",
-                    identity.certificate().common_name,
-                    identity.msp_id()
-                )
-            })
-            .collect();
         names.dedup();
         let channel = &update.channel;
         let names = names.join(", ");

@@ -85,24 +85,7 @@ impl Update {
             ));
         }
         if let Some(output) = &self.output {
-            let files = names(output, updates.len());
-            for (file, update) in files.iter().zip(&updates) {
-                fs::named::write_new(file, &update.bytes, Mode::Public)?;
-            }
-            report::made(
-                Path::new(""),
-                &files
-                    .iter()
-                    .map(|file| file.display().to_string())
-                    .collect::<Vec<_>>(),
-            );
-            if updates.len() > 1 {
-                report::next(&[
-                    "send the updates in this order; before each one, wait until the orderer that \
-                     the previous update added has joined the channel and has all blocks"
-                        .to_owned(),
-                ]);
-            }
+            write(output, &updates)?;
         }
         Ok(())
     }
@@ -176,6 +159,24 @@ impl Update {
         check_is_file(output, "an update", problems)?;
         check_not_there(&names(output, count), "updates", problems)
     }
+}
+
+/// Writes each update to a new file.
+fn write(output: &Path, updates: &[channel::Update]) -> anyhow::Result<()> {
+    let mut written = Vec::new();
+    for (file, update) in names(output, updates.len()).iter().zip(updates) {
+        fs::named::write_new(file, &update.bytes, Mode::Public)?;
+        written.push(file.display().to_string());
+    }
+    report::made(Path::new(""), &written);
+    if updates.len() > 1 {
+        report::next(&[
+            "send the updates in this order; before each one, wait until the orderer that the \
+             previous update added has joined the channel and has all blocks"
+                .to_owned(),
+        ]);
+    }
+    Ok(())
 }
 
 /// `update.pb`, or `update.1.pb`, `update.2.pb` … for several updates.

@@ -49,11 +49,11 @@ impl<'a> Debugged<'a> {
     ) -> Result<Self, Stop> {
         let org = local.network.org(local.org);
         let name = &wanted.chaincode;
-        let label =
-            |server: &ChaincodeServer| names::package_label(&server.chaincode, &server.version);
-        let is_meant =
-            |server: &&ChaincodeServer| server.chaincode == *name || label(server) == *name;
-        let servers: Vec<_> = org.chaincodes.iter().filter(is_meant).collect();
+        let servers: Vec<_> = org
+            .chaincodes
+            .iter()
+            .filter(|server| server.chaincode == *name || label(server) == *name)
+            .collect();
         let (message, help) = match servers[..] {
             [first, ..] if first.tls.is_some() => (
                 "chaincodes with TLS cannot be debugged".to_owned(),
@@ -181,4 +181,8 @@ impl<'a> Debugged<'a> {
         }
         ended
     }
+}
+
+fn label(server: &ChaincodeServer) -> String {
+    names::package_label(&server.chaincode, &server.version)
 }

@@ -18,7 +18,6 @@ impl Variables {
     pub fn new(local: &LocalUser, forwards: &[Forward]) -> Self {
         let network = &local.network;
         let org = local.network.org(local.org);
-        let address = |forward: &Forward| format!("{LOCALHOST}:{}", forward.port);
         let own = |role| {
             forwards
                 .iter()
@@ -111,4 +110,8 @@ impl Variables {
 fn text(path: &Path) -> String {
     let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     absolute.display().to_string()
+}
+
+fn address(forward: &Forward) -> String {
+    format!("{LOCALHOST}:{}", forward.port)
 }
