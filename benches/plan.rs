@@ -60,7 +60,8 @@ fn desired(orgs: u32) -> Desired {
         org: None,
         progress: &Silent,
     };
-    fabkube_live::deployment::deployment(options, problems)
+    let network = fabkube_live::deployment::network(options.project, problems).unwrap();
+    fabkube_live::deployment::deployment(network, options, problems)
         .unwrap()
         .desired
 }

@@ -186,8 +186,7 @@ impl ProjectArgs {
             artifacts_dir: self.artifacts_dir.clone(),
             namespace: self.namespace.clone(),
             fabric_version: self.fabric_version.clone(),
-            channel: None,
-            replacing: None,
+            ..Project::default()
         };
         project.crypto_dir = find::crypto_dir(&project).or(project.crypto_dir);
         project

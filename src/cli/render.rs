@@ -8,11 +8,11 @@ use clap::ValueEnum;
 use fabkube_generate::crypto::Names;
 use fabkube_generate::output;
 use fabkube_generate::pipeline::{self, Founding, Generated, RunOptions};
-use fabkube_generate::render::{self, Object, Secrets};
+use fabkube_generate::render::{self, Object, Secrets, Templates};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::Dir;
 use fabkube_model::lock::{LockFile, LockPolicy};
-use fabkube_model::network::{AdminSecrets, Beginning, Purpose};
+use fabkube_model::network::{AdminSecrets, Beginning, Network, Stage, Workload};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Policy};
 use glob::Pattern;
@@ -83,40 +83,51 @@ impl Args {
             self.secrets != SecretsArg::Store || self.output_dir.is_none(),
             "`--secrets store` prints to stdout: remove `--output-dir`"
         );
-        let (selected, again) = (project.project(None), project.repeated());
+        let mut selected = project.project(None);
+        if self.new_network {
+            selected.lock_policy = LockPolicy::Replace;
+        }
         let folder = self.output_dir.as_deref().map(output::open).transpose()?;
+        let again = project.repeated();
         let rendered = project
-            .reported(|problems| self.objects(&selected, folder.as_ref(), &again, problems))?;
-        let objects = rendered.objects;
+            .reported(|problems| self.render(&selected, folder.as_ref(), &again, problems))?;
+
         if self.secrets == SecretsArg::Store {
             return Ok(terminal::exact().write_all(rendered.entries.as_bytes())?);
         }
-        let (Some(dir), Some(folder)) = (&self.output_dir, &folder) else {
-            output::stream(&objects, &mut terminal::exact())?;
-            report::next(&rendered.next);
-            return Ok(());
-        };
-        if self.check {
-            let differences = output::compare(&objects, folder, self.secrets.into())?;
-            print(&differences.diff)?;
-            if differences.files == 0 {
-                return Ok(());
+        match self.output_dir.as_deref().zip(folder.as_ref()) {
+            Some((dir, folder)) if self.check => self.compare(&rendered.objects, dir, folder),
+            Some((dir, folder)) => self.write(rendered, dir, folder),
+            None => {
+                output::stream(&rendered.objects, &mut terminal::exact())?;
+                report::next(&rendered.next);
+                Ok(())
             }
-            let files = if differences.files == 1 {
-                "1 file differs".to_owned()
-            } else {
-                format!("{} files differ", differences.files)
-            };
-            report::line(format!("{files} in `{}`", dir.display()));
-            report::next(&[match differences.stale {
-                0 => "run it again without `--check` to update the folder".to_owned(),
-                _ => "delete the manifests that are no longer rendered, and run it again without \
-                      `--check` to update the folder"
-                    .to_owned(),
-            }]);
-            return Err(Stop::Reported.into());
         }
-        let written = output::write(&objects, folder, self.secrets.into())?;
+    }
+
+    /// Prints how the folder at `dir` differs from the objects, and fails if it does.
+    fn compare(&self, objects: &[Object], dir: &Path, folder: &Dir) -> anyhow::Result<()> {
+        let differences = output::compare(objects, folder, self.secrets.into())?;
+        print(&differences.diff)?;
+        let files = match differences.files {
+            0 => return Ok(()),
+            1 => "1 file differs".to_owned(),
+            number => format!("{number} files differ"),
+        };
+        report::line(format!("{files} in `{}`", dir.display()));
+        let first = match differences.stale {
+            0 => "",
+            _ => "delete the manifests that are no longer rendered, and ",
+        };
+        report::next(&[format!(
+            "{first}run it again without `--check` to update the folder"
+        )]);
+        Err(Stop::Reported.into())
+    }
+
+    fn write(&self, rendered: Rendered, dir: &Path, folder: &Dir) -> anyhow::Result<()> {
+        let written = output::write(&rendered.objects, folder, self.secrets.into())?;
         report::line(format!(
             "wrote {} manifests to `{}`",
             written.files,
@@ -182,21 +193,14 @@ impl Args {
         Policy { generate, keys }
     }
 
-    /// The manifests and the next steps. `again` has the options that select this project.
-    fn objects(
+    /// Reads the project, and generates what it lacks.
+    fn generate(
         &self,
         project: &Project,
-        folder: Option<&Dir>,
-        again: &str,
+        templates: &Templates,
         problems: &mut Problems,
-    ) -> Result<Rendered, Stop> {
-        let lock_policy = if self.new_network {
-            LockPolicy::Replace
-        } else {
-            LockPolicy::Use
-        };
-        // Templates first, to find a broken one before keys are generated.
-        let templates = self.templates.load(problems)?;
+    ) -> Result<Generated, Stop> {
+        let network = pipeline::network(project, Stage::Deployment, problems)?;
         let secrets = Secrets::from(self.secrets);
         if templates.users().next().is_some()
             || !self.show_only.is_empty()
@@ -205,40 +209,47 @@ impl Args {
             // The user's templates can fail, a pattern can match nothing, and ExternalSecrets need
             // a store. Try everything in memory before keys are generated.
             let mut objects =
-                pipeline::rehearse(project, lock_policy, secrets, &templates, problems)?;
+                pipeline::rehearse(project, network.clone(), secrets, templates, problems)?;
             self.choose(&mut objects, problems)?;
         }
+
         let options = RunOptions {
             project,
             policy: self.policy(),
-            lock_policy,
-            purpose: Purpose::Deployment,
             names: Names::Checked,
             founding: Founding::Own,
             progress: &Bar::new(),
         };
-        let mut generated = pipeline::generate(options, problems)?;
+        let generated = pipeline::generate(options, network, problems)?;
+        generated.warn_of_pending_changes(problems);
         report::keys(&project.crypto_store(), generated.material.made());
         report::made(Path::new(""), generated.artifacts.made());
         report::made(Path::new(""), &generated.ports);
-        let populates = self.populate && generated.network.agents.operator.is_none();
-        let context = generated.network.kube_context.as_deref();
-        report::set_context(context);
-        let mut next = Vec::new();
-        if context.is_some() && self.output_dir.is_none() && self.secrets != SecretsArg::Store {
-            next.push("apply this to the project's cluster: `kubectl apply -f -`".to_owned());
-        }
+        Ok(generated)
+    }
+
+    fn has_jobs(&self, network: &Network) -> bool {
+        self.populate && network.agents.operator.is_none()
+    }
+
+    /// The manifests and the next steps. `again` has the options that select this project.
+    fn render(
+        &self,
+        project: &Project,
+        folder: Option<&Dir>,
+        again: &str,
+        problems: &mut Problems,
+    ) -> Result<Rendered, Stop> {
+        // Templates first, to find a broken one before keys are generated.
+        let templates = self.templates.load(problems)?;
+        let mut generated = self.generate(project, &templates, problems)?;
+        report::set_context(generated.network.kube_context.as_deref());
+        let mut next = self.steps_before_deploying(project, &generated, again);
+        next.extend(self.steps_after_deploying(&generated, again));
+
+        let secrets = Secrets::from(self.secrets);
+        let populates = self.has_jobs(&generated.network);
         if populates {
-            let mut orgs = generated.network.orgs.iter();
-            if matches!(secrets, Secrets::Omit | Secrets::External)
-                && orgs.any(|org| org.admin_secrets != AdminSecrets::All)
-            {
-                next.push(
-                    "the Jobs need the administrators' keys, so also use `--populate` when you \
-                     render the Secrets"
-                        .to_owned(),
-                );
-            }
             generated.network.render_admin_secrets();
         }
         let mut objects = pipeline::objects(&generated, &templates, secrets, problems)?;
@@ -258,13 +269,54 @@ impl Args {
         {
             warn_of_git(&objects, dir, problems)?;
         }
+
+        let mut entries = String::new();
+        if self.secrets == SecretsArg::Store {
+            for secret in &objects {
+                entries += &render::entry(secret, &generated.network.external_secrets);
+            }
+        }
+        // The program ends soon, and freeing a large network takes time. The keys are still
+        // dropped, and so wiped.
+        std::mem::forget(generated.network);
+        Ok(Rendered {
+            objects,
+            entries,
+            next,
+        })
+    }
+
+    fn steps_before_deploying(
+        &self,
+        project: &Project,
+        generated: &Generated,
+        again: &str,
+    ) -> Vec<String> {
+        let network = &generated.network;
+        let mut next = Vec::new();
+        if network.kube_context.is_some() && self.output_dir.is_none() {
+            next.push("apply this to the project's cluster: `kubectl apply -f -`".to_owned());
+        }
+        if self.has_jobs(network)
+            && matches!(self.secrets, SecretsArg::Omit | SecretsArg::External)
+            && network
+                .orgs
+                .iter()
+                .any(|org| org.admin_secrets != AdminSecrets::All)
+        {
+            next.push(
+                "the Jobs need the administrators' keys, so also use `--populate` when you render \
+                 the Secrets"
+                    .to_owned(),
+            );
+        }
         if generated.lock == LockFile::Renewed {
             next.push(format!(
                 "commit `{}` to git, and private keys only with `fabkube crypto seal`",
                 project.lock_file().display()
             ));
         }
-        if super::chaincode::build::built_servers(&generated.network)
+        if super::chaincode::build::built_servers(network)
             .next()
             .is_some()
         {
@@ -272,6 +324,12 @@ impl Args {
                 "build the chaincodes' images: `fabkube chaincode build{again}`"
             ));
         }
+        next
+    }
+
+    fn steps_after_deploying(&self, generated: &Generated, again: &str) -> Vec<String> {
+        let secrets = Secrets::from(self.secrets);
+        let mut next = Vec::new();
         // fabkube cannot see whether nodes have joined a channel, but nobody has joined one whose
         // block is new.
         let is_created = generated
@@ -281,7 +339,9 @@ impl Args {
             .any(|channel| channel.begins_with == Beginning::Transaction);
         let grows = generated.network.has_grown(&generated.previous);
         if let [first, others @ ..] = &generated.network.operators()[..] {
-            let (namespace, name) = (&first.workload.namespace, &first.workload.name);
+            let Workload {
+                namespace, name, ..
+            } = &first.workload;
             let others = if others.is_empty() {
                 ""
             } else {
@@ -300,7 +360,7 @@ impl Args {
                  (`fabkube explain populate`)"
             ));
         }
-        if secrets != Secrets::Only && was_rendered_before(&generated) {
+        if secrets != Secrets::Only && was_rendered_before(generated) {
             let apply = deploy::command(again);
             next.push(match generated.network.agents.operator {
                 Some(_) => format!("to remove anything, use {apply}"),
@@ -310,19 +370,7 @@ impl Args {
                 ),
             });
         }
-        let of_store = |secret| render::entry(secret, &generated.network.external_secrets);
-        let entries = match self.secrets {
-            SecretsArg::Store => objects.iter().map(of_store).collect(),
-            _ => String::new(),
-        };
-        // The program ends soon, and freeing a large network takes time. The keys are still
-        // dropped, and so wiped.
-        std::mem::forget(generated.network);
-        Ok(Rendered {
-            objects,
-            entries,
-            next,
-        })
+        next
     }
 }
 

@@ -10,7 +10,7 @@ use fabkube_generate::render::{self, Shown};
 use fabkube_model::diag::{Problems, Stop, count, first};
 use fabkube_model::network::{
     Addressing, Beginning, Channel, Consensus, ExposedBy, Exposure, HostPort, Kafka, Namespace,
-    Network, Node, Org, OrgKind, Purpose, Role, Tls,
+    Network, Node, Org, OrgKind, Role, Stage, Tls,
 };
 use fabkube_model::project::Project;
 use fabkube_model::store::Generate;
@@ -43,7 +43,7 @@ impl Args {
         let text = project.reported(|problems| {
             let project = project.project(None);
             Ok(match self.output {
-                Format::Tree => tree(&pipeline::network(&project, Purpose::Deployment, problems)?),
+                Format::Tree => tree(&pipeline::network(&project, Stage::Deployment, problems)?),
                 Format::Yaml => yaml::to_text(
                     &yaml::value_of(&variables(&project, problems)?).map_err(Stop::Internal)?,
                 ),
@@ -63,7 +63,8 @@ fn variables(project: &Project, problems: &mut Problems) -> Result<Value, Stop> 
         progress: &Bar::new(),
         ..RunOptions::new(project, Generate::InMemory)
     };
-    let generated = pipeline::generate(options, problems)?;
+    let network = pipeline::network(project, Stage::Deployment, problems)?;
+    let generated = pipeline::generate(options, network, problems)?;
     if !generated.ports.is_empty() {
         report::line(format!(
             "note: `render` has not allocated these node ports yet and may choose others: {}",

@@ -165,7 +165,6 @@ fn lines_of_crate(dir: &str) -> Vec<Line> {
 
 /// The steps of `network::resolve`, in dependency order. No step may use `resolve` itself.
 const STEPS: &[&str] = &[
-    "purpose",
     "others",
     "wanted",
     "context",

@@ -7,7 +7,7 @@ use fabkube_generate::pipeline;
 use fabkube_model::diag::{Problems, Severity};
 use fabkube_model::input::schema::schema;
 use fabkube_model::input::values::DEFAULTS_NAME;
-use fabkube_model::network::Purpose;
+use fabkube_model::network::Stage;
 use rayon::prelude::*;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -31,7 +31,7 @@ fn resolved(sample: &str, values: &str, more: &str) -> Resolved {
     let mut project = fabkube_model::project::Project::in_dir(folder.path());
     project.values = vec![folder.path().join("more.yaml")];
     let mut problems = Problems::new();
-    let network = pipeline::network(&project, Purpose::Deployment, &mut problems).ok();
+    let network = pipeline::network(&project, Stage::Deployment, &mut problems).ok();
     for problem in problems
         .iter()
         .filter(|problem| problem.severity == Severity::Error)

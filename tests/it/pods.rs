@@ -4,7 +4,7 @@ use crate::support::{Project, read, root};
 use crate::variants::{expect, with_values};
 use fabkube_generate::pipeline;
 use fabkube_model::diag::{Code, Problems};
-use fabkube_model::network::Purpose;
+use fabkube_model::network::Stage;
 use fabkube_model::project::Assignment;
 use fabkube_model::yaml::SetKind;
 use rayon::prelude::*;
@@ -381,7 +381,7 @@ fn built_in_pod_names_are_reserved() {
             text: setting.clone(),
         }];
         let mut problems = Problems::new();
-        pipeline::network(&project, Purpose::Deployment, &mut problems).unwrap_err();
+        pipeline::network(&project, Stage::Deployment, &mut problems).unwrap_err();
         assert!(
             problems
                 .iter()

@@ -6,7 +6,7 @@ use crate::objects::{Service, StatefulSet};
 use crate::support::{Project, files, path_from, root};
 use fabkube_generate::pipeline;
 use fabkube_model::diag::{Problems, Severity};
-use fabkube_model::network::{Consensus, Network, Purpose, Role};
+use fabkube_model::network::{Consensus, Network, Role, Stage};
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -98,7 +98,7 @@ fn inputs(folder: &Path, project: &Project) {
 fn network(project: &Project) -> Network {
     let mut problems = Problems::new();
     let folder = fabkube_model::project::Project::in_dir(project.path());
-    let network = pipeline::network(&folder, Purpose::Deployment, &mut problems);
+    let network = pipeline::network(&folder, Stage::Deployment, &mut problems);
     assert_eq!(problems.count(Severity::Error), 0, "{problems:?}");
     network.unwrap()
 }

@@ -6,7 +6,7 @@ use fabkube_model::diag::{Code, Problems};
 use fabkube_model::input::choices::*;
 use fabkube_model::input::schema::schema;
 use fabkube_model::input::values::DEFAULTS;
-use fabkube_model::network::Purpose;
+use fabkube_model::network::Stage;
 use fabkube_model::yaml::Variants;
 use serde_json::Value;
 
@@ -188,7 +188,7 @@ fn problems(values: &str) -> Vec<Code> {
     let mut problems = Problems::new();
     let _ = pipeline::network(
         &fabkube_model::project::Project::in_dir(folder.path()),
-        Purpose::Deployment,
+        Stage::Deployment,
         &mut problems,
     );
     problems.iter().map(|problem| problem.code).collect()

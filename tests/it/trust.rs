@@ -262,7 +262,9 @@ fn consenter_deviates(project: &Project, block: &[u8], update: &[u8]) -> bool {
         org: None,
         progress: &Silent,
     };
-    let prepared = fabkube_live::deployment::deployment(options, &mut Problems::new()).unwrap();
+    let network = fabkube_live::deployment::network(options.project, &mut Problems::new()).unwrap();
+    let prepared =
+        fabkube_live::deployment::deployment(network, options, &mut Problems::new()).unwrap();
     let current = Current::from_bytes(block, Place::default(), &mut Problems::new()).unwrap();
     let files = prepared.deployment.payload.configs.get("trade");
     let Standing::Open(review) = current.review(&proposal(update), files) else {

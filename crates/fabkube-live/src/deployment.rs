@@ -6,12 +6,12 @@ use fabkube_generate::crypto::{self, FormerKeys, Wallet};
 use fabkube_generate::desired::{self, Scope};
 use fabkube_generate::desired::{Bundle, Desired};
 use fabkube_generate::pipeline::{
-    Founding, Generated, RunOptions, add_checksums, bundle, generate, generate_for, objects,
+    self, Founding, Generated, RunOptions, add_checksums, bundle, generate, objects,
 };
 use fabkube_generate::render::{Secrets, Templates};
 use fabkube_model::diag::{Code, Problem, Problems, Progress, Stop};
 use fabkube_model::fs::Mode;
-use fabkube_model::network::{Beginning, Network, Org, Purpose};
+use fabkube_model::network::{Beginning, Network, Org, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Policy, Store};
 use std::path::Path;
@@ -55,17 +55,18 @@ pub struct Prepared {
     pub deployment: Deployment,
 }
 
-/// Generates keys and blocks as `render` does, and adds what the actions of a plan send.
-pub fn deployment(
-    options: DeploymentOptions<'_>,
-    problems: &mut Problems,
-) -> Result<Prepared, Stop> {
-    deployment_of(None, options, problems)
+/// Reads the network of a project. A plan adds missing anchor peers, so they cause no warning.
+pub fn network(project: &Project, problems: &mut Problems) -> Result<Network, Stop> {
+    let mut found = Problems::new();
+    let network = pipeline::network(project, Stage::Deployment, &mut found);
+    found.retain(|problem| problem.code != Code::FK0244);
+    problems.append(found);
+    network
 }
 
-/// The same for the network of an earlier call, if there is one. Its files are not read again.
-pub fn deployment_of(
-    network: Option<Network>,
+/// Generates keys and blocks as `render` does, and adds what the actions of a plan send.
+pub fn deployment(
+    network: Network,
     options: DeploymentOptions<'_>,
     problems: &mut Problems,
 ) -> Result<Prepared, Stop> {
@@ -76,17 +77,13 @@ pub fn deployment_of(
             generate: options.generate,
             keys,
         },
-        purpose: Purpose::Apply,
         founding: options.founding,
         progress: options.progress,
         ..RunOptions::new(project, options.generate)
     };
     // With `--deny-warnings`, warnings stop the run only after all stages have reported theirs.
     let mut found = Problems::new();
-    let generated = match network {
-        Some(network) => generate_for(run, network, &mut found),
-        None => generate(run, &mut found),
-    };
+    let generated = generate(run, network, &mut found);
     let prepared = generated.and_then(|generated| prepare(generated, options, &mut found));
     found.deny(Code::FK0438);
     problems.append(found);

@@ -9,8 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// Whether the existing lock file is used.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LockPolicy {
+    #[default]
     Use,
     /// A new network starts (`--new-network`), and the lock file is replaced.
     Replace,

@@ -1,7 +1,7 @@
 //! The paths of a project, and the command-line options that replace or extend its files. It reads
 //! nothing.
 
-use crate::lock::Replacements;
+use crate::lock::{LockPolicy, Replacements};
 use crate::yaml::SetKind;
 use std::path::{Path, PathBuf};
 
@@ -31,8 +31,22 @@ pub struct Project {
     pub fabric_version: Option<String>,
     /// The only channel of this command, instead of those in network.yaml.
     pub channel: Option<ChannelChoice>,
+    /// `--as-written`.
+    pub hosts: Hosts,
+    /// `--new-network`.
+    pub lock_policy: LockPolicy,
     /// The stages of CAs that are being replaced, instead of those in the lock file.
     pub replacing: Option<Replacements>,
+}
+
+/// The form of addresses in channels.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Hosts {
+    /// As deployed by `render`.
+    #[default]
+    Deployed,
+    /// As written by the user, even if they belong to no node. configtxgen uses these.
+    AsWritten,
 }
 
 /// One `--set`, `--set-string` or `--set-file`.

@@ -7,7 +7,7 @@ use fabkube_generate::chaincode::image::{Builder, Failure};
 use fabkube_generate::pipeline;
 use fabkube_model::diag::Stop;
 use fabkube_model::input::kubeconfig;
-use fabkube_model::network::{ChaincodeServer, Network, Purpose};
+use fabkube_model::network::{ChaincodeServer, Network, Stage};
 use std::collections::BTreeMap;
 
 #[derive(Debug, clap::Args)]
@@ -19,7 +19,7 @@ pub struct Args {
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let network = project.quietly(|problems| {
-            pipeline::network(&project.running_project(), Purpose::Deployment, problems)
+            pipeline::network(&project.running_project(), Stage::Deployment, problems)
         })?;
         let context = self
             .cluster

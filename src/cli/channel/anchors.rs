@@ -26,9 +26,9 @@ pub struct Anchors {
 
 impl Anchors {
     pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        let made = project.reported(|problems| {
-            self.transaction(&project.project(self.choice.choice()), problems)
-        })?;
+        let mut selected = project.project(self.choice.choice());
+        selected.hosts = super::hosts(self.as_written);
+        let made = project.reported(|problems| self.transaction(&selected, problems))?;
         report::made(Path::new(""), &made);
         Ok(())
     }
@@ -37,12 +37,7 @@ impl Anchors {
         if let Some(file) = &self.output.output {
             check_output(file, "a transaction", problems)?;
         }
-        let transaction = pipeline::anchors_transaction(
-            project,
-            &self.org,
-            super::hosts(self.as_written),
-            problems,
-        )?;
+        let transaction = pipeline::anchors_transaction(project, &self.org, problems)?;
         if let Some(file) = &self.output.output {
             return super::written(file, &transaction.bytes);
         }

@@ -7,6 +7,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::pipeline::{self, Founding, RunOptions};
 use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::Stage;
 use fabkube_model::project::Project;
 use fabkube_model::store::Generate;
 use std::path::{Path, PathBuf};
@@ -33,8 +34,9 @@ pub struct Genesis {
 
 impl Genesis {
     pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        let blocks = project
-            .reported(|problems| self.blocks(&project.project(self.choice.choice()), problems))?;
+        let mut selected = project.project(self.choice.choice());
+        selected.hosts = super::hosts(self.as_written);
+        let blocks = project.reported(|problems| self.blocks(&selected, problems))?;
         report::made(Path::new(""), &blocks);
         if blocks.is_empty() {
             report::line(
@@ -53,10 +55,12 @@ impl Genesis {
 
     /// Returns the new files.
     fn blocks(&self, project: &Project, problems: &mut Problems) -> Result<Vec<String>, Stop> {
-        let hosts = super::hosts(self.as_written);
+        if let Some(file) = &self.output {
+            check_output(file, "a block", problems)?;
+        }
+        let network = pipeline::network(project, Stage::Channels, problems)?;
         let options = RunOptions {
-            purpose: pipeline::channel_purpose(hosts),
-            names: super::names(hosts),
+            names: super::names(project.hosts),
             founding: if self.found {
                 Founding::All
             } else {
@@ -67,17 +71,16 @@ impl Genesis {
         };
         let target = match (&self.output, self.replace) {
             (Some(file), _) => file.clone(),
-            (None, true) => return Ok(vec![pipeline::replace_block(options, problems)?]),
+            (None, true) => return Ok(vec![pipeline::replace_block(options, network, problems)?]),
             (None, false) => {
-                let generated = pipeline::generate(options, problems)?;
+                let generated = pipeline::generate(options, network, problems)?;
                 report::keys(&project.crypto_store(), generated.material.made());
                 return Ok(generated.artifacts.made().to_vec());
             }
         };
-        check_output(&target, "a block", problems)?;
-        let keys = pipeline::channel_keys(options, problems)?;
+        let keys = pipeline::channel_keys(options, network, problems)?;
         report::keys(&project.crypto_store(), keys.material.made());
-        let block = pipeline::fresh_block(&keys, hosts, problems)?;
+        let block = pipeline::fresh_block(&keys, project.hosts, problems)?;
         super::written(&target, &block)
     }
 }

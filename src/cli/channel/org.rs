@@ -25,9 +25,8 @@ impl Org {
             name: &self.name,
             profile: self.profile.as_deref(),
         };
-        let hosts = super::hosts(self.as_written);
-        print(&project.reported(|problems| {
-            pipeline::organization(&project.project(None), wanted, hosts, problems)
-        })?)
+        let mut selected = project.project(None);
+        selected.hosts = super::hosts(self.as_written);
+        print(&project.reported(|problems| pipeline::organization(&selected, wanted, problems))?)
     }
 }

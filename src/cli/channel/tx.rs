@@ -22,9 +22,9 @@ pub struct Tx {
 
 impl Tx {
     pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        let made = project.reported(|problems| {
-            self.transactions(&project.project(self.choice.choice()), problems)
-        })?;
+        let mut selected = project.project(self.choice.choice());
+        selected.hosts = super::hosts(self.as_written);
+        let made = project.reported(|problems| self.transactions(&selected, problems))?;
         report::made(Path::new(""), &made);
         if made.is_empty() {
             report::line("all channels have their transactions already");
@@ -37,12 +37,11 @@ impl Tx {
         project: &Project,
         problems: &mut Problems,
     ) -> Result<Vec<String>, Stop> {
-        let hosts = super::hosts(self.as_written);
         if let Some(file) = &self.output.output {
             check_output(file, "a transaction", problems)?;
-            let transaction = pipeline::channel_transaction(project, hosts, problems)?;
+            let transaction = pipeline::channel_transaction(project, problems)?;
             return super::written(file, &transaction.bytes);
         }
-        pipeline::store_channel_transactions(project, hosts, problems)
+        pipeline::store_channel_transactions(project, problems)
     }
 }

@@ -9,6 +9,7 @@ use fabkube_generate::channel::{self, ConsensusState, Current, Form};
 use fabkube_generate::pipeline::{self, RunOptions};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs::{self, Mode};
+use fabkube_model::network::Stage;
 use fabkube_model::project::ChannelChoice;
 use fabkube_model::store::Generate;
 use std::path::{Path, PathBuf};
@@ -128,16 +129,17 @@ impl Update {
         form: Form,
         problems: &mut Problems,
     ) -> Result<Vec<channel::Update>, Stop> {
-        let project = project.project(Some(self.choice(current)));
-        let hosts = super::hosts(self.as_written);
+        let mut project = project.project(Some(self.choice(current)));
+        project.hosts = super::hosts(self.as_written);
+        let network = pipeline::network(&project, Stage::Channels, problems)?;
+        let of_files = problems.clone();
         let updates = |generate, problems: &mut Problems| {
             let options = RunOptions {
-                purpose: pipeline::channel_purpose(hosts),
-                names: super::names(hosts),
+                names: super::names(project.hosts),
                 progress: &Bar::new(),
                 ..RunOptions::new(&project, generate)
             };
-            pipeline::channel_updates(options, current, form, problems)
+            pipeline::channel_updates(options, network.clone(), current, form, problems)
         };
         // Try it in memory first, so that no keys are generated for an impossible update.
         let tried = updates(Generate::InMemory, problems)?;
@@ -145,7 +147,7 @@ impl Update {
             return Ok(tried.updates);
         }
         self.check_output(problems, tried.updates.len())?;
-        problems.clear();
+        *problems = of_files;
         let done = updates(Generate::Missing, problems)?;
         report::keys(&project.crypto_store(), done.material.made());
         Ok(done.updates)

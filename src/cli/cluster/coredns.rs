@@ -5,7 +5,7 @@ use crate::cli::{print, report};
 use fabkube_generate::cluster_config::{self, Hosts, Outside};
 use fabkube_generate::pipeline;
 use fabkube_model::diag::first;
-use fabkube_model::network::Purpose;
+use fabkube_model::network::Stage;
 use std::collections::BTreeSet;
 
 #[derive(Debug, clap::Args)]
@@ -18,7 +18,7 @@ pub struct Coredns {
 impl Coredns {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let network = project.reported(|problems| {
-            pipeline::network(&project.project(None), Purpose::Deployment, problems)
+            pipeline::network(&project.project(None), Stage::Deployment, problems)
         })?;
         let outside = if self.outside {
             Outside::Led

@@ -14,7 +14,7 @@ use fabkube_generate::crypto::Names;
 use fabkube_generate::pipeline::{self, KeyedNetwork, RunOptions};
 use fabkube_model::diag::count;
 use fabkube_model::lock::LockPolicy;
-use fabkube_model::network::Purpose;
+use fabkube_model::network::Stage;
 use fabkube_model::store::Generate;
 
 #[derive(Debug, Subcommand)]
@@ -85,21 +85,18 @@ impl Command {
 
 impl GenerateArgs {
     fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
-        let project = args.project(None);
-        let lock_policy = if self.new_network {
-            LockPolicy::Replace
-        } else {
-            LockPolicy::Use
-        };
+        let mut project = args.project(None);
+        if self.new_network {
+            project.lock_policy = LockPolicy::Replace;
+        }
         let options = RunOptions {
-            lock_policy,
-            purpose: Purpose::Keys,
             names: Names::Unchecked,
             progress: &Bar::new(),
             ..RunOptions::new(&project, Generate::Missing)
         };
         let KeyedNetwork { network, material } = args.reported(|problems| {
-            let keyed = pipeline::keys(options, problems)?;
+            let network = pipeline::network(&project, Stage::Keys, problems)?;
+            let keyed = pipeline::keys(options, network, problems)?;
             pipeline::note_unnamed(&project, &keyed.network, problems)?;
             Ok(keyed)
         })?;

@@ -9,7 +9,7 @@ use fabkube_generate::pipeline::{self, Founding, Generated, RunOptions};
 use fabkube_generate::render::{Object, Secrets, Templates};
 use fabkube_model::diag::{Problems, Silent};
 use fabkube_model::lock::LockPolicy;
-use fabkube_model::network::Purpose;
+use fabkube_model::network::Stage;
 use fabkube_model::store::{Generate, Keys, Policy};
 use rayon::prelude::*;
 
@@ -141,13 +141,12 @@ pub fn make(
     let options = RunOptions {
         project: &in_folder(folder),
         policy,
-        lock_policy: LockPolicy::Use,
-        purpose: Purpose::Deployment,
         names: Names::Checked,
         founding: Founding::Own,
         progress: &Silent,
     };
-    let made = pipeline::generate(options, &mut problems);
+    let made = pipeline::network(options.project, Stage::Deployment, &mut problems)
+        .and_then(|network| pipeline::generate(options, network, &mut problems));
     made.unwrap_or_else(|stop| {
         let problems = unlines(problems.iter().map(ToString::to_string));
         panic!("{stop}: {problems}{}", context())

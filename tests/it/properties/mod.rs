@@ -16,7 +16,7 @@ use fabkube_generate::pipeline;
 use fabkube_generate::render::{Secrets, Templates};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::lock::LockPolicy;
-use fabkube_model::network::Purpose;
+use fabkube_model::network::Stage;
 use rayon::prelude::*;
 
 #[test]
@@ -89,17 +89,21 @@ fn corrupt_input_never_causes_a_panic_or_internal_error() {
         }
         std::fs::write(folder.path().join(name), &bytes).unwrap();
         let mut problems = Problems::new();
-        let stopped = match seed % 20 {
+        let project = in_folder(&folder);
+        let stopped = match pipeline::network(&project, Stage::Deployment, &mut problems) {
             // Occasionally run the whole pipeline.
-            0 => pipeline::rehearse(
-                &in_folder(&folder),
-                LockPolicy::Use,
-                Secrets::Redact,
-                &Templates::built_in(),
-                &mut problems,
-            )
-            .err(),
-            _ => pipeline::network(&in_folder(&folder), Purpose::Deployment, &mut problems).err(),
+            Ok(network) if seed % 20 == 0 => {
+                let templates = Templates::built_in();
+                pipeline::rehearse(
+                    &project,
+                    network,
+                    Secrets::Redact,
+                    &templates,
+                    &mut problems,
+                )
+                .err()
+            }
+            loaded => loaded.err(),
         };
         match stopped {
             None => assert!(!problems.has_errors()),

@@ -1,7 +1,7 @@
 //! The package IDs of chaincode servers. Every server needs its ID, because peers ask for it.
 
 use super::{pack, source};
-use crate::crypto::PublicMaterial;
+use crate::crypto::TlsChains;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::lock::{self, Lock, ServerLock};
 use fabkube_model::network::{ChaincodeServer, Content, Network, Org};
@@ -42,7 +42,7 @@ impl PackageIds {
                         Some((key, known)) => (key.clone(), known.package != new.package),
                         None => (key, is_deployed && has_indexes(network, server)),
                     };
-                if is_revised {
+                if is_revised && self.of(server).is_some() {
                     let start = new.package.len().saturating_sub(REVISION_DIGITS);
                     new.package[start..].clone_into(&mut new.revision);
                     lock.chaincodes.insert(key, new);
@@ -87,17 +87,17 @@ fn has_indexes(network: &Network, server: &ChaincodeServer) -> bool {
         .any(|install| install.content.indexes().is_some())
 }
 
-/// Packs the chaincodes of all servers, only for their IDs. Servers with TLS need `public`.
+/// Packs the chaincodes of all servers, only for their IDs.
 pub fn ids(
     network: &Network,
-    public: Option<&PublicMaterial>,
+    chains: &TlsChains,
     problems: &mut Problems,
 ) -> Result<PackageIds, Stop> {
     let mut packed = BTreeMap::new();
     for chaincode in &network.chaincodes {
         for install in &chaincode.installs {
             if matches!(install.content, Content::Service { .. })
-                && let Some(package) = pack(chaincode, install, public, problems)?
+                && let Some(package) = pack(chaincode, install, chains, problems)?
             {
                 let key = (install.org, &chaincode.name, &chaincode.version);
                 packed.insert(key, package.id);

@@ -3,7 +3,7 @@
 use super::archive::Archive;
 use super::source;
 use crate::channel;
-use crate::crypto::PublicMaterial;
+use crate::crypto::TlsChains;
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::network::{Chaincode, Content, Install, Lifecycle, ServerTls};
 use serde_json::json;
@@ -39,12 +39,12 @@ impl Package {
     }
 }
 
-/// The package of one org; `None` if it cannot be built, which is reported. `public` is only needed
-/// for chaincode servers with TLS.
+/// The package of one org; `None` if it cannot be built, which is reported, or if it needs a CA that
+/// is not in `chains` yet.
 pub fn pack(
     chaincode: &Chaincode,
     install: &Install,
-    public: Option<&PublicMaterial>,
+    chains: &TlsChains,
     problems: &mut Problems,
 ) -> Result<Option<Package>, Stop> {
     let mut code = Archive::new();
@@ -53,10 +53,10 @@ pub fn pack(
             let roots = match tls {
                 ServerTls::Off => None,
                 ServerTls::On => {
-                    let public = public.ok_or_else(|| {
-                        Stop::Internal("a package with TLS needs the CA's certificate".to_owned())
-                    })?;
-                    Some(public.org(install.org).tlsca_chain().concat())
+                    let Some(chain) = chains.get(&install.org) else {
+                        return Ok(None);
+                    };
+                    Some(chain.clone())
                 }
             };
             code.add("connection.json", connection(address, roots).as_bytes())?;

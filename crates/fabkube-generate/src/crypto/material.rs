@@ -303,7 +303,7 @@ impl Material {
 }
 
 /// A CA and those of the CAs above it that are here, one PEM block each.
-fn chain(own: &Certificate, authorities: &[Certificate]) -> Vec<String> {
+pub(super) fn chain(own: &Certificate, authorities: &[Certificate]) -> Vec<String> {
     let chain = upwards(Some(own), authorities.iter().collect(), |ca| ca);
     chain.into_iter().map(Certificate::block).collect()
 }

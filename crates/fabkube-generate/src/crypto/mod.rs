@@ -36,6 +36,7 @@ mod signing_identity;
 mod stages;
 #[cfg(test)]
 pub(crate) mod tests;
+mod tls_chains;
 mod trace;
 mod trust;
 mod unignored;
@@ -72,6 +73,7 @@ pub use signing_identity::{
     SigningIdentity, administrators, former_administrators, removed_administrators,
 };
 pub use stages::stage_in_cluster;
+pub use tls_chains::{TlsChains, stored_tls_chains};
 pub use trace::{issued, names_hosts_alone};
 pub use trust::{ChannelMsp, Trusted};
 pub use unignored::warn_of_unignored;

@@ -5,7 +5,7 @@ use crate::desired::digest;
 use crate::render::{self, Object, Secrets, Shown, Templates, View};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
 use fabkube_model::network::agent::{Agent, Flow, missing_image};
-use fabkube_model::network::{AdminSecrets, Network, Purpose, names};
+use fabkube_model::network::{AdminSecrets, Network, Stage, names};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Policy};
 
@@ -18,8 +18,10 @@ const NO_PRUNING: [(&str, &str); 2] = [
 
 /// Adds the annotations that operators need, if the network has any.
 pub(super) fn annotate(network: &Network, objects: &mut [Object]) {
-    let is_operated = !network.operators().is_empty();
-    for object in objects.iter_mut().filter(|_| is_operated) {
+    if network.operators().is_empty() {
+        return;
+    }
+    for object in objects {
         if object.template.starts_with("orderer/") || object.template.starts_with("chaincode/") {
             object.annotate(&NO_PRUNING);
         }
@@ -60,18 +62,15 @@ fn render(
     render::scopes(scopes, templates, problems)
 }
 
-/// The network, and the objects of a flow, with the administrators' Secrets unless `render` prints these anyway. A
-/// flow generates no keys and no blocks, because the network already has them.
+/// The network, and the objects of a flow, with the administrators' Secrets unless `render` prints
+/// these anyway. A flow generates no keys and no blocks, because the network already has them.
 pub fn flow(
     project: &Project,
     flow: &Flow,
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<(Network, Vec<Object>), Stop> {
-    // `generate` reports its warnings.
-    let mut found = Problems::new();
-    let network = super::network(project, Purpose::Deployment, &mut found);
-    let network = network.inspect_err(|_| problems.append(found))?;
+    let network = super::network(project, Stage::Deployment, problems)?;
     check_chaincodes(&network, flow, problems);
     let Some(image) = &network.agents.image else {
         problems.push(missing_image("a flow", "`fabkube apply`"));
@@ -99,7 +98,8 @@ pub fn flow(
         policy,
         ..RunOptions::of_existing(project)
     };
-    let mut generated = generate(options, problems)?;
+    let mut generated = generate(options, network.clone(), problems)?;
+    generated.warn_of_pending_changes(problems);
     generated.network.render_admin_secrets();
 
     let mut all = objects(&generated, templates, secrets, problems)?;

@@ -165,8 +165,9 @@ fn packages(
     let mut all = BTreeMap::new();
     for chaincode in network.installed_chaincodes() {
         for install in &chaincode.installs {
-            let public = Some(generated.material.public());
-            let Some(package) = chaincode::pack(chaincode, install, public, problems)? else {
+            let Some(package) =
+                chaincode::pack(chaincode, install, &generated.tls_chains, problems)?
+            else {
                 continue;
             };
             let org = network.org(install.org);

@@ -5,16 +5,16 @@ use crate::crypto::{self, Credentials, Wallet};
 use crate::desired::joins;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
 use fabkube_model::lock::LockPolicy;
-use fabkube_model::network::{Beginning, Channel, Network, Org, OrgId, OrgKind, Purpose, User};
+use fabkube_model::network::{Beginning, Channel, Network, Org, OrgId, OrgKind, Stage, User};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Store};
 use std::sync::Arc;
 
 /// The network of a project, and the wallets of its orgs.
 pub fn wallets(project: &Project, problems: &mut Problems) -> Result<(Network, Vec<Wallet>), Stop> {
-    let network = network(project, Purpose::Deployment, problems)?;
+    let network = network(project, Stage::Deployment, problems)?;
     let store = Store::open(&project.crypto_store(), Generate::Never)?;
-    let lock = lock_file::lock(project, LockPolicy::Use, problems)?;
+    let lock = lock_file::lock(project, problems)?;
     let wallets = crypto::wallets(&crypto::Request::new(&network, &store, &lock), problems)?;
     Ok((network, wallets))
 }

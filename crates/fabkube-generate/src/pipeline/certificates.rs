@@ -6,7 +6,7 @@ use crate::crypto::{self, BackupKey};
 use fabkube_model::diag::{Problems, Progress, Silent, Stop};
 use fabkube_model::fs;
 use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::network::{Network, Purpose};
+use fabkube_model::network::{Network, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Keys, Policy, Store};
 
@@ -20,9 +20,9 @@ pub struct Signers {
 
 /// Reads the keys of the project's administrators.
 pub fn administrators(project: &Project, problems: &mut Problems) -> Result<Signers, Stop> {
-    let network = network(project, Purpose::Keys, problems)?;
+    let network = network(project, Stage::Keys, problems)?;
     let store = Store::open(&project.crypto_store(), Generate::Never)?;
-    let lock = lock_file::load(project, LockPolicy::Use, problems)?;
+    let lock = lock_file::load(project, problems)?;
     crypto::warn_of_unignored(store.dir(), problems);
     let request = crypto::Request::new(&network, &store, &lock);
     Ok(Signers {
@@ -49,7 +49,7 @@ pub fn certificates(
     project: &Project,
     problems: &mut Problems,
 ) -> Result<Vec<crypto::Entry>, Stop> {
-    let network = network(project, Purpose::Keys, problems)?;
+    let network = network(project, Stage::Keys, problems)?;
     let store = Store::open(&project.crypto_store(), Generate::Never)?;
     crypto::list(&network, &store, problems)
 }
@@ -57,7 +57,7 @@ pub fn certificates(
 /// Checks the stored keys. Reads stored blocks to find the keys that they need; an unreadable block
 /// is reported like other problems. Returns the number of certificates.
 pub fn verify(project: &Project, keys: Keys, problems: &mut Problems) -> Result<usize, Stop> {
-    let network = network(project, Purpose::Keys, problems)?;
+    let network = network(project, Stage::Keys, problems)?;
     let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
     let blocks = Store::open(&project.artifacts_store(), Generate::InMemory)?;
     let history = match channel::history(&network, &blocks, &lock, problems) {
@@ -213,7 +213,7 @@ fn exclusively<T>(
     progress: &dyn Progress,
     change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
-    let network = network(project, Purpose::Keys, problems)?;
+    let network = network(project, Stage::Keys, problems)?;
     let store = Store::open(&project.crypto_store(), Generate::Missing)?;
     let _claim = store.claim(problems, progress)?;
     store.clean()?;

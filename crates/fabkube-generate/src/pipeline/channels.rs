@@ -1,13 +1,14 @@
 //! Compares running channels with the files, and prints organizations as channels have them.
 
-use super::lock_file::{lock, needs_ports, resolve};
-use super::{KeyedNetwork, RunOptions, keys_of, network_with_lock};
+use super::load::resolve;
+use super::lock_file::{lock, needs_ports};
+use super::{KeyedNetwork, RunOptions, keys};
 use crate::channel::{self, Encoding, Hosts};
 use crate::crypto::Material;
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::input;
 use fabkube_model::lock::LockPolicy;
-use fabkube_model::network::{self, Purpose};
+use fabkube_model::network::{self, Network, Stage};
 use fabkube_model::project::Project;
 
 /// The updates of one channel, in the order of sending, and the keys that they contain.
@@ -29,26 +30,34 @@ pub struct WantedOrg<'a> {
 pub fn organization(
     project: &Project,
     wanted: WantedOrg<'_>,
-    hosts: Hosts,
     problems: &mut Problems,
 ) -> Result<String, Stop> {
-    let inputs = input::load(project, problems)?;
-    let mut lock = lock(project, LockPolicy::Use, problems)?;
-    let network = resolve(project, &inputs, &mut lock, Purpose::Keys, problems)?;
+    let mut inputs = input::load(project, problems)?;
+    let mut lock = lock(project, problems)?;
+    let network = resolve(project, &inputs, &mut lock, Stage::Keys, problems)?;
+    // Without a channel, there is nothing to guess its hosts from.
+    inputs.hosts = Hosts::AsWritten;
     let org = network::organization(&inputs, &lock, wanted.name, wanted.profile, problems)?;
-    needs_ports(project, &network, hosts, problems)?;
-    channel::organization(&network, &project.crypto_store(), org, hosts, problems)
+    needs_ports(project, &network, problems)?;
+    channel::organization(
+        &network,
+        &project.crypto_store(),
+        org,
+        project.hosts,
+        problems,
+    )
 }
 
 /// The updates that change a running channel to match the files. Generates the keys that they need.
 /// Orgs and consenters that are defined elsewhere stay unchanged.
 pub fn channel_updates(
     options: RunOptions<'_>,
+    network: Network,
     current: &channel::Current,
     form: channel::Form,
     problems: &mut Problems,
 ) -> Result<ChannelUpdates, Stop> {
-    let (wanted, material) = wanted(options, Some(current), problems)?;
+    let (wanted, material) = wanted(options, network, Some(current), problems)?;
     let target = wanted.target(current, problems)?;
     current.check_revocations(&target, problems);
     let updates = current.updates_to(target, form, problems)?;
@@ -58,32 +67,25 @@ pub fn channel_updates(
 /// A channel as the files define it, if there is a project with this channel and its keys. Commands
 /// that work without one use it only for its identities.
 pub fn try_channel(project: &Project) -> Option<channel::Wanted> {
-    let options = RunOptions {
-        purpose: Purpose::Channels,
-        ..RunOptions::of_existing(project)
-    };
-    let found = wanted(options, None, &mut Problems::new());
+    let problems = &mut Problems::new();
+    let network = super::network(project, Stage::Channels, problems).ok()?;
+    let found = wanted(RunOptions::of_existing(project), network, None, problems);
     found.ok().map(|(wanted, _)| wanted)
 }
 
 fn wanted(
     options: RunOptions<'_>,
+    mut network: Network,
     current: Option<&channel::Current>,
     problems: &mut Problems,
 ) -> Result<(channel::Wanted, Material), Stop> {
-    let mut network = network_with_lock(
-        options.project,
-        options.lock_policy,
-        options.purpose,
-        problems,
-    )?;
     let foreign = channel::without_foreign(&mut network, current, problems)?;
-    let KeyedNetwork { network, material } = keys_of(options, network, problems)?;
+    let KeyedNetwork { network, material } = keys(options, network, problems)?;
     let wanted = channel::wanted(
         Encoding {
             network: &network,
             public: material.public(),
-            hosts: options.hosts(),
+            hosts: options.project.hosts,
         },
         foreign,
         problems,

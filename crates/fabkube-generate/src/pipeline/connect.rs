@@ -5,7 +5,7 @@ use super::{KeyedNetwork, RunOptions, keys};
 use crate::chaincode::{self, PackageIds};
 use crate::crypto;
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::{LOCALHOST, Network, OrgId, Role};
+use fabkube_model::network::{LOCALHOST, Network, OrgId, Role, Stage};
 use fabkube_model::project::Project;
 use std::path::PathBuf;
 
@@ -33,9 +33,11 @@ pub struct LocalUser {
 impl WantedUser<'_> {
     /// Fills in the defaults: the first org with peers, and its first user who is not revoked.
     pub fn select(self, project: &Project, problems: &mut Problems) -> Result<LocalUser, Stop> {
-        let KeyedNetwork { network, material } = keys(RunOptions::of_existing(project), problems)?;
+        let network = super::network(project, Stage::Deployment, problems)?;
+        let KeyedNetwork { network, material } =
+            keys(RunOptions::of_existing(project), network, problems)?;
         let public = material.public();
-        let package_ids = chaincode::ids(&network, Some(public), problems)?;
+        let package_ids = chaincode::ids(&network, &public.tls_chains(&network), problems)?;
 
         let orgs = || network.orgs.iter().filter(|org| org.has_peers());
         let Some(org) = orgs().find(|org| self.org.is_none_or(|name| org.is_selected_by(name)))
@@ -66,15 +68,21 @@ impl WantedUser<'_> {
             return Err(Stop::Reported);
         };
 
-        let is_local = (of_org.nodes.iter()).all(|node| node.tls.certificate.names(LOCALHOST));
-        let first = org.nodes.first().filter(|_| !is_local);
+        let is_local = of_org
+            .nodes
+            .iter()
+            .all(|node| node.tls.certificate.names(LOCALHOST));
+        let host = match org.nodes.first() {
+            Some(node) if !is_local => node.host.clone(),
+            _ => LOCALHOST.to_owned(),
+        };
         let orderer = network.nodes().find(|node| node.role == Role::Orderer);
         let store = project.crypto_store();
         Ok(LocalUser {
             package_ids,
             org: org.id,
             dir: store.join(crypto::user_dir(org, user)),
-            host: first.map_or(LOCALHOST, |node| &node.host).to_owned(),
+            host,
             orderer_roots: orderer
                 .map(|node| store.join(crypto::tls_root(network.org(node.id.org()), node))),
             network,

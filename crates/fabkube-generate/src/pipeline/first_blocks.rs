@@ -1,7 +1,7 @@
 //! Genesis blocks of single channels.
 
 use super::lock_file::remember;
-use super::{Founding, KeyedNetwork, RunOptions, keys_of, network_with_lock};
+use super::{Founding, KeyedNetwork, RunOptions, keys};
 use crate::channel::{self, Encoding, Hosts};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::Mode;
@@ -15,14 +15,9 @@ use time::OffsetDateTime;
 /// Generates the keys that one genesis block needs.
 pub fn channel_keys(
     options: RunOptions<'_>,
+    mut network: Network,
     problems: &mut Problems,
 ) -> Result<KeyedNetwork, Stop> {
-    let mut network = network_with_lock(
-        options.project,
-        options.lock_policy,
-        options.purpose,
-        problems,
-    )?;
     one_channel_with_block(&network, problems)?;
     // If all orgs have their MSPs, the block only needs these and the consenters. Otherwise,
     // generates the keys of peers and users too.
@@ -35,7 +30,7 @@ pub fn channel_keys(
     if !exist.contains(&false) {
         network.leave_out_what_no_block_names();
     }
-    keys_of(options, network, problems)
+    keys(options, network, problems)
 }
 
 /// Creates a genesis block from existing keys, without storing it.
@@ -136,8 +131,12 @@ pub(super) fn check_begins_with_block(
 
 /// Replaces the genesis block of a channel that no node has joined yet. Keeps the old one in a
 /// dated folder. Returns the file of the new one.
-pub fn replace_block(options: RunOptions<'_>, problems: &mut Problems) -> Result<String, Stop> {
-    let keys = channel_keys(options, problems)?;
+pub fn replace_block(
+    options: RunOptions<'_>,
+    network: Network,
+    problems: &mut Problems,
+) -> Result<String, Stop> {
+    let keys = channel_keys(options, network, problems)?;
     let channel = one_channel_with_block(&keys.network, problems)?;
     if options.founding == Founding::Own {
         channel::check_founder(channel, problems);
@@ -157,7 +156,11 @@ pub fn replace_block(options: RunOptions<'_>, problems: &mut Problems) -> Result
             .progress
             .note(&format!("moved the old block to {}", kept.display()));
     }
-    let lock = Lock::load(&options.project.lock_file(), options.lock_policy, problems)?;
+    let lock = Lock::load(
+        &options.project.lock_file(),
+        options.project.lock_policy,
+        problems,
+    )?;
     let mut without = lock.clone();
     without.channels.remove(&channel.name);
     // If the run is killed between the two, the lock file accepts either block.

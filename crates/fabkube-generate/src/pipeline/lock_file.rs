@@ -7,17 +7,13 @@ use crate::crypto;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::input::Inputs;
 use fabkube_model::lock::{Lock, LockFile, LockPolicy};
-use fabkube_model::network::{self, Addressing, Beginning, Network, Purpose};
+use fabkube_model::network::{self, Addressing, Beginning, Network, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Store};
 
 /// The lock file, with the stages in [`Project::replacing`].
-pub(super) fn load(
-    project: &Project,
-    lock_policy: LockPolicy,
-    problems: &mut Problems,
-) -> Result<Lock, Stop> {
-    let mut lock = Lock::load(&project.lock_file(), lock_policy, problems)?;
+pub(super) fn load(project: &Project, problems: &mut Problems) -> Result<Lock, Stop> {
+    let mut lock = Lock::load(&project.lock_file(), project.lock_policy, problems)?;
     if let Some(replacing) = &project.replacing {
         lock.replacing.clone_from(replacing);
     }
@@ -28,7 +24,7 @@ pub(super) fn load(
 /// to the cluster use the same keys.
 pub fn save_stages(project: &Project, problems: &mut Problems) -> Result<(), Stop> {
     match project.replacing {
-        Some(_) => load(project, LockPolicy::Use, problems)?.save(&project.lock_file()),
+        Some(_) => load(project, problems)?.save(&project.lock_file()),
         None => Ok(()),
     }
 }
@@ -44,44 +40,11 @@ pub(super) fn warn_of_stages(lock: &Lock, problems: &mut Problems) {
 }
 
 /// The lock file. If it cannot be read, reports this together with the problems of the network.
-pub(super) fn lock(
-    project: &Project,
-    lock_policy: LockPolicy,
-    problems: &mut Problems,
-) -> Result<Lock, Stop> {
-    match Lock::load(&project.lock_file(), lock_policy, problems) {
+pub(super) fn lock(project: &Project, problems: &mut Problems) -> Result<Lock, Stop> {
+    match Lock::load(&project.lock_file(), project.lock_policy, problems) {
         Err(Stop::Reported) => Ok(Lock::default()),
         loaded => loaded,
     }
-}
-
-/// The network that the files describe. Without keys in `fabkube.lock`, keys from other tools
-/// decide how nodes are dialled, and a stored genesis block has the name of the system channel.
-pub(super) fn resolve(
-    project: &Project,
-    inputs: &Inputs,
-    lock: &mut Lock,
-    purpose: Purpose,
-    problems: &mut Problems,
-) -> Result<Network, Stop> {
-    if !lock.orgs.is_empty() {
-        return network::resolve(inputs, lock, purpose, problems);
-    }
-    let blocks = Store::open(&project.artifacts_store(), Generate::Never)?;
-    lock.system_channel = channel::stored_system_channel(&blocks)?.unwrap_or_default();
-    let mut found = Problems::new();
-    let network = network::resolve(inputs, lock, purpose, &mut found);
-    let keys = Store::open(&project.crypto_store(), Generate::Never)?;
-    if let Ok(network) = &network
-        && network.addressing == Addressing::Service
-        && crypto::names_hosts_alone(network, &keys)?
-    {
-        lock.addressing = "domain".to_owned();
-        // This finds the same problems again.
-        return network::resolve(inputs, lock, purpose, problems);
-    }
-    problems.append(found);
-    network
 }
 
 /// Records choices that later runs cannot see in the files: how nodes are dialled, and the name of
@@ -102,11 +65,10 @@ pub(super) fn remember_choices(network: &Network, lock: &mut Lock) {
 pub(super) fn needs_ports(
     project: &Project,
     network: &Network,
-    hosts: Hosts,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    if hosts == Hosts::Deployed {
-        let known = lock(project, LockPolicy::Use, problems)?;
+    if project.hosts == Hosts::Deployed {
+        let known = lock(project, problems)?;
         network.check_ports(
             &known.node_ports,
             &project.lock_file(),
@@ -127,7 +89,7 @@ pub(super) fn check_ports(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let file = options.project.lock_file();
-    let is_missing = options.lock_policy != LockPolicy::Replace
+    let is_missing = options.project.lock_policy != LockPolicy::Replace
         && lock.orgs.is_empty()
         && lock.node_ports.is_empty()
         && lock.external_nodes.is_empty();
@@ -146,7 +108,7 @@ pub(super) fn check_ports(
                      `fabkube render --new-network`, which assigns new ones",
                 ),
         );
-    } else if options.purpose.needs_ports() {
+    } else if options.needs_ports(network) {
         network.check_ports(&lock.node_ports, &file, options.policy.generate, problems);
     }
     Ok(())

@@ -1,4 +1,5 @@
-//! Runs the stages in order: load, resolve, provision, encode, render, write.
+//! Runs the stages in order. [`network`] reads a project, and never writes. A command that needs
+//! more passes that network to [`keys`] or [`generate`], and the result to [`objects`].
 
 mod agents;
 mod bundle;
@@ -7,6 +8,7 @@ mod channels;
 mod connect;
 mod first_blocks;
 mod caller;
+mod load;
 mod lock_file;
 mod packages;
 mod parties;
@@ -24,6 +26,7 @@ pub use certificates::{
 pub use channels::{ChannelUpdates, WantedOrg, channel_updates, organization, try_channel};
 pub use connect::{LocalUser, WantedUser};
 pub use first_blocks::{channel_keys, fresh_block, replace_block};
+pub use load::network;
 pub use lock_file::save_stages;
 pub use packages::{OrgPackage, WantedPackages, packages};
 pub use parties::{Imported, export, import};
@@ -34,19 +37,17 @@ pub use transactions::{
 };
 
 use first_blocks::{check_begins_with_block, one};
-use lock_file::{
-    check_ports, lock, needs_ports, remember, remember_choices, remember_ports, resolve,
-};
+use lock_file::{check_ports, lock, needs_ports, remember, remember_choices, remember_ports};
 
 use crate::chaincode::{self, PackageIds};
 use crate::channel::{self, Artifacts, History, Hosts};
-use crate::crypto::{self, Material, Names};
+use crate::crypto::{self, Material, Names, TlsChains};
 use crate::render::{self, Object, Secrets, Templates};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Progress, Silent, Stop};
 use fabkube_model::fs::{self, Claim};
 use fabkube_model::input;
 use fabkube_model::lock::{Lock, LockFile, LockPolicy, Replacing};
-use fabkube_model::network::{self, Network, Purpose};
+use fabkube_model::network::{Network, Stage};
 use fabkube_model::project::{ChannelChoice, Project};
 use fabkube_model::store::{Generate, Keys, Policy, Store};
 
@@ -64,8 +65,6 @@ pub enum Founding {
 pub struct RunOptions<'a> {
     pub project: &'a Project,
     pub policy: Policy,
-    pub lock_policy: LockPolicy,
-    pub purpose: Purpose,
     pub names: Names,
     pub founding: Founding,
     pub progress: &'a dyn Progress,
@@ -80,8 +79,6 @@ impl<'a> RunOptions<'a> {
                 generate,
                 keys: Keys::NotNeeded,
             },
-            lock_policy: LockPolicy::Use,
-            purpose: Purpose::Deployment,
             names: Names::Checked,
             founding: Founding::All,
             progress: &Silent,
@@ -96,13 +93,9 @@ impl<'a> RunOptions<'a> {
         }
     }
 
-    /// The form of addresses in channels: the counterpart of [`channel_purpose`].
-    fn hosts(&self) -> Hosts {
-        if self.purpose == Purpose::ChannelsAsWritten {
-            Hosts::AsWritten
-        } else {
-            Hosts::Deployed
-        }
+    /// Whether the output contains node ports, which must not change afterwards.
+    fn needs_ports(&self, network: &Network) -> bool {
+        network.stage > Stage::Keys && self.project.hosts == Hosts::Deployed
     }
 }
 
@@ -112,12 +105,21 @@ pub struct Generated {
     pub network: Network,
     pub material: Material,
     pub artifacts: Artifacts,
+    pub tls_chains: TlsChains,
     pub package_ids: PackageIds,
     /// The node ports that this run allotted, each with its owner.
     pub ports: Vec<String>,
     pub lock: LockFile,
     /// The lock file before this run.
     pub previous: Lock,
+}
+
+impl Generated {
+    /// Warns of changes that `apply` can carry out, but kubectl cannot.
+    pub fn warn_of_pending_changes(&self, problems: &mut Problems) {
+        self.network.check_volumes(&self.previous, problems);
+        lock_file::warn_of_stages(&self.previous, problems);
+    }
 }
 
 /// A network and its key material.
@@ -127,90 +129,10 @@ pub struct KeyedNetwork {
     pub material: Material,
 }
 
-/// The network that a project describes.
-pub fn network(
-    project: &Project,
-    purpose: Purpose,
-    problems: &mut Problems,
-) -> Result<Network, Stop> {
-    network_with_lock(project, LockPolicy::Use, purpose, problems)
-}
-
-/// The same, including settings from the lock file if `lock_policy` allows it.
-fn network_with_lock(
-    project: &Project,
-    lock_policy: LockPolicy,
-    purpose: Purpose,
-    problems: &mut Problems,
-) -> Result<Network, Stop> {
-    let mut of_lock = Problems::new();
-    let (inputs, lock) = rayon::join(
-        || input::load(project, problems),
-        || lock(project, lock_policy, &mut of_lock),
-    );
-    let inputs = inputs?;
-    problems.append(of_lock);
-    let mut lock = lock?;
-    let mut network = resolve(project, &inputs, &mut lock, purpose, problems)?;
-    if packages::revise(project, &network, &mut lock)? {
-        network = resolve(project, &inputs, &mut lock, purpose, problems)?;
-    }
-    match &project.channel {
-        Some(choice) => only(network, choice, problems),
-        None => Ok(network),
-    }
-}
-
-/// Keeps only the channel that the user named.
-fn only(
-    mut network: Network,
-    choice: &ChannelChoice,
-    problems: &mut Problems,
-) -> Result<Network, Stop> {
-    let names: Vec<String> = network
-        .channels
-        .iter()
-        .map(|channel| channel.name.clone())
-        .collect();
-    network
-        .channels
-        .retain(|channel| channel.name == choice.channel);
-    if network.channels.is_empty() {
-        let problem = Problem::new(
-            Code::FK0278,
-            format!("unknown channel `{}`", choice.channel),
-        );
-        problems.push(
-            problem
-                .at(&Place::option(&format!("--channel {}", choice.channel)))
-                .help(match names.as_slice() {
-                    [] => "select its profile in configtx.yaml with `--profile P`".to_owned(),
-                    names => format!(
-                        "use one of `{}`, or select a profile of configtx.yaml with `--profile P`",
-                        names.join("`, `")
-                    ),
-                }),
-        );
-        return Err(Stop::Reported);
-    }
-    Ok(network)
-}
-
 /// Generates the keys and blocks of a network. Finds all problems before it writes anything. Writes
 /// the lock file last: if the run is killed earlier, the next run adds existing keys and blocks to
 /// it.
-pub fn generate(options: RunOptions<'_>, problems: &mut Problems) -> Result<Generated, Stop> {
-    let network = network_with_lock(
-        options.project,
-        options.lock_policy,
-        options.purpose,
-        problems,
-    )?;
-    generate_for(options, network, problems)
-}
-
-/// The same for a network that has been read already.
-pub fn generate_for(
+pub fn generate(
     options: RunOptions<'_>,
     network: Network,
     problems: &mut Problems,
@@ -224,26 +146,25 @@ pub fn generate_for(
         claim: _claim,
     } = provision(options, &network, &store, problems)?;
     let artifacts = channel::encode(&network, material.public(), history, problems)?;
-    let package_ids = chaincode::ids(&network, Some(material.public()), problems)?;
     let ports = network
         .allotted_now(&lock.node_ports)
         .iter()
-        .map(|port| port.to_string())
+        .map(ToString::to_string)
         .collect();
-    if options.purpose != Purpose::Apply {
-        network.check_volumes(&lock, problems);
-        lock_file::warn_of_stages(&lock, problems);
-    }
-    if options.purpose.is_deployment() {
+    let tls_chains = material.public().tls_chains(&network);
+    let mut package_ids = PackageIds::default();
+    if network.stage == Stage::Deployment {
+        package_ids = chaincode::ids(&network, &tls_chains, problems)?;
         network.check_renamed(&lock, problems);
     }
+
     let previous = lock;
     let lock = remember(options, &previous, |lock| {
         material.remember(&network, lock);
         remember_choices(&network, lock);
         artifacts.remember(lock);
         network.remember(lock);
-        if options.purpose.is_deployment() {
+        if network.stage == Stage::Deployment {
             network.remember_nodes(lock);
             package_ids.remember(&network, lock);
         }
@@ -252,6 +173,7 @@ pub fn generate_for(
         network,
         material,
         artifacts,
+        tls_chains,
         package_ids,
         ports,
         lock,
@@ -260,17 +182,7 @@ pub fn generate_for(
 }
 
 /// Generates only keys. Reads stored blocks to find the keys that they need, but creates none.
-pub fn keys(options: RunOptions<'_>, problems: &mut Problems) -> Result<KeyedNetwork, Stop> {
-    let network = network_with_lock(
-        options.project,
-        options.lock_policy,
-        options.purpose,
-        problems,
-    )?;
-    keys_of(options, network, problems)
-}
-
-fn keys_of(
+pub fn keys(
     options: RunOptions<'_>,
     network: Network,
     problems: &mut Problems,
@@ -287,7 +199,7 @@ fn keys_of(
         material.remember(&network, lock);
         remember_choices(&network, lock);
         history.remember(&network, lock);
-        if options.purpose.needs_ports() {
+        if options.needs_ports(&network) {
             network.remember(lock);
         }
     })?;
@@ -313,22 +225,23 @@ fn provision<'a>(
     let RunOptions {
         project,
         policy,
-        lock_policy,
-        purpose,
         names,
         founding,
         progress,
     } = options;
     let store = Store::open(&project.crypto_store(), policy.generate)?;
     // Keys can be generated before the other members of a channel have sent their certificates.
-    if purpose != Purpose::Keys {
-        channel::preflight(network, &store, options.hosts(), problems)?;
+    if network.stage > Stage::Keys {
+        channel::preflight(network, &store, options.project.hosts, problems)?;
     }
-    chaincode::preflight(network, problems)?;
+    if network.stage == Stage::Deployment {
+        chaincode::preflight(network, problems)?;
+    }
+
     let claim = store.claim(problems, progress)?;
     store.clean()?;
     blocks.clean()?;
-    let lock = lock_file::load(project, lock_policy, problems)?;
+    let lock = lock_file::load(project, problems)?;
     let history = channel::history(network, blocks, &lock, problems)?;
     // Missing certificates of other members come first.
     let lacks_member = |problem: &Problem| matches!(problem.code, Code::FK0408 | Code::FK0409);
@@ -336,32 +249,35 @@ fn provision<'a>(
         channel::check_founders(network, &history, problems);
     }
     check_ports(options, network, &store, &lock, problems)?;
-    let (pinned, rooted) = (history.pinned(), history.rooted());
     if history.lacks_blocks() {
         // Before generating keys: if the folder of blocks is not writable, generates nothing.
         blocks.try_adding()?;
     }
-    // An export describes the new CAs, whatever the stage.
+
+    // An export describes the new CAs, even while the network still runs with the old ones.
     let mut staged = lock.clone();
-    if purpose == Purpose::Keys {
-        let is_interrupted = |replacing: &Replacing| !replacing.unfinished.is_empty();
-        staged.replacing.retain(|_, stage| is_interrupted(stage));
+    if network.stage == Stage::Keys {
+        staged
+            .replacing
+            .retain(|_, replacing| !replacing.unfinished.is_empty());
     }
     let request = crypto::Request {
         network,
         store: &store,
         lock: &staged,
-        pinned,
-        rooted,
+        pinned: history.pinned(),
+        rooted: history.rooted(),
         policy,
         names,
     };
     let checked = crypto::check(&request, problems)
         .inspect_err(|_| network.explain_names(&lock, problems))?;
-    if policy.generate.writes() && (checked.lacks_keys() || history.lacks_blocks()) {
+
+    let is_incomplete = checked.lacks_keys() || history.lacks_blocks();
+    if policy.generate.writes() && is_incomplete {
         fs::named::check_writable(&project.lock_file())?;
     }
-    if purpose.needs_ports() && (checked.lacks_keys() || history.lacks_blocks()) {
+    if options.needs_ports(network) && is_incomplete {
         // Before any key exists. So if keys exist without a lock file, the lock file was lost.
         remember_ports(options, network, &lock)?;
     }
@@ -396,12 +312,4 @@ pub fn objects(
         agents::add(generated, templates, &mut objects, problems)?;
     }
     Ok(objects)
-}
-
-/// The purpose of a command about channels.
-pub fn channel_purpose(hosts: Hosts) -> Purpose {
-    match hosts {
-        Hosts::Deployed => Purpose::Channels,
-        Hosts::AsWritten => Purpose::ChannelsAsWritten,
-    }
 }

@@ -1,12 +1,12 @@
 //! Install packages of chaincodes. Generates no keys. If peers use TLS with a chaincode, the org's
 //! TLS CA must exist, because the package contains its certificate.
 
-use super::{RunOptions, keys_of, network};
+use super::{RunOptions, keys, network};
 use crate::chaincode::{self, Package};
-use crate::crypto::{Material, Names};
+use crate::crypto::TlsChains;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
 use fabkube_model::lock::Lock;
-use fabkube_model::network::{Chaincode, Content, Install, Network, Purpose, ServerTls, names};
+use fabkube_model::network::{Chaincode, Content, Install, Network, ServerTls, Stage, names};
 use fabkube_model::project::Project;
 use fabkube_model::store::Generate;
 
@@ -33,20 +33,24 @@ pub fn packages(
     wanted: WantedPackages<'_>,
     problems: &mut Problems,
 ) -> Result<Vec<OrgPackage>, Stop> {
-    let network = network(project, Purpose::Packages, problems)?;
-    let chaincode = the_one(&network, wanted.chaincode, problems)?.clone();
-    let installs = installs(&network, &chaincode, wanted.org, problems)?;
-    let material = roots(
-        RunOptions::of_existing(project),
-        &network,
-        installs.iter().copied(),
-        problems,
-    )?;
+    let network = network(project, Stage::Deployment, problems)?;
+    // `installs` reports this as an error, if it is about the selected chaincode.
+    problems.retain(|problem| problem.code != Code::FK0814);
+    let chaincode = the_one(&network, wanted.chaincode, problems)?;
+    let installs = installs(&network, chaincode, wanted.org, problems)?;
+
+    let mut chains = TlsChains::new();
+    if installs.iter().any(|install| install.content.has_tls()) {
+        let mut authorities = network.clone();
+        authorities.leave_out_what_no_block_names();
+        let keyed = keys(RunOptions::of_existing(project), authorities, problems)?;
+        chains = keyed.material.public().tls_chains(&network);
+    }
+
     let mut packages = Vec::new();
     for install in installs {
         let org = network.org(install.org);
-        let public = material.as_ref().map(Material::public);
-        let package = chaincode::pack(&chaincode, install, public, problems)?;
+        let package = chaincode::pack(chaincode, install, &chains, problems)?;
         packages.extend(package.map(|package| OrgPackage {
             msp_id: org.msp_id.clone(),
             package,
@@ -54,58 +58,6 @@ pub fn packages(
     }
     problems.stop_on_errors()?;
     Ok(packages)
-}
-
-/// Gives a new revision to the servers in `lock` whose package has changed, and returns whether
-/// there are any. The network must then be resolved again.
-pub(super) fn revise(project: &Project, network: &Network, lock: &mut Lock) -> Result<bool, Stop> {
-    if lock.deployed.is_empty() || network.chaincodes.is_empty() {
-        return Ok(false);
-    }
-
-    // Later stages report the same problems, if they matter for the command.
-    let problems = &mut Problems::new();
-    let installs = network
-        .chaincodes
-        .iter()
-        .flat_map(|chaincode| &chaincode.installs);
-    // New orgs have no CA yet.
-    let options = RunOptions {
-        names: Names::Unchecked,
-        purpose: Purpose::Keys,
-        ..RunOptions::new(project, Generate::InMemory)
-    };
-    let ids = roots(options, network, installs, problems).and_then(|material| {
-        chaincode::ids(network, material.as_ref().map(Material::public), problems)
-    });
-    match ids {
-        Err(Stop::Reported) => Ok(false),
-        ids => Ok(ids?.revise(network, lock)),
-    }
-}
-
-/// The certificates of the CAs, if one of these packages contains them.
-fn roots<'a>(
-    options: RunOptions<'_>,
-    network: &Network,
-    mut installs: impl Iterator<Item = &'a Install>,
-    problems: &mut Problems,
-) -> Result<Option<Material>, Stop> {
-    if !installs.any(|install| {
-        matches!(
-            install.content,
-            Content::Service {
-                tls: ServerTls::On,
-                ..
-            }
-        )
-    }) {
-        return Ok(None);
-    }
-
-    let mut network = network.clone();
-    network.leave_out_what_no_block_names();
-    Ok(Some(keys_of(options, network, problems)?.material))
 }
 
 fn the_one<'n>(

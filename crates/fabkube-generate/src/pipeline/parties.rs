@@ -1,7 +1,7 @@
 //! Exchanges files between the members of a consortium: exports what others need, and imports what
 //! they send.
 
-use super::lock_file::{check_ports, lock, remember_ports};
+use super::lock_file::{lock, remember_ports};
 use super::{KeyedNetwork, RunOptions, keys};
 use crate::channel;
 use crate::crypto::Names;
@@ -10,7 +10,7 @@ use fabkube_model::diag::{Place, Problems, Progress, Stop};
 use fabkube_model::fs;
 use fabkube_model::input;
 use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::network::{self, Network, Purpose};
+use fabkube_model::network::{self, Network, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Store};
 use std::collections::BTreeMap;
@@ -22,37 +22,24 @@ pub fn export(
     asked: ExportOptions<'_>,
     problems: &mut Problems,
 ) -> Result<Export, Stop> {
-    let attempt = |generate, problems: &mut Problems| {
-        // Other members may not have sent their certificates yet, so channels are not checked.
-        let options = RunOptions {
-            purpose: Purpose::Keys,
-            names: Names::Unchecked,
-            ..RunOptions::new(project, generate)
-        };
-        let keyed = keys(options, problems)?;
-        let blocks = channel::blocks(
-            &keyed.network,
-            &Store::open(&project.artifacts_store(), Generate::Never)?,
-        )?;
-        let export = party::export(
-            &keyed.network,
-            keyed.material.public(),
-            &blocks,
-            asked,
-            problems,
-        )?;
-        Ok::<_, Stop>((keyed, export))
-    };
+    // Other members may not have sent their certificates yet, so channels are not checked.
+    let network = super::network(project, Stage::Keys, problems)?;
+    let blocks = Store::open(&project.artifacts_store(), Generate::Never)?;
+    let mut options = RunOptions::of_existing(project);
+
     // In memory first, so that a failure writes nothing.
-    let (KeyedNetwork { network, material }, export) = attempt(Generate::InMemory, problems)?;
+    options.policy.generate = Generate::InMemory;
+    let KeyedNetwork { network, material } = keys(options, network, problems)?;
+    let blocks = channel::blocks(&network, &blocks)?;
+    let export = party::export(&network, material.public(), &blocks, asked, problems)?;
     allot_ports(project, &network, problems)?;
-    match material.made() {
-        [] => Ok(export),
-        _ => {
-            problems.clear();
-            Ok(attempt(Generate::Missing, problems)?.1)
-        }
+    if material.made().is_empty() {
+        return Ok(export);
     }
+
+    options.policy.generate = Generate::Missing;
+    let KeyedNetwork { network, material } = keys(options, network, problems)?;
+    party::export(&network, material.public(), &blocks, asked, problems)
 }
 
 /// Allots permanent node ports before the deployment, because the exported file contains them.
@@ -60,8 +47,13 @@ fn allot_ports(project: &Project, network: &Network, problems: &mut Problems) ->
     let options = RunOptions::new(project, Generate::Missing);
     let keys = Store::open(&project.crypto_store(), options.policy.generate)?;
     let _claim = keys.claim(problems, options.progress)?;
-    let lock = lock(project, options.lock_policy, problems)?;
-    check_ports(options, network, &keys, &lock, problems)?;
+    let lock = lock(project, problems)?;
+    network.check_ports(
+        &lock.node_ports,
+        &project.lock_file(),
+        Generate::Missing,
+        problems,
+    );
     problems.stop_on_errors()?;
     remember_ports(options, network, &lock)
 }
@@ -86,9 +78,9 @@ pub fn import(
     let blocks = Store::open(&project.artifacts_store(), Generate::Missing)?;
     // Before reading the lock file, because another run may be writing it.
     let _claim = keys.claim(problems, progress)?;
-    let mut known = lock(project, LockPolicy::Use, problems)?;
+    let mut known = lock(project, problems)?;
     let network = |lock: &Lock, problems: &mut Problems| {
-        network::resolve(&inputs, lock, Purpose::Keys, problems)
+        network::resolve(&inputs, lock, Stage::Keys, problems)
     };
     // Without the known external nodes, because the imported files may correct them.
     let before = network(

@@ -8,7 +8,7 @@ use crate::output;
 use crate::render::{Object, Secrets, Templates};
 use fabkube_model::diag::{Code, Problems, Stop};
 use fabkube_model::lock::LockPolicy;
-use fabkube_model::network::{Content, Network};
+use fabkube_model::network::{Content, Network, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Keys, Policy, Store};
 use std::collections::BTreeSet;
@@ -17,12 +17,12 @@ use std::collections::BTreeSet;
 /// stages are checked too.
 pub fn rehearse(
     project: &Project,
-    lock_policy: LockPolicy,
+    network: Network,
     secrets: Secrets,
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
-    let generated = generate_in_memory(project, lock_policy, secrets.keys(), problems)?;
+    let generated = generate_in_memory(project, network, secrets.keys(), problems)?;
     objects(&generated, templates, secrets, problems)
 }
 
@@ -40,7 +40,8 @@ pub fn check(
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Checked, Stop> {
-    let generated = generate_in_memory(project, LockPolicy::Use, Keys::WhereAnyAre, problems)?;
+    let network = super::network(project, Stage::Deployment, problems)?;
+    let generated = generate_in_memory(project, network, Keys::WhereAnyAre, problems)?;
     problems.deny(Code::FK0438);
     let objects = objects(&generated, templates, Secrets::Redact, problems)?;
     chaincode::check_sources(&generated.network, problems)?;
@@ -55,7 +56,7 @@ pub fn check(
 
 fn generate_in_memory(
     project: &Project,
-    lock_policy: LockPolicy,
+    network: Network,
     keys: Keys,
     problems: &mut Problems,
 ) -> Result<Generated, Stop> {
@@ -65,11 +66,12 @@ fn generate_in_memory(
     };
     let options = RunOptions {
         policy,
-        lock_policy,
         founding: Founding::Own,
         ..RunOptions::new(project, policy.generate)
     };
-    generate(options, problems)
+    let generated = generate(options, network, problems)?;
+    generated.warn_of_pending_changes(problems);
+    Ok(generated)
 }
 
 /// All images of a network and of its Jobs, sorted and without duplicates.
@@ -78,7 +80,8 @@ pub fn images(
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<BTreeSet<String>, Stop> {
-    let generated = generate_in_memory(project, LockPolicy::Use, Keys::NotNeeded, problems)?;
+    let network = super::network(project, Stage::Deployment, problems)?;
+    let generated = generate_in_memory(project, network, Keys::NotNeeded, problems)?;
     let mut images = output::images(&objects(&generated, templates, Secrets::Redact, problems)?);
     let network = generated.network;
     // Peers start these themselves, so they are in no pod of the manifests.

@@ -1,10 +1,10 @@
 //! Transactions that create channels or set anchor peers. They need no keys.
 
-use super::{channel_purpose, needs_ports, network, one};
+use super::{needs_ports, network, one};
 use crate::channel::{self, ArtifactFile, Hosts};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs::Mode;
-use fabkube_model::network::{Beginning, Channel, Network};
+use fabkube_model::network::{Beginning, Channel, Network, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Store};
 use std::path::Path;
@@ -12,10 +12,9 @@ use std::path::Path;
 /// The transaction that creates the only channel of this kind.
 pub fn channel_transaction(
     project: &Project,
-    hosts: Hosts,
     problems: &mut Problems,
 ) -> Result<ArtifactFile, Stop> {
-    let network = network(project, channel_purpose(hosts), problems)?;
+    let network = network(project, Stage::Channels, problems)?;
     creation(one_created(&network, project, problems)?)
 }
 
@@ -44,10 +43,9 @@ fn creation(channel: &Channel) -> Result<ArtifactFile, Stop> {
 /// Stores the missing transactions that create the channels of a project. Returns the new files.
 pub fn store_channel_transactions(
     project: &Project,
-    hosts: Hosts,
     problems: &mut Problems,
 ) -> Result<Vec<String>, Stop> {
-    let network = network(project, channel_purpose(hosts), problems)?;
+    let network = network(project, Stage::Channels, problems)?;
     let channels = created_channels(&network, project);
     if channels.is_empty() {
         return one_created(&network, project, problems).map(|_| Vec::new());
@@ -81,11 +79,10 @@ pub fn store_artifacts(project: &Project, files: &[ArtifactFile]) -> Result<Vec<
 pub fn anchors_transaction(
     project: &Project,
     org: &str,
-    hosts: Hosts,
     problems: &mut Problems,
 ) -> Result<ArtifactFile, Stop> {
-    let network = network(project, channel_purpose(hosts), problems)?;
-    needs_ports(project, &network, hosts, problems)?;
+    let network = network(project, Stage::Channels, problems)?;
+    needs_ports(project, &network, problems)?;
     let store = Store::open(&project.artifacts_store(), Generate::Never)?;
     let with_application = network
         .channels
@@ -105,7 +102,7 @@ pub fn anchors_transaction(
         &channel::AnchorsOf {
             network: &network,
             org,
-            hosts,
+            hosts: project.hosts,
             was_created,
         },
         problems,

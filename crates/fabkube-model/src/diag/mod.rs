@@ -172,11 +172,6 @@ impl Problems {
         self.list.retain(is_kept);
     }
 
-    /// Removes all problems, before the same work is done again.
-    pub fn clear(&mut self) {
-        self.list.clear();
-    }
-
     /// Adds a help text to the problems of a file that have none.
     pub fn advise(&mut self, file: &Place, help: &str) {
         for problem in &mut self.list {

@@ -67,6 +67,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
         values,
         namespace: project.namespace.clone(),
         fabric_version: project.fabric_version.clone(),
+        hosts: project.hosts,
     })
 }
 

@@ -19,7 +19,7 @@ pub mod watch;
 pub use load::{load, values as load_values};
 
 use crate::diag::Place;
-use crate::project::Project;
+use crate::project::{Hosts, Project};
 use crate::yaml::{Rules, Spanned, Unknown};
 use configtx::ConfigTx;
 use crypto_config::CryptoConfig;
@@ -44,6 +44,8 @@ pub struct Inputs {
     pub namespace: Option<String>,
     /// `--fabric-version`, which overrides values.yaml.
     pub fabric_version: Option<String>,
+    /// `--as-written`.
+    pub hosts: Hosts,
 }
 
 /// configtx.yaml, and the folder that its paths are relative to.

@@ -141,6 +141,11 @@ pub enum Content {
 }
 
 impl Content {
+    /// Whether peers dial a server with TLS.
+    pub fn has_tls(&self) -> bool {
+        matches!(self, Self::Service { tls, .. } if *tls == ServerTls::On)
+    }
+
     /// The folder with its CouchDB indexes, if it runs from an image.
     pub fn indexes(&self) -> Option<&Folder> {
         match self {

@@ -4,6 +4,7 @@ use super::{
     Consensus, Consenter, HostPort, Listener, Node, NodeId, OrgId, Policy, take_definitions,
 };
 use crate::diag::Place;
+use crate::project::Hosts;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 
@@ -307,6 +308,16 @@ pub struct Address {
     pub outside: Option<HostPort>,
     /// Its node, if it belongs to this network.
     pub node: Option<NodeId>,
+}
+
+impl Hosts {
+    /// An address in this form.
+    pub fn of(self, address: &Address) -> &HostPort {
+        match self {
+            Hosts::Deployed => address.deployed(),
+            Hosts::AsWritten => &address.written,
+        }
+    }
 }
 
 impl Address {

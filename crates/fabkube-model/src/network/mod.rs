@@ -35,6 +35,7 @@ mod resolve;
 mod roots;
 #[doc(hidden)]
 pub mod sample;
+mod stage;
 mod state_database;
 mod workload;
 
@@ -84,14 +85,15 @@ pub use org::{
 pub use overrides::Overrides;
 pub use period::Period;
 pub use pod::{AntiAffinity, HostAlias, Pod, PodSecurity, Reach, Strength};
-pub use resolve::{Purpose, cluster_domain, named_version, organization, resolve};
+pub use resolve::{cluster_domain, named_version, organization, resolve};
 pub use roots::OrgRoot;
+pub use stage::Stage;
 pub use state_database::{CouchDb, ExternalCouchDb, StateDatabase};
 pub use workload::{PodTemplate, Workload};
 
 use crate::diag::{Code, Place, Problem, Problems, Stop, names_or};
 use serde::Serialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A whole network. Everything is in the user's order: ordering orgs first, then peer orgs, as
 /// their file lists them.
@@ -99,6 +101,9 @@ use std::collections::BTreeMap;
 pub struct Network {
     /// `network.name` of values.yaml, also in the labels `part-of` and `instance`.
     pub name: String,
+    /// How far it has been checked.
+    #[serde(skip)]
+    pub stage: Stage,
     pub fabric_version: FabricVersion,
     pub tls: Tls,
     /// Whether nodes require client certificates.
@@ -171,6 +176,16 @@ impl Network {
         self.chaincodes
             .iter()
             .filter(|chaincode| chaincode.is_installed(&self.channels))
+    }
+
+    /// The orgs whose chaincode packages contain the certificate of their TLS CA.
+    pub fn orgs_with_tls_packages(&self) -> BTreeSet<OrgId> {
+        self.chaincodes
+            .iter()
+            .flat_map(|chaincode| &chaincode.installs)
+            .filter(|install| install.content.has_tls())
+            .map(|install| install.org)
+            .collect()
     }
 
     /// The MSP IDs of its orgs and of all members of its channels, with repetitions.

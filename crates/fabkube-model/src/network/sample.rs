@@ -6,14 +6,14 @@
 #![allow(clippy::unwrap_used, reason = "only tests call this")]
 
 use super::{
-    Network, OrgId, Purpose,
+    Network, OrgId, Stage,
     resolve::{self, resolve},
 };
 use crate::diag::{Problems, Severity};
 use crate::fs::testing::repository;
 use crate::input::{self, Inputs};
 use crate::lock::Lock;
-use crate::project::{Assignment, ChannelChoice, Project};
+use crate::project::{Assignment, ChannelChoice, Hosts, Project};
 use crate::yaml::SetKind;
 use std::collections::BTreeMap;
 
@@ -48,7 +48,7 @@ pub fn raft_two_orgs_by_domain() -> Network {
         kind: SetKind::Typed,
         text: "addressing=domain".to_owned(),
     }];
-    resolved_for(&project, Purpose::Deployment)
+    resolved_for(&project, Stage::Deployment)
 }
 
 /// The channel of a profile of a fixture, with hosts as written and the Fabric version that fits
@@ -62,9 +62,10 @@ pub fn channel_of(fixture: &str, channel: &str, profile: &str) -> Network {
     resolved_for(
         &Project {
             channel: Some(choice),
+            hosts: Hosts::AsWritten,
             ..project
         },
-        Purpose::ChannelsAsWritten,
+        Stage::Channels,
     )
 }
 
@@ -74,7 +75,7 @@ pub fn by_kafka(brokers: &[&str], values: &str) -> (Network, Problems) {
     // Problems of the original network, which uses Raft, do not matter: for example, that its Kafka
     // settings have no effect.
     let inputs = inputs(values);
-    let network = resolve(&inputs, NO_LOCK, Purpose::Deployment, &mut Problems::new()).unwrap();
+    let network = resolve(&inputs, NO_LOCK, Stage::Deployment, &mut Problems::new()).unwrap();
     resolve::testing::in_context(&inputs, |cx| {
         resolve::testing::order_by(cx, network, brokers)
     })
@@ -97,17 +98,17 @@ pub fn org_id(index: usize) -> OrgId {
 }
 
 fn resolved(dir: &str) -> Network {
-    resolved_for(&in_package(dir), Purpose::Deployment)
+    resolved_for(&in_package(dir), Stage::Deployment)
 }
 
 fn in_package(dir: &str) -> Project {
     Project::in_dir(&repository().join(dir))
 }
 
-fn resolved_for(project: &Project, purpose: Purpose) -> Network {
+fn resolved_for(project: &Project, stage: Stage) -> Network {
     let mut problems = Problems::new();
     let network = input::load(project, &mut problems)
-        .and_then(|inputs| resolve(&inputs, NO_LOCK, purpose, &mut problems));
+        .and_then(|inputs| resolve(&inputs, NO_LOCK, stage, &mut problems));
     assert_eq!(problems.count(Severity::Error), 0, "{problems:?}");
     network.unwrap()
 }

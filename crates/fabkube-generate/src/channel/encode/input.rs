@@ -3,23 +3,7 @@
 use crate::crypto::PublicMaterial;
 use fabkube_model::network::{Address, HostPort, Network};
 
-/// The form of addresses in a block.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Hosts {
-    /// As deployed by `render`.
-    Deployed,
-    /// As written by the user. configtxgen uses these.
-    AsWritten,
-}
-
-impl Hosts {
-    pub(super) fn of(self, address: &Address) -> &HostPort {
-        match self {
-            Hosts::Deployed => address.deployed(),
-            Hosts::AsWritten => &address.written,
-        }
-    }
-}
+pub use fabkube_model::project::Hosts;
 
 /// The input for encoding a configuration.
 #[derive(Clone, Copy)]

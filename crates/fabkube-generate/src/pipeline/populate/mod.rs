@@ -92,7 +92,9 @@ fn packages(
     let mut packages = Vec::new();
     for chaincode in network.installed_chaincodes() {
         for install in &chaincode.installs {
-            let Some(package) = chaincode::pack(chaincode, install, public, problems)? else {
+            let Some(package) =
+                chaincode::pack(chaincode, install, &generated.tls_chains, problems)?
+            else {
                 continue;
             };
             let packaged = Packaged {

@@ -44,6 +44,7 @@ type LazyScope<'a> = Box<dyn FnOnce() -> Scope + Send + 'a>;
 /// The variable `network`, which every scope has. Omits what other scopes contain.
 fn network_variable(network: &Network) -> Variable {
     let Network {
+        stage: _,
         name,
         fabric_version,
         tls,

@@ -5,10 +5,11 @@ use crate::diag::{Code, Place, Problem, Problems, Severity, Stop};
 use crate::input::Inputs;
 use crate::input::values::{Values, is_default};
 use crate::lock::Lock;
+use crate::network::Stage;
 use crate::network::resolve::others::OtherNodes;
-use crate::network::resolve::purpose::Purpose;
 use crate::network::resolve::wanted::{self, WantedChannels};
 use crate::network::{Addressing, FabricVersion, Period, Tls, addresses, names};
+use crate::project::Hosts;
 use crate::yaml::Spanned;
 use std::cell::RefCell;
 use time::Duration;
@@ -17,7 +18,8 @@ use time::Duration;
 pub struct Context<'a> {
     pub inputs: &'a Inputs,
     pub lock: &'a Lock,
-    pub purpose: Purpose,
+    /// It decides only which problems are reported.
+    pub stage: Stage,
     /// `network.name` of values.yaml.
     pub network: String,
     /// The cluster's DNS domain, `cluster.local` in most clusters.
@@ -36,12 +38,7 @@ pub struct Context<'a> {
 
 impl<'a> Context<'a> {
     /// Reads the facts that the whole network shares; `problems` are those found so far.
-    pub fn new(
-        inputs: &'a Inputs,
-        lock: &'a Lock,
-        purpose: Purpose,
-        mut problems: Problems,
-    ) -> Self {
+    pub fn new(inputs: &'a Inputs, lock: &'a Lock, stage: Stage, mut problems: Problems) -> Self {
         let name = &inputs.values.settings.network.name;
         if let Err(reason) = names::check_label(name, names::LABEL_LIMIT) {
             let message = format!("invalid network name `{name}`: {reason}");
@@ -53,7 +50,7 @@ impl<'a> Context<'a> {
         Self {
             inputs,
             lock,
-            purpose,
+            stage,
             network: name.value.clone(),
             version: wanted::version(inputs, &wanted, &mut problems),
             wanted,
@@ -125,6 +122,21 @@ impl<'a> Context<'a> {
     /// Stops where an error was reported.
     pub fn stop_on_errors(&self) -> Result<(), Stop> {
         self.problems.borrow().stop_on_errors()
+    }
+
+    /// Runs a step of a stage. A command that stops earlier gets its result too, because channels
+    /// and chaincodes add to the keys, but it continues without that result after an error.
+    pub fn step<T: Default>(&self, stage: Stage, step: impl FnOnce() -> T) -> T {
+        if stage <= self.stage {
+            step()
+        } else {
+            self.attempt(step).unwrap_or_default()
+        }
+    }
+
+    /// Whether channels are read exactly as configtxgen reads them, without any guess.
+    pub fn is_as_written(&self) -> bool {
+        self.inputs.hosts == Hosts::AsWritten
     }
 
     /// Runs an optional step. Returns its result unless it reports an error, and drops its

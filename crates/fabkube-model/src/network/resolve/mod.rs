@@ -2,32 +2,18 @@
 //! reads no files and generates nothing. Each submodule uses only those above it in this file, and
 //! none uses this module.
 
-mod purpose;
-
 mod others;
-
 mod wanted;
-
 mod context;
-
 mod pod;
-
 mod roster;
-
 mod reach;
-
 mod channels;
-
 mod chaincodes;
-
 mod kafka;
-
 mod plan;
-
 mod workloads;
-
 mod cluster;
-
 mod checks;
 
 pub(super) mod testing;
@@ -35,7 +21,7 @@ pub(super) mod testing;
 #[cfg(test)]
 pub(super) mod tests;
 
-use super::{LoneOrg, Network};
+use super::{LoneOrg, Network, Stage};
 use crate::diag::{Problems, Stop};
 use crate::input::Inputs;
 use crate::lock::Lock;
@@ -43,7 +29,6 @@ use cluster::{external_secrets, namespaces};
 use context::Context;
 pub use context::cluster_domain;
 use plan::Plan;
-pub use purpose::Purpose;
 use reach::exposure::Exposures;
 use reach::ordering::Ordering;
 use roster::Roster;
@@ -55,10 +40,10 @@ use workloads::{agents, monitoring, orgs};
 pub fn resolve(
     inputs: &Inputs,
     previous: &Lock,
-    purpose: Purpose,
+    stage: Stage,
     problems: &mut Problems,
 ) -> Result<Network, Stop> {
-    let cx = Context::new(inputs, previous, purpose, std::mem::take(problems));
+    let cx = Context::new(inputs, previous, stage, std::mem::take(problems));
     let network = build(&cx);
     *problems = cx.problems.into_inner();
     network
@@ -70,6 +55,7 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
     let orgs = orgs::build(cx, &plan);
     let network = Network {
         name: cx.network.clone(),
+        stage: cx.stage,
         fabric_version: cx.version,
         tls: cx.tls,
         has_mutual_tls: cx.has_mutual_tls(),
@@ -109,8 +95,7 @@ pub fn organization(
     profile: Option<&str>,
     problems: &mut Problems,
 ) -> Result<LoneOrg, Stop> {
-    let purpose = Purpose::ChannelsAsWritten;
-    let cx = Context::new(inputs, previous, purpose, std::mem::take(problems));
+    let cx = Context::new(inputs, previous, Stage::Channels, std::mem::take(problems));
     let found = lone_organization(&cx, name, profile);
     *problems = cx.problems.into_inner();
     problems.stop_on_errors()?;

@@ -8,7 +8,7 @@ use super::reach::ordering::Ordering;
 use super::reach::ports::Endpoints;
 use super::roster::Roster;
 use super::{chaincodes, channels, kafka};
-use crate::network::resolve::purpose::Purpose;
+use crate::network::Stage;
 use crate::network::{Channel, Kafka};
 
 /// The decisions that pods are built from. It is never changed after [`Plan::new`].
@@ -32,32 +32,15 @@ impl<'a> Plan<'a> {
         let exposures = Exposures::new(cx, &roster.orgs, &ordering);
         let external = ExternalNodes::new(cx, &roster.orgs);
 
-        let build_channels = || channels::build(cx, &roster, &exposures);
-        let channels = match cx.purpose {
-            Purpose::Keys => cx.attempt(build_channels).unwrap_or_default(),
-            Purpose::Deployment
-            | Purpose::Apply
-            | Purpose::Packages
-            | Purpose::Channels
-            | Purpose::ChannelsAsWritten => build_channels(),
-        };
+        let channels = cx.step(Stage::Channels, || channels::build(cx, &roster, &exposures));
         let endpoints = Endpoints::new(cx, &roster, &ordering, &exposures, &channels);
-        let kafka = match cx.purpose {
-            Purpose::Deployment | Purpose::Apply | Purpose::Packages => {
-                kafka::kafka(cx, &channels, &roster.orgs)
-            }
-            Purpose::Keys | Purpose::Channels | Purpose::ChannelsAsWritten => None,
-        };
-
+        let kafka = cx.step(Stage::Deployment, || {
+            kafka::kafka(cx, &channels, &roster.orgs)
+        });
         let runtimes = Runtimes::new(cx, &roster.orgs);
-        let build_chaincodes = || chaincodes::build(cx, &roster.orgs, &runtimes, &channels);
-        let chaincodes = match cx.purpose {
-            Purpose::Deployment | Purpose::Apply | Purpose::Packages => build_chaincodes(),
-            // Chaincode servers need certificates, but problems with chaincodes must not prevent
-            // other keys.
-            Purpose::Keys => cx.attempt(build_chaincodes).unwrap_or_default(),
-            Purpose::Channels | Purpose::ChannelsAsWritten => Chaincodes::default(),
-        };
+        let chaincodes = cx.step(Stage::Deployment, || {
+            chaincodes::build(cx, &roster.orgs, &runtimes, &channels)
+        });
         Self {
             roster,
             ordering,

@@ -3,10 +3,10 @@
 use super::cluster::namespaces;
 use super::context::Context;
 use super::kafka;
-use super::purpose::Purpose;
 use super::roster::Roster;
 use crate::diag::Problems;
 use crate::input::Inputs;
+use crate::network::Stage;
 use crate::network::{Consensus, Network};
 use crate::yaml::Spanned;
 
@@ -15,7 +15,7 @@ pub fn in_context<T>(inputs: &Inputs, step: impl FnOnce(&Context<'_>) -> T) -> (
     let cx = Context::new(
         inputs,
         crate::network::sample::NO_LOCK,
-        Purpose::Deployment,
+        Stage::Deployment,
         Problems::new(),
     );
     let result = step(&cx);

@@ -3,6 +3,7 @@
 
 use crate::diag::{Code, Problems, Stop};
 use crate::input;
+use crate::network::Stage;
 use crate::network::{Address, Addressing, MemberOrg, Network, Node, OrgKind, resolve, sample};
 use crate::project::Project;
 
@@ -91,14 +92,8 @@ fn try_beside(network: &str, configtx: &str, values: &str) -> (Result<Network, S
         crate::fs::testing::write(&dir.path().join(name), text.as_bytes()).unwrap();
     }
     let mut problems = Problems::new();
-    let network = input::load(&Project::in_dir(dir.path()), &mut problems).and_then(|inputs| {
-        resolve(
-            &inputs,
-            sample::NO_LOCK,
-            super::Purpose::Deployment,
-            &mut problems,
-        )
-    });
+    let network = input::load(&Project::in_dir(dir.path()), &mut problems)
+        .and_then(|inputs| resolve(&inputs, sample::NO_LOCK, Stage::Deployment, &mut problems));
     (network, problems)
 }
 

@@ -6,7 +6,7 @@ use crate::channel::testing::public_in;
 use crate::channel::*;
 use fabkube_model::diag::Problems;
 use fabkube_model::input;
-use fabkube_model::network::{Purpose, resolve};
+use fabkube_model::network::{Stage, resolve};
 use fabkube_model::project::{ChannelChoice, Project};
 use fabkube_model::store::{Generate, Store};
 use fabric_proto::common::{Block, ChannelHeader, Envelope, Payload, SignatureHeader, Timestamp};
@@ -65,6 +65,7 @@ impl Reference {
         let project = Project {
             fabric_version: Some(self.version.to_owned()),
             channel: Some(choice),
+            hosts: Hosts::AsWritten,
             ..Project::in_dir(&self.dir)
         };
         let mut problems = Problems::new();
@@ -73,7 +74,7 @@ impl Reference {
                 resolve(
                     &inputs,
                     fabkube_model::network::sample::NO_LOCK,
-                    Purpose::ChannelsAsWritten,
+                    Stage::Channels,
                     &mut problems,
                 )
             })

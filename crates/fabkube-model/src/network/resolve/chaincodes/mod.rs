@@ -16,7 +16,6 @@ use crate::diag::{Code, names_or};
 use crate::input::given_text;
 use crate::input::network_file::{ChaincodeChannelEntry, ChaincodeEntry};
 use crate::network::resolve::context::Context;
-use crate::network::resolve::purpose::Purpose;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
     Beginning, Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, Channel, Content,
@@ -135,7 +134,7 @@ impl Reading<'_> {
             .filter_map(|channel| self.channel(channel, listed.as_deref()))
             .collect();
         let installing = listed.unwrap_or_else(|| self.orgs_of(&channels));
-        if installing.is_empty() && self.cx.purpose != Purpose::Packages {
+        if installing.is_empty() {
             let message = format!("no org installs the chaincode `{name}`");
             let help = "add a channel or an org with peers to the chaincode: `channels: \
                         [mychannel]` or `orgs: [Org1]`";

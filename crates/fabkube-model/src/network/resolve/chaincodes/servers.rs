@@ -8,6 +8,7 @@ use crate::input::given_text;
 use crate::input::network_file::ChaincodeEntry;
 use crate::input::sources::{self, Sources};
 use crate::input::values::{ChaincodeSettings, NodeSettings};
+use crate::network::Stage;
 use crate::network::addresses::{self, port};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
@@ -122,7 +123,7 @@ impl Reading<'_> {
             .help(help),
         };
         // Commands about keys and channels work without the sources.
-        if self.cx.purpose.is_deployment() {
+        if self.cx.stage == Stage::Deployment {
             self.cx.report(problem);
         }
         Some(Origin::Given(Image {

@@ -10,7 +10,6 @@ use crate::input::configtx::{self, EtcdRaftOptions};
 use crate::input::{given, given_text};
 use crate::network::fabric::versions;
 use crate::network::resolve::context::Context;
-use crate::network::resolve::purpose::Purpose;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{Consensus, Consenter, RaftOptions};
 use crate::yaml::Spanned;
@@ -66,8 +65,7 @@ impl Reader<'_> {
     /// Brokers in the Domain of an org usually come from a docker-compose network. fabkube runs
     /// Kafka in their place.
     fn own_brokers(&self, brokers: &[Spanned<String>]) -> Vec<Spanned<String>> {
-        let is_kept = self.cx.purpose == Purpose::ChannelsAsWritten
-            || !self.cx.inputs.values.settings.kafka.create;
+        let is_kept = self.cx.is_as_written() || !self.cx.inputs.values.settings.kafka.create;
         if is_kept {
             return brokers.to_vec();
         }

@@ -1,7 +1,7 @@
 //! Hosts that are not the name of a node but clearly mean one: a typing error, or the only node
 //! that fits. `hosts` knows the names of nodes.
 
-use super::{Purpose, Reader};
+use super::Reader;
 use crate::diag::{Code, Place, Problem, Severity};
 use crate::input::configtx::Organization;
 use crate::network::resolve::reach::hosts::Meaning;
@@ -25,7 +25,7 @@ impl Reader<'_> {
         orgs: &[Spanned<Organization>],
         place: &Place,
     ) -> bool {
-        if self.cx.purpose == Purpose::ChannelsAsWritten
+        if self.cx.is_as_written()
             || self.known == Known::Some
             || !matches!(
                 self.hosts.meaning_of_host(host, role),
@@ -147,8 +147,8 @@ impl Reader<'_> {
         let Some(section) = &channel.profile.orderer else {
             return;
         };
-        let is_solo = self.cx.purpose.is_deployment() && channel.orderer_type() == Some("solo");
-        if self.cx.purpose == Purpose::ChannelsAsWritten || self.known == Known::Some {
+        let is_solo = channel.orderer_type() == Some("solo");
+        if self.cx.is_as_written() || self.known == Known::Some {
             return;
         }
         let of_orgs = section

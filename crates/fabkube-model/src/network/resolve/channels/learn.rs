@@ -1,7 +1,7 @@
 //! Addresses that mean a node because of their context in configtx.yaml. They are collected from
 //! all profiles before any profile is read. `hosts` knows the names of nodes.
 
-use super::{Purpose, Reader, TakenFor};
+use super::{Reader, TakenFor};
 use crate::diag::{Code, Place};
 use crate::input::configtx::Profile;
 use crate::network::resolve::reach::hosts::Meaning;
@@ -96,7 +96,7 @@ impl Reader<'_> {
     /// that were written for one of these. The channel's own addresses are ours only if all its
     /// ordering orgs are; an external organization's endpoints are not.
     pub fn learn_other_namespaces(&mut self, profile: &Profile) {
-        if self.cx.purpose == Purpose::ChannelsAsWritten {
+        if self.cx.is_as_written() {
             return;
         }
         let Some(section) = &profile.orderer else {

@@ -2,7 +2,7 @@
 
 use super::consenters::and;
 use super::policies::Group;
-use super::{Purpose, Reader, TakenFor, keys};
+use super::{Reader, TakenFor, keys};
 use crate::diag::{Code, Place, Problem};
 use crate::input::configtx::{self, Organization};
 use crate::input::{given, given_text, place_or};
@@ -216,7 +216,7 @@ impl Reader<'_> {
                 Meaning::Unknown
                     if !written.host.contains('.')
                         && !written.host.starts_with("hlf-")
-                        && self.cx.purpose != Purpose::ChannelsAsWritten =>
+                        && !self.cx.is_as_written() =>
                 {
                     self.next_peer(org, &anchors)
                 }

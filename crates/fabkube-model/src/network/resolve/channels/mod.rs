@@ -21,7 +21,6 @@ use crate::input::ConfigTxFile;
 use crate::input::configtx::ConfigTx;
 use crate::network::fabric::versions::{self, ConfigTxGen};
 use crate::network::resolve::context::Context;
-use crate::network::resolve::purpose::Purpose;
 use crate::network::resolve::reach::exposure::{self, Exposures};
 use crate::network::resolve::reach::hosts::{self, Hosts, Meaning};
 use crate::network::resolve::roster::Roster;
@@ -73,7 +72,7 @@ pub fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures) -> Ve
     for problem in cx.wanted.problems.iter() {
         cx.report(problem.clone());
     }
-    let asked = Asked::new(&configtx.content, wanted, cx.purpose);
+    let asked = Asked::new(&configtx.content, wanted, cx.inputs.hosts);
     let mut reader = Reader::new(cx, roster, exposures, configtx, asked);
     reader.check_keys_of_version(&configtx.content);
     for (_, profile) in configtx.content.profiles.iter() {
@@ -111,7 +110,7 @@ pub fn organization(
         cx.report(Problem::new(Code::FK0233, message).help(WHERE));
         return None;
     };
-    let asked = Asked::new(&configtx.content, &[], cx.purpose);
+    let asked = Asked::new(&configtx.content, &[], cx.inputs.hosts);
     let mut reader = Reader::new(cx, roster, exposures, configtx, asked);
     reader.check_keys_of_version(&configtx.content);
     reader.organization(wanted, profile, &configtx.content)
@@ -185,18 +184,11 @@ impl Reader<'_> {
 
     /// The severity of a mistake that configtxgen accepts but that breaks a network: an error, or
     /// only a warning if the user wants exactly the output of configtxgen.
-    fn with_severity(&self, problem: Problem) -> Problem {
-        match self.cx.purpose {
-            Purpose::ChannelsAsWritten => Problem {
-                severity: Severity::Warning,
-                ..problem
-            },
-            Purpose::Deployment
-            | Purpose::Apply
-            | Purpose::Packages
-            | Purpose::Keys
-            | Purpose::Channels => problem,
+    fn with_severity(&self, mut problem: Problem) -> Problem {
+        if self.cx.is_as_written() {
+            problem.severity = Severity::Warning;
         }
+        problem
     }
 
     /// A path that ends in `{peer,orderer}Organizations/<Domain>/…` of a known org means the
@@ -237,7 +229,7 @@ impl Reader<'_> {
         let node = match self.hosts.meaning(&written, role) {
             Meaning::Node(node) => Some(node),
             // fabkube does not decide who is dialled: the host stays as it is written.
-            _ if self.cx.purpose == Purpose::ChannelsAsWritten => None,
+            _ if self.cx.is_as_written() => None,
             Meaning::External => {
                 if let Some(address) = self.cx.others.address(&written, role) {
                     return Address {

@@ -1,9 +1,9 @@
 //! The `/Channel/Orderer` group: consensus, addresses, batches. Defaults are configtxgen's
 //! (fabric `internal/configtxgen/genesisconfig/config.go`).
 
+use super::Reader;
 use super::members::Section;
 use super::policies::Group;
-use super::{Purpose, Reader};
 use crate::diag::{Code, Problem};
 use crate::input::{configtx, given_text};
 use crate::network::fabric::units;
@@ -50,7 +50,7 @@ impl Reader<'_> {
     fn channel_wide_addresses(&self, section: &Spanned<configtx::Orderer>) -> Vec<Spanned<String>> {
         match self.given_list(section.addresses.as_deref()) {
             Some(addresses) => addresses.to_vec(),
-            None if self.cx.purpose != Purpose::ChannelsAsWritten => Vec::new(),
+            None if !self.cx.is_as_written() => Vec::new(),
             None => self
                 .configtxgen()
                 .addresses

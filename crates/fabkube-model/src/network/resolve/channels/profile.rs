@@ -7,6 +7,7 @@ use super::{Reader, keys};
 use crate::diag::{Code, Place, Problem, names_or};
 use crate::input::configtx;
 use crate::input::given_text;
+use crate::network::Stage;
 use crate::network::fabric::versions::{self, Level};
 use crate::network::resolve::roster::orgs::Known;
 use crate::network::resolve::wanted::Wanted;
@@ -98,7 +99,7 @@ impl Reader<'_> {
             ..
         } = wanted;
         // Only orderers with a system channel create a channel from a transaction.
-        let needs_block = self.cx.purpose.is_deployment() && !self.cx.wanted.has_system_channel;
+        let needs_block = self.cx.stage == Stage::Deployment && !self.cx.wanted.has_system_channel;
         let begins_with = if needs_block {
             Beginning::Block
         } else {

@@ -6,7 +6,6 @@ use super::Reader;
 use crate::diag::{Code, Place, Problem, count};
 use crate::input::configtx::{PolicySpec, Profile};
 use crate::network::resolve::context::Context;
-use crate::network::resolve::purpose::Purpose;
 use crate::network::{
     BftConsenter, ChannelConfig, Consensus, MemberOrg, OrdererConfig, Policy, take_definitions,
 };
@@ -27,9 +26,9 @@ impl Reader<'_> {
             warn_of_unknown_msps(self.cx, config, ordering, &profile.place);
         }
         warn_of_missing_sub_policies(self.cx, config, profile);
-        if self.cx.purpose != Purpose::Apply {
-            self.warn_of_missing_anchor_peers(config);
-        }
+
+        self.warn_of_missing_anchor_peers(config);
+
         if let (Some(orderer), Some(section)) = (&config.orderer, &profile.orderer) {
             note_counts(self.cx, orderer, &section.place);
             self.check_consenters_msps(orderer);

@@ -17,6 +17,7 @@ use super::roster::Roster;
 use super::roster::orgs::Known;
 use crate::diag::Stop;
 use crate::network::Network;
+use crate::network::Stage;
 
 /// Reports errors in a network. If there are none, reports possible improvements.
 pub fn run(cx: &Context<'_>, roster: &Roster<'_>, network: &Network) -> Result<(), Stop> {
@@ -26,7 +27,7 @@ pub fn run(cx: &Context<'_>, roster: &Roster<'_>, network: &Network) -> Result<(
         namespaces,
         ..
     } = network;
-    let is_deployed = cx.purpose.is_deployment();
+    let is_deployed = cx.stage == Stage::Deployment;
     orgs::check_msp_ids(cx, orgs, channels);
     unique_names::check(cx, orgs, namespaces);
     hosts::check_aliases(cx, orgs);

@@ -1,0 +1,48 @@
+//! The certificates of TLS CAs that chaincode packages contain.
+
+use super::found;
+use super::material::{PublicMaterial, chain};
+use super::plan::Usage;
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::{Network, Org, OrgId};
+use fabkube_model::store::Store;
+use std::collections::BTreeMap;
+
+/// For each org whose chaincode servers use TLS: its TLS CA and the CAs above it, as PEM.
+pub type TlsChains = BTreeMap<OrgId, String>;
+
+impl PublicMaterial {
+    /// The chains of all orgs that need one.
+    pub fn tls_chains(&self, network: &Network) -> TlsChains {
+        network
+            .orgs_with_tls_packages()
+            .into_iter()
+            .map(|org| (org, self.org(org).tlsca_chain().concat()))
+            .collect()
+    }
+}
+
+/// Reads the chains from a store. New orgs have no CA yet, and are left out.
+pub fn stored_tls_chains(
+    network: &Network,
+    store: &Store,
+    problems: &mut Problems,
+) -> Result<TlsChains, Stop> {
+    let mut chains = TlsChains::new();
+    let orgs = network.orgs_with_tls_packages();
+    if orgs.is_empty() {
+        return Ok(chains);
+    }
+
+    // The files of peers would only take time to read.
+    let mut network = network.clone();
+    network.leave_out_what_no_block_names();
+    let all = found::read(&network, store, problems)?;
+    for org in orgs {
+        let found = &all[org.index()];
+        if let Some(ca) = found.tlsca.pair.certificate() {
+            chains.insert(org, chain(ca, &found.authorities(Usage::Tls)).concat());
+        }
+    }
+    Ok(chains)
+}

@@ -1,0 +1,120 @@
+//! Reads a project. Nothing here generates or writes anything.
+
+use super::lock_file::lock;
+use crate::chaincode;
+use crate::channel;
+use crate::crypto;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::input::{self, Inputs};
+use fabkube_model::lock::Lock;
+use fabkube_model::network::{self, Addressing, Network, Stage};
+use fabkube_model::project::{ChannelChoice, Project};
+use fabkube_model::store::{Generate, Store};
+
+/// The network that a project describes, checked up to `stage`.
+pub fn network(project: &Project, stage: Stage, problems: &mut Problems) -> Result<Network, Stop> {
+    let mut of_lock = Problems::new();
+    let (inputs, lock) = rayon::join(
+        || input::load(project, problems),
+        || lock(project, &mut of_lock),
+    );
+    let inputs = inputs?;
+    problems.append(of_lock);
+    let mut lock = lock?;
+
+    let mut network = resolve(project, &inputs, &mut lock, stage, problems)?;
+    if revise_servers(project, &network, &mut lock)? {
+        network = resolve(project, &inputs, &mut lock, stage, problems)?;
+    }
+    match &project.channel {
+        Some(choice) => only(network, choice, problems),
+        None => Ok(network),
+    }
+}
+
+/// The network that the files describe. Without keys in `fabkube.lock`, keys from other tools
+/// decide how nodes are dialled, and a stored genesis block has the name of the system channel.
+pub(super) fn resolve(
+    project: &Project,
+    inputs: &Inputs,
+    lock: &mut Lock,
+    stage: Stage,
+    problems: &mut Problems,
+) -> Result<Network, Stop> {
+    if !lock.orgs.is_empty() {
+        return network::resolve(inputs, lock, stage, problems);
+    }
+    let blocks = Store::open(&project.artifacts_store(), Generate::Never)?;
+    lock.system_channel = channel::stored_system_channel(&blocks)?.unwrap_or_default();
+    let mut found = Problems::new();
+    let network = network::resolve(inputs, lock, stage, &mut found);
+    let keys = Store::open(&project.crypto_store(), Generate::Never)?;
+    if let Ok(network) = &network
+        && network.addressing == Addressing::Service
+        && crypto::names_hosts_alone(network, &keys)?
+    {
+        lock.addressing = "domain".to_owned();
+        // This finds the same problems again.
+        return network::resolve(inputs, lock, stage, problems);
+    }
+    problems.append(found);
+    network
+}
+
+/// Gives a new revision to the chaincode servers in `lock` whose package has changed, and returns
+/// whether there are any. The network must then be resolved again, because their names change.
+fn revise_servers(project: &Project, network: &Network, lock: &mut Lock) -> Result<bool, Stop> {
+    if lock.deployed.is_empty() || network.chaincodes.is_empty() {
+        return Ok(false);
+    }
+
+    // Later stages report the same problems, if they matter for the command.
+    let problems = &mut Problems::new();
+    let store = Store::open(&project.crypto_store(), Generate::Never)?;
+    let ids = crypto::stored_tls_chains(network, &store, problems)
+        .and_then(|chains| chaincode::ids(network, &chains, problems));
+    match ids {
+        Err(Stop::Reported) => Ok(false),
+        Err(_) if network.stage < Stage::Deployment => Ok(false),
+        ids => Ok(ids?.revise(network, lock)),
+    }
+}
+
+/// Keeps only the channel that the user named, without chaincodes.
+fn only(
+    mut network: Network,
+    choice: &ChannelChoice,
+    problems: &mut Problems,
+) -> Result<Network, Stop> {
+    let names: Vec<String> = network
+        .channels
+        .iter()
+        .map(|channel| channel.name.clone())
+        .collect();
+    network
+        .channels
+        .retain(|channel| channel.name == choice.channel);
+    if network.channels.is_empty() {
+        let problem = Problem::new(
+            Code::FK0278,
+            format!("unknown channel `{}`", choice.channel),
+        );
+        problems.push(
+            problem
+                .at(&Place::option(&format!("--channel {}", choice.channel)))
+                .help(match names.as_slice() {
+                    [] => "select its profile in configtx.yaml with `--profile P`".to_owned(),
+                    names => format!(
+                        "use one of `{}`, or select a profile of configtx.yaml with `--profile P`",
+                        names.join("`, `")
+                    ),
+                }),
+        );
+        return Err(Stop::Reported);
+    }
+    network.chaincodes.clear();
+    for org in &mut network.orgs {
+        org.chaincodes.clear();
+    }
+    Ok(network)
+}
