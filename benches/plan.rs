@@ -8,7 +8,7 @@ mod shared;
 use fabkube_generate::desired::Desired;
 use fabkube_generate::pipeline::{self};
 use fabkube_generate::render::Templates;
-use fabkube_live::deployment::{AppliedBy, DeploymentOptions};
+use fabkube_live::deploy::{self, Options};
 use fabkube_live::reconcile::observed::{self, Compared, Ledger, Object, Pod};
 use fabkube_live::reconcile::{Observed, plan};
 use fabkube_model::diag::{Problems, Silent};
@@ -51,17 +51,9 @@ fn desired(orgs: u32) -> Desired {
     assert!(init.output().unwrap().status.success());
 
     let problems = &mut Problems::new();
-    let options = DeploymentOptions {
-        project: &Project::in_dir(dir.path()),
-        generate: Generate::Missing,
-        templates: &Templates::load(None, problems).unwrap(),
-        applied_by: AppliedBy::Fabkube,
-        founding: pipeline::Founding::Own,
-        org: None,
-        progress: &Silent,
-    };
-    let network = fabkube_live::deployment::network(options.project, problems).unwrap();
-    fabkube_live::deployment::deployment(network, options, problems)
+    let options = Options::new(Project::in_dir(dir.path()), Generate::Missing);
+    let network = deploy::network(&options.project, problems).unwrap();
+    deploy::prepare(network, options, &Silent, problems)
         .unwrap()
         .desired
 }

@@ -1,10 +1,8 @@
 //! What the targets share.
 
-use fabkube_model::diag::Problems;
-use fabkube_generate::pipeline::{self, Founding};
-use fabkube_live::deployment::{AppliedBy, DeploymentOptions, Prepared};
+use fabkube_live::deploy::{self, AppliedBy, Options, Prepared};
+use fabkube_model::diag::{Problems, Silent};
 use fabkube_model::project::Project;
-use fabkube_generate::render::Templates;
 use fabkube_model::store::Generate;
 use std::path::Path;
 
@@ -23,16 +21,11 @@ pub fn project() -> Project {
 thread_local! {
     /// The same network, as `fabkube apply` has it.
     pub static SAMPLE: Prepared = {
-        let options = DeploymentOptions {
-            project: &project(),
-            generate: Generate::InMemory,
-            templates: &Templates::built_in(),
-            applied_by: AppliedBy::Others,
-            founding: Founding::Own,
-            org: None,
-            progress: &fabkube_model::diag::Silent,
-        };
+        let mut options = Options::new(project(), Generate::InMemory);
+        options.applied_by = AppliedBy::Others;
         let mut problems = Problems::new();
-        pipeline::deployment(options, &mut problems).unwrap_or_else(|_| panic!("{problems:?}"))
+        deploy::network(&options.project, &mut problems)
+            .and_then(|network| deploy::prepare(network, options, &Silent, &mut problems))
+            .unwrap_or_else(|_| panic!("{problems:?}"))
     };
 }

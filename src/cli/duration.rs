@@ -1,4 +1,4 @@
-//! Timeouts on the command line, and times in messages.
+//! Timeouts on the command line.
 
 use std::time::Duration;
 
@@ -13,16 +13,6 @@ pub fn timeout(text: &str) -> Result<Duration, &'static str> {
         Ok(Ok(nanoseconds @ 1_000_000_000..)) => Ok(Duration::from_nanos(nanoseconds)),
         _ => Err(EXPECTED),
     }
-}
-
-/// The current time in UTC, for names: `20261225-213000`.
-pub fn timestamp() -> String {
-    let now = time::OffsetDateTime::now_utc();
-    let (hour, minute, second) = now.to_hms();
-    format!(
-        "{}-{hour:02}{minute:02}{second:02}",
-        now.date().to_string().replace('-', "")
-    )
 }
 
 #[cfg(test)]

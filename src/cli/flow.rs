@@ -69,7 +69,10 @@ impl Command {
                 Engine::Argo => Kind::Workflow,
             },
             chaincodes,
-            mark: options.run.clone().unwrap_or_else(duration::timestamp),
+            mark: options
+                .run
+                .clone()
+                .unwrap_or_else(fabkube_model::diag::timestamp),
             timeout: options.timeout.as_secs(),
         };
         let (network, objects) = project.reported(|problems| {

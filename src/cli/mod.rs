@@ -1,5 +1,6 @@
 //! The command line. Each command with arguments has a file; `pipeline` does the work.
 
+mod backup;
 mod chaincode;
 mod channel;
 mod check;
@@ -202,11 +203,11 @@ enum Command {
     )]
     Cluster(cluster::Command),
     /// Save and restore the ledgers of the running network
-    #[cfg_attr(feature = "live", command(subcommand))]
     #[command(
+        subcommand,
         after_help = "Examples:\n  fabkube backup create friday\n  fabkube backup restore friday"
     )]
-    Backup(live::Backup),
+    Backup(backup::Command),
     /// Repair a damaged or forked node, or restore a lost quorum
     ///
     /// Shows the cure that destroys least, asks, and carries it out. It never deletes the last copy
@@ -321,7 +322,7 @@ fn exit_code(error: anyhow::Error) -> u8 {
     } else if let Some(Stop::Refused(problem)) = error.downcast_ref() {
         let mut problems = Problems::new();
         problems.push(Problem::clone(problem));
-        report::error(report::text(&problems).trimmed());
+        report::problems(&problems);
         1
     } else if let Some(Exit(code)) = error.downcast_ref() {
         *code

@@ -316,10 +316,7 @@ impl Args {
                 project.lock_file().display()
             ));
         }
-        if super::chaincode::build::built_servers(network)
-            .next()
-            .is_some()
-        {
+        if network.built_servers().next().is_some() {
             next.push(format!(
                 "build the chaincodes' images: `fabkube chaincode build{again}`"
             ));

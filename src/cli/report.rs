@@ -60,11 +60,16 @@ pub fn error(text: impl Into<Text>) {
 /// Prints all problems of a stage to stderr, and returns its result.
 pub fn reported<T>(problems: &mut Problems, result: Result<T, Stop>) -> anyhow::Result<T> {
     let result = problems.absorb(result);
+    self::problems(problems);
+    Ok(result?)
+}
+
+/// Prints problems to stderr, if there are any.
+pub fn problems(problems: &Problems) {
     let text = text(problems);
     if !text.is_empty() {
         error(text.trimmed());
     }
-    Ok(result?)
 }
 
 /// A problem with its parts in color. Its message and places can quote anything, so each of them

@@ -5,9 +5,8 @@ use std::ffi::OsString;
 
 pub use self::{
     Missing as Apply, Missing as Plan, Missing as Destroy, Missing as Repair, Missing as Ledger,
-    Missing as Backup, Missing as Status, Missing as History, Missing as Ui, Missing as Bench,
-    Missing as Logs, Missing as Connect, Missing as Agent, Missing as Call, Missing as Events,
-    Missing as Fetch,
+    Missing as Status, Missing as History, Missing as Ui, Missing as Bench, Missing as Logs,
+    Missing as Connect, Missing as Agent, Missing as Call, Missing as Events, Missing as Fetch,
 };
 
 #[derive(Debug, clap::Args)]
@@ -34,5 +33,18 @@ impl Missing {
 
     pub fn query(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         self.run(project)
+    }
+}
+
+#[derive(Debug, clap::Subcommand)]
+pub enum Backup {
+    #[command(hide = true, aliases = ["list", "verify", "restore", "delete"])]
+    Create(Missing),
+}
+
+impl Backup {
+    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        let Self::Create(missing) = self;
+        missing.run(project)
     }
 }

@@ -4,7 +4,7 @@ use crate::support::{Project, Ran, root};
 use fabkube_generate::channel::{Current, Review, Signable, Standing};
 use fabkube_generate::pipeline::Founding;
 use fabkube_generate::render::Templates;
-use fabkube_live::deployment::{AppliedBy, DeploymentOptions};
+use fabkube_live::deploy::{self, Options};
 use fabkube_model::diag::{Place, Problems, Silent};
 use fabkube_model::store::Generate;
 
@@ -253,18 +253,12 @@ fn a_proposal_counts_the_valid_signatures_of_administrators() {
 
 /// Whether a proposal differs from a company's files in a consenter.
 fn consenter_deviates(project: &Project, block: &[u8], update: &[u8]) -> bool {
-    let options = DeploymentOptions {
-        project: &fabkube_model::project::Project::in_dir(project.path()),
-        generate: Generate::InMemory,
-        templates: &Templates::built_in(),
-        applied_by: AppliedBy::Fabkube,
-        founding: Founding::Own,
-        org: None,
-        progress: &Silent,
-    };
-    let network = fabkube_live::deployment::network(options.project, &mut Problems::new()).unwrap();
-    let prepared =
-        fabkube_live::deployment::deployment(network, options, &mut Problems::new()).unwrap();
+    let options = Options::new(
+        fabkube_model::project::Project::in_dir(project.path()),
+        Generate::InMemory,
+    );
+    let network = deploy::network(&options.project, &mut Problems::new()).unwrap();
+    let prepared = deploy::prepare(network, options, &Silent, &mut Problems::new()).unwrap();
     let current = Current::from_bytes(block, Place::default(), &mut Problems::new()).unwrap();
     let files = prepared.deployment.payload.configs.get("trade");
     let Standing::Open(review) = current.review(&proposal(update), files) else {

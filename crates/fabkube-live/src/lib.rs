@@ -9,6 +9,6 @@ pub mod reconcile;
 pub mod cluster;
 pub mod live;
 pub mod ui;
-pub mod deployment;
+pub mod deploy;
 #[cfg(test)]
 mod simulation;

@@ -25,7 +25,8 @@ impl Args {
             .cluster
             .select(&network)
             .or_else(kubeconfig::current_context);
-        let are_pushed = built_servers(&network)
+        let are_pushed = network
+            .built_servers()
             .filter_map(|server| server.build.as_ref())
             .all(|build| build.is_pushed);
         anyhow::ensure!(
@@ -34,7 +35,7 @@ impl Args {
              help: name a local cluster with `--context`, or set `chaincode.registry` in values.yaml"
         );
 
-        let images = images(built_servers(&network), &context.unwrap_or_default())?;
+        let images = images(network.built_servers(), &context.unwrap_or_default())?;
         if images.is_empty() {
             report::line("nothing to build: no chaincode has a `path` without an `image`");
         }
@@ -43,12 +44,6 @@ impl Args {
         }
         Ok(())
     }
-}
-
-/// The servers whose images fabkube builds.
-pub fn built_servers(network: &Network) -> impl Iterator<Item = &ChaincodeServer> {
-    let servers = network.orgs.iter().flat_map(|org| &org.chaincodes);
-    servers.filter(|server| server.build.is_some())
 }
 
 /// Builds the images of these servers for the cluster of a context, and returns their names.

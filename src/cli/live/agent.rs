@@ -1,11 +1,12 @@
 //! `fabkube agent`: the command in the pods of the operator, of flows and of scheduled backups.
 
 use super::live_args::{Access, interrupted};
-use super::{apply, backup};
+use super::user::Terminal;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{Exit, duration};
 use fabkube_generate::desired::Key;
 use fabkube_live::cluster::{Backoff, Cluster, EventKind};
+use fabkube_live::deploy;
 use fabkube_live::live::{self, Agent, Loaded};
 use fabkube_live::reconcile::progress::Ending;
 use fabkube_live::reconcile::status::Commands;
@@ -75,20 +76,16 @@ impl Args {
                         .await
                     {
                         Some(Ending::Done) => Ok(()),
-                        Some(ending) => Err(apply::explain(
-                            ending,
-                            project,
-                            &Commands::default(),
-                            *timeout,
-                        )),
+                        Some(ending) => Err(deploy::Error::Ended(ending.into(), *timeout).into()),
                         // The Job starts another pod.
                         None => Err(Exit(143).into()),
                     }
                 }
                 Task::Backup { keep, store } => {
+                    let user = Terminal::new(project);
                     let backup =
-                        backup::scheduled(&loaded.live, &self.bundle, store, *keep, project);
-                    Box::pin(backup).await
+                        deploy::scheduled_backup(&loaded.live, &self.bundle, store, *keep, &user);
+                    Ok(Box::pin(backup).await?)
                 }
             }
         })

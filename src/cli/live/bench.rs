@@ -86,7 +86,7 @@ impl Args {
                 bench => bench?,
             };
             if load.kind == Kind::Transaction && !self.yes {
-                apply::confirm(&format!(
+                super::user::confirm(&format!(
                     "add transactions to `{}` (context {}) permanently",
                     caller.channel, caller.live.cluster.context
                 ))?;

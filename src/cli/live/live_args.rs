@@ -69,11 +69,6 @@ pub fn interruption(text: impl Into<Text>) -> anyhow::Error {
     Exit(130).into()
 }
 
-/// The git commit of a project, for the history.
-pub fn commit(project: &ProjectArgs) -> Option<String> {
-    Dir::named(&project.project(None).dir).ok()?.commit()
-}
-
 impl ClusterArgs {
     /// Selects the cluster of a network, also for the commands in messages.
     pub fn access(&self, network: &Network) -> Access {
@@ -140,13 +135,18 @@ impl Access {
         command: impl AsyncFnOnce(Result<Cluster, cluster::Error>) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         let context = self.context.as_deref();
-        let result = command(Cluster::new(context).await).await;
+        let result = Box::pin(command(Cluster::new(context).await)).await;
+        let commands = commands_for(project, context);
         result.map_err(|error| {
+            let error = match error.downcast() {
+                Ok(error) => super::ending::explain(error, project, &commands),
+                Err(other) => other,
+            };
             match (error.downcast_ref::<cluster::Error>(), error.downcast_ref()) {
                 (Some(error), _) => {
                     anyhow!("{}\n  help: {}", one_line(&error.to_string()), error.help())
                 }
-                (_, Some(failure)) => explained(failure, &commands_for(project, context)),
+                (_, Some(failure)) => explained(failure, &commands),
                 _ => error,
             }
         })

@@ -6,6 +6,7 @@ mod backup;
 mod bench;
 mod call;
 mod connect;
+mod ending;
 mod events;
 mod failure;
 mod fetch;
@@ -16,6 +17,7 @@ mod logs;
 mod status;
 mod transfer;
 mod ui;
+mod user;
 
 pub use agent::Args as Agent;
 pub use apply::Args as Apply;

@@ -1,6 +1,6 @@
 //! `fabkube ui`: connects the pages of `fabkube_live::ui` to the project and its cluster.
 
-use super::apply::{self, Target};
+use super::apply::{self, Scope};
 use super::live_args;
 use super::{history, ledger};
 use crate::cli::cluster_args::ClusterArgs;
@@ -12,6 +12,7 @@ use fabkube_generate::desired::Desired;
 use fabkube_generate::graph::Graph;
 use fabkube_generate::pipeline::WantedCaller;
 use fabkube_live::cluster::{self, Cluster};
+use fabkube_live::deploy::{self, Target};
 use fabkube_live::live::{Caller, Live, Peers};
 use fabkube_live::reconcile::history::Entry;
 use fabkube_live::reconcile::status::{Commands, Status};
@@ -142,15 +143,25 @@ impl Monitor for Session<'_> {
     }
 
     async fn plan(&self) -> Result<PlanText, String> {
-        let read = async || match apply::plan::target(self.args, self.live.cluster.clone()).await {
-            Ok(target) => Ok(Ok(target)),
-            Err(error) => match error.downcast::<cluster::Error>() {
-                Ok(error) => Err(with_help(error)),
-                Err(_) => Ok(Err(format!(
-                    "your files cannot be deployed: {} says why",
-                    self.commands.on_cluster("plan")
-                ))),
-            },
+        // An error of the cluster is not kept, so that the next page tries again.
+        let read = async || {
+            let undeployable = format!(
+                "your files cannot be deployed: {} says why",
+                self.commands.on_cluster("plan")
+            );
+            let project = self.args.project(None);
+            let Ok(prepared) = self
+                .args
+                .quietly(|problems| Scope::default().read(project, problems))
+            else {
+                return Ok(Err(undeployable));
+            };
+            let mut target = Target::new(prepared, self.live.cluster.clone());
+            match target.follow_cluster().await {
+                Ok(()) => Ok(Ok(target)),
+                Err(deploy::Error::Cluster(error)) => Err(with_help(error)),
+                Err(_) => Ok(Err(undeployable)),
+            }
         };
         let target = self.target.get_or_try_init(read).await?.as_ref()?;
         let (plan, _) = target.plan().await.map_err(|error| error.to_string())?;

@@ -91,9 +91,14 @@ pub fn renew(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::Renewed>, Stop> {
-    changing(project, problems, progress, |request, problems| {
-        crypto::renew(request, choice, problems, progress)
-    })
+    let network = network(project, Stage::Keys, problems)?;
+    changing(
+        project,
+        &network,
+        problems,
+        progress,
+        |request, problems| crypto::renew(request, choice, problems, progress),
+    )
 }
 
 /// Replaces keys, revokes the old ones, and updates the lock file.
@@ -104,9 +109,14 @@ pub fn replace_keys(
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::Revoked>, Stop> {
     let save = |lock: &Lock| lock.save(&project.lock_file());
-    changing(project, problems, progress, |request, problems| {
-        choice.replace(request, problems, save)
-    })
+    let network = network(project, Stage::Keys, problems)?;
+    changing(
+        project,
+        &network,
+        problems,
+        progress,
+        |request, problems| choice.replace(request, problems, save),
+    )
 }
 
 /// Replaces CAs and all keys that they have certified, and updates the lock file.
@@ -117,9 +127,14 @@ pub fn replace_authorities(
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::NewAuthority>, Stop> {
     let save = |lock: &Lock| lock.save(&project.lock_file());
-    changing(project, problems, progress, |request, problems| {
-        choice.replace(request, problems, save)
-    })
+    let network = network(project, Stage::Keys, problems)?;
+    changing(
+        project,
+        &network,
+        problems,
+        progress,
+        |request, problems| choice.replace(request, problems, save),
+    )
 }
 
 /// Seals all private keys. A project without a key for backups gets one first, so that later
@@ -130,7 +145,8 @@ pub fn seal(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<crypto::Sealed, Stop> {
-    changing(project, problems, progress, |request, _| {
+    let network = network(project, Stage::Keys, problems)?;
+    changing(project, &network, problems, progress, |request, _| {
         let crypto::Request { network, store, .. } = *request;
         if crypto::backup_key(network, store)?.is_none() {
             crypto::generate_backup_key(network, store)?;
@@ -146,9 +162,14 @@ pub fn unseal(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<crypto::Unsealed, Stop> {
-    exclusively(project, problems, progress, |request, problems| {
-        crypto::unseal(request.network, request.store, identities, problems)
-    })
+    let network = network(project, Stage::Keys, problems)?;
+    exclusively(
+        project,
+        &network,
+        problems,
+        progress,
+        |request, problems| crypto::unseal(request.network, request.store, identities, problems),
+    )
 }
 
 /// See [`crypto::backup_key`].
@@ -158,8 +179,12 @@ pub fn backup_key(project: &Project, network: &Network) -> Result<Option<BackupK
 }
 
 /// Gives a project a key for backups, unless another run has just done so.
-pub fn generate_backup_key(project: &Project, problems: &mut Problems) -> Result<BackupKey, Stop> {
-    changing(project, problems, &Silent, |request, _| {
+pub fn generate_backup_key(
+    project: &Project,
+    network: &Network,
+    problems: &mut Problems,
+) -> Result<BackupKey, Stop> {
+    changing(project, network, problems, &Silent, |request, _| {
         let known = crypto::backup_key(request.network, request.store)?;
         known.map_or_else(
             || crypto::generate_backup_key(request.network, request.store),
@@ -174,7 +199,8 @@ pub fn trust_backup_key(
     key: &crypto::Recipient,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    exclusively(project, problems, &Silent, |request, _| {
+    let network = network(project, Stage::Keys, problems)?;
+    exclusively(project, &network, problems, &Silent, |request, _| {
         crypto::trust_backup_key(request.network, request.store, key)
     })
 }
@@ -186,19 +212,25 @@ pub fn revoke(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::Revoked>, Stop> {
-    changing(project, problems, progress, |request, problems| {
-        crypto::revoke(request, names, problems)
-    })
+    let network = network(project, Stage::Keys, problems)?;
+    changing(
+        project,
+        &network,
+        problems,
+        progress,
+        |request, problems| crypto::revoke(request, names, problems),
+    )
 }
 
 /// Runs a change that can add private keys.
 fn changing<T>(
     project: &Project,
+    network: &Network,
     problems: &mut Problems,
     progress: &dyn Progress,
     change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
-    exclusively(project, problems, progress, |request, problems| {
+    exclusively(project, network, problems, progress, |request, problems| {
         let crypto::Request { network, store, .. } = *request;
         let changed = crypto::keeping_proofs(network, store, || change(request, problems))?;
         crypto::warn_of_unsealed(store, problems)?;
@@ -209,17 +241,17 @@ fn changing<T>(
 /// Prevents other runs from writing keys at the same time.
 fn exclusively<T>(
     project: &Project,
+    network: &Network,
     problems: &mut Problems,
     progress: &dyn Progress,
     change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
-    let network = network(project, Stage::Keys, problems)?;
     let store = Store::open(&project.crypto_store(), Generate::Missing)?;
     let _claim = store.claim(problems, progress)?;
     store.clean()?;
     let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
     fs::named::check_writable(&project.lock_file())?;
-    let changed = change(&crypto::Request::new(&network, &store, &lock), problems);
+    let changed = change(&crypto::Request::new(network, &store, &lock), problems);
     crypto::warn_of_unignored(store.dir(), problems);
     changed
 }

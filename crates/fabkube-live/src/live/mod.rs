@@ -37,6 +37,7 @@ use crate::reconcile::record::Record;
 use fabkube_generate::channel::Wanted;
 use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
 use fabkube_generate::desired::{Desired, Key, Node, Org, Payload, Security};
+use fabkube_model::diag::first;
 use fabkube_model::network::{Listener, Role, addresses};
 use fabric_client::{Blocks, Endpoint, Error, Orderer, Peer, Position, Result, Tls};
 use fabric_proto::configtx::Config;
@@ -141,6 +142,15 @@ impl Live {
             route: Route::PortForwards,
             sessions: RefCell::default(),
         }
+    }
+
+    /// Names the network, the context and the namespaces.
+    pub fn heading(&self) -> String {
+        let namespaces = first(3, self.desired.managed_namespaces().iter());
+        format!(
+            "network `{}` (context {}, namespace {namespaces})",
+            self.desired.name, self.cluster.context
+        )
     }
 
     /// The namespaces whose Leases this run needs. All agents share that of the first namespace.

@@ -11,7 +11,7 @@ mod refusal;
 pub use alike::alike_msp_ids;
 pub use codes::Code;
 pub use near::{distance, near};
-pub use numbers::{count, first, minute, more, names_or};
+pub use numbers::{count, first, minute, more, names_or, timestamp};
 pub use place::Place;
 
 use std::fmt;

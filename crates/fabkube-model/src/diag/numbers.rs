@@ -46,6 +46,16 @@ pub fn minute(time: time::OffsetDateTime) -> String {
     )
 }
 
+/// The current time in UTC, for names: `20261225-213000`.
+pub fn timestamp() -> String {
+    let now = time::OffsetDateTime::now_utc();
+    let (hour, minute, second) = now.to_hms();
+    format!(
+        "{}-{hour:02}{minute:02}{second:02}",
+        now.date().to_string().replace('-', "")
+    )
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -188,6 +188,14 @@ impl Network {
             .collect()
     }
 
+    /// The chaincode servers whose images fabkube builds.
+    pub fn built_servers(&self) -> impl Iterator<Item = &ChaincodeServer> {
+        self.orgs
+            .iter()
+            .flat_map(|org| &org.chaincodes)
+            .filter(|server| server.build.is_some())
+    }
+
     /// The MSP IDs of its orgs and of all members of its channels, with repetitions.
     pub fn msp_ids(&self) -> impl Iterator<Item = &str> {
         let own = self.orgs.iter().map(|org| org.msp_id.as_str());

@@ -1,10 +1,13 @@
 //! `fabkube destroy`: removes the network from the cluster.
 
-use super::{ask, confirm, progress, refuse, text};
+use super::progress;
 use crate::cli::cluster_args::ClusterArgs;
+use crate::cli::live::ending::refuse;
 use crate::cli::live::ledger;
 use crate::cli::live::live_args;
+use crate::cli::live::user::confirm;
 use crate::cli::project_args::ProjectArgs;
+use crate::cli::terminal::ask;
 use crate::cli::{duration, report};
 use fabkube_generate::desired::Desired;
 use fabkube_live::live::{Live, Teardown, Volumes};
@@ -36,14 +39,15 @@ impl Args {
         let (network, wallets) = live_args::load(args)?;
         let desired = Desired::new(&network, &wallets);
         self.cluster.access(&network).run(args, async |cluster| {
-            report::line(text::heading(&desired, &cluster.context));
-            self.destroy(&Live::new(desired, wallets, cluster), args)
-                .await
+            let live = Live::new(desired, wallets, cluster);
+            report::line(live.heading());
+            self.destroy(&live, args).await
         })
     }
 
     async fn destroy(&self, live: &Live, args: &ProjectArgs) -> anyhow::Result<()> {
-        let (name, commands) = (&live.desired.name, live_args::commands(args, &live.cluster));
+        let name = &live.desired.name;
+        let commands = live_args::commands(args, &live.cluster);
         let teardown = live
             .teardown()
             .await?
@@ -127,11 +131,10 @@ impl Args {
                 first(usize::MAX, teardown.hidden_kinds.iter())
             ));
         }
-        for claim in teardown
-            .unproven_claims
-            .iter()
-            .filter(|_| self.delete_volumes)
-        {
+        if !self.delete_volumes {
+            return;
+        }
+        for claim in &teardown.unproven_claims {
             report::error(format!(
                 "warning: the volume `{}` stays, because nothing proves that it belongs to this \
                  network\n  help: if it is that of a former node, delete it with {}",

@@ -1,13 +1,15 @@
 //! `fabkube plan`: what `apply` would change, and why.
 
-use super::stages::Staged;
-use super::{Scope, Target, proposals, refuse, text};
+use super::{Scope, proposals, text};
+use crate::cli::live::ending::refuse;
 use crate::cli::live::live_args;
+use crate::cli::live::user::Terminal;
 use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::template_args::TemplateArgs;
 use clap::ValueEnum;
 use fabkube_live::cluster::Cluster;
+use fabkube_live::deploy::{self, Target};
 use fabkube_live::live::Proposals;
 use fabkube_live::reconcile::Plan;
 use fabkube_live::reconcile::action::{Effect, Step};
@@ -36,25 +38,15 @@ enum Format {
 
 impl Args {
     pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
-        let files = self.scope.read(&args.project(None), args)?;
+        let prepared = args.reported(|problems| self.scope.read(args.project(None), problems))?;
         let given = proposals::read(&self.scope.proposal, args)?;
-        live_args::block_on(files.access.for_changes(args, async |cluster| {
-            let mut target = Target::new(files.prepared, cluster);
-            let mut files = Staged::new(&self.scope, &files.templates, args);
-            files.follow_cluster(&mut target).await?;
-            for proposal in &given {
-                let observed = target.survey_own(args).await?;
-                let proposals = Proposals::new(&target.live, &target.deployment, &observed);
-                proposals::review(&proposals, proposal, args).await?;
-            }
-            let (mut plan, _) = target.plan().await?;
-            while plan.is_empty() && files.advance(&mut target)? {
-                (plan, _) = target.plan().await?;
-            }
-            files.announce(&target);
+        let access = self.scope.cluster.access(&prepared.generated.network);
+        live_args::block_on(access.for_changes(args, async |cluster| {
+            let mut target = Target::new(prepared, cluster);
+            let plan = deploy::plan(&mut target, &given, &Terminal::new(args)).await?;
             let printed = print(match self.output {
-                Format::Text => text::text(&plan, &target.heading()),
-                Format::Markdown => text::markdown(&plan, &target.heading()).into(),
+                Format::Text => text::text(&plan, &target.live.heading()),
+                Format::Markdown => text::markdown(&plan, &target.live.heading()).into(),
                 Format::Json => format!("{:#}\n", as_json(&plan, &target)).into(),
             });
 
@@ -75,32 +67,24 @@ impl Args {
     }
 }
 
-/// Reads the files once, for a page that shows their plan again and again.
-pub async fn target(args: &ProjectArgs, cluster: Cluster) -> anyhow::Result<Target> {
-    let scope = Scope {
-        frozen: false,
-        ..Scope::of_existing(None, TemplateArgs::default())
-    };
-    let files = args.quietly(|problems| scope.files(&args.project(None), problems))?;
-    let mut target = Target::new(files.prepared, cluster);
-    let mut stages = Staged::new(&scope, &files.templates, args);
-    stages.follow_cluster(&mut target).await?;
-    Ok(target)
-}
-
 fn as_json(plan: &Plan, target: &Target) -> serde_json::Value {
     let desired = &target.live.desired;
-    let problem = |problem: &Problem| json!({"code": problem.code.to_string(), "message": problem.message, "help": problem.help});
-    let step = |step: &Step| {
+    let mut steps = Vec::new();
+    for step in text::visible(plan) {
         let mut fields = json!(step);
         fields["destructive"] = text::harms(step).into();
-        fields
-    };
+        steps.push(fields);
+    }
+    let mut problems = Vec::new();
+    for problem in plan.refusals.iter().chain(&plan.obstacles) {
+        let code = problem.code.to_string();
+        problems.push(json!({"code": code, "message": problem.message, "help": problem.help}));
+    }
     json!({
         "network": desired.name,
         "context": target.live.cluster.context,
         "namespaces": desired.managed_namespaces(),
-        "steps": text::visible(plan).into_iter().map(step).collect::<Vec<_>>(),
-        "problems": plan.refusals.iter().chain(&plan.obstacles).map(problem).collect::<Vec<_>>(),
+        "steps": steps,
+        "problems": problems,
     })
 }

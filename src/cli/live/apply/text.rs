@@ -2,7 +2,7 @@
 
 use crate::cli::report;
 use crate::cli::terminal::{self, Text, one_line};
-use anstyle::AnsiColor;
+use anstyle::{AnsiColor, Style};
 use fabkube_generate::desired::Desired;
 use fabkube_live::reconcile::Plan;
 use fabkube_live::reconcile::action::{Action, Effect, Step};
@@ -13,19 +13,16 @@ use std::fmt::Write;
 /// How many subjects of an added group are named. Changes and removals name all.
 const MOST_ADDED: usize = 6;
 
-/// Names the network, the context and the namespaces.
-pub fn heading(desired: &Desired, context: &str) -> String {
-    let namespaces = first(3, desired.managed_namespaces().iter());
-    format!(
-        "network `{}` (context {context}, namespace {namespaces})",
-        desired.name
-    )
-}
-
 /// The steps that users see, with those of Fabric first. A refused plan has none.
 pub fn visible(plan: &Plan) -> Vec<&Step> {
-    let steps = plan.steps.iter().filter(|_| plan.refusals.is_empty());
-    let mut steps: Vec<_> = steps.filter(|step| step.effect != Effect::None).collect();
+    if !plan.refusals.is_empty() {
+        return Vec::new();
+    }
+    let mut steps: Vec<_> = plan
+        .steps
+        .iter()
+        .filter(|step| step.effect != Effect::None)
+        .collect();
     steps.sort_by_key(|step| {
         (
             !step.is_change(),
@@ -107,7 +104,7 @@ pub fn steps(steps: &[&Step]) -> Text {
             let style = if is_hazard {
                 AnsiColor::Red.on_default().bold()
             } else {
-                Default::default()
+                Style::new()
             };
             text.push("    ").paint(style, &one_line(&note)).push("\n");
         }
@@ -116,17 +113,16 @@ pub fn steps(steps: &[&Step]) -> Text {
 }
 
 fn notes(step: &Step) -> Vec<String> {
-    let list = |intro: &str, names: &[String]| {
-        (!names.is_empty() && names != [step.subject.as_str()])
-            .then(|| format!("{intro} {}", first(10, names.iter())))
-    };
-    let mut notes: Vec<_> = Some(step.reason.clone())
-        .filter(|reason| !reason.is_empty())
-        .into_iter()
-        .collect();
+    let mut notes = Vec::new();
+    if !step.reason.is_empty() {
+        notes.push(step.reason.clone());
+    }
     notes.extend(step.details.iter().cloned());
-    notes.extend(list("signed by", &step.signers));
-    notes.extend(list("needs", &step.others));
+    for (intro, names) in [("signed by", &step.signers), ("needs", &step.others)] {
+        if !names.is_empty() && *names != [step.subject.as_str()] {
+            notes.push(format!("{intro} {}", first(10, names.iter())));
+        }
+    }
     notes.extend(step.interrupts.then(|| "interrupts clients".to_owned()));
     notes.extend(harms(step).map(|harms| format!("destructive: {harms}")));
     notes

@@ -16,7 +16,8 @@ const POLL_PERIOD: Duration = Duration::from_millis(250);
 /// chaincode that crashes.
 pub fn run(apply: &Args, project: &Project, args: &ProjectArgs) -> anyhow::Result<()> {
     block_on(async {
-        let (mut watch, interrupted) = (Watch::default(), interrupted().shared());
+        let mut watch = Watch::default();
+        let interrupted = interrupted().shared();
         loop {
             watch.restart(project);
             // The changed file, or `None` after Ctrl-C.
@@ -28,11 +29,7 @@ pub fn run(apply: &Args, project: &Project, args: &ProjectArgs) -> anyhow::Resul
                 }
             };
             let stop = stop.shared();
-            let ended = match apply.scope.read(project, args) {
-                Ok(files) => apply.apply(files, args, stop.clone()).await,
-                Err(error) => Err(error),
-            };
-            if let Err(error) = ended {
+            if let Err(error) = apply.apply(project, args, stop.clone()).await {
                 exit_code(error);
             }
 

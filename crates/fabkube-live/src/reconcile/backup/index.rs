@@ -10,6 +10,7 @@ use fabkube_model::diag::{Code, Problem};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
+use time::OffsetDateTime;
 
 /// A change that another fabkube would misread needs a new number.
 const FORMAT: u32 = 2;
@@ -151,6 +152,12 @@ impl Volume {
 }
 
 impl Index {
+    /// When it was saved, for messages.
+    pub fn time(&self) -> String {
+        let time = OffsetDateTime::from_unix_timestamp(self.created);
+        fabkube_model::diag::minute(time.unwrap_or(OffsetDateTime::UNIX_EPOCH))
+    }
+
     /// A backup without volumes and records.
     pub fn new(name: &str, desired: &Desired, created: i64) -> Self {
         let orgs = desired.managed_orgs();

@@ -3,27 +3,17 @@
 //!
 //! The cluster says how far it has come. The lock file can be behind it, such as in CI, or ahead.
 
-use super::{Scope, Target};
-use crate::cli::progress::Bar;
-use crate::cli::project_args::ProjectArgs;
-use crate::cli::report;
+use super::prepare::{Prepared, prepare};
+use super::target::Target;
+use super::{Error, User, quietly};
+use crate::cluster;
 use fabkube_generate::crypto;
 use fabkube_generate::desired::Org;
 use fabkube_generate::render::Templates;
-use fabkube_live::cluster;
-use fabkube_live::deployment::Prepared;
-use fabkube_model::diag::first;
+use fabkube_model::diag::{Silent, first};
 use fabkube_model::lock::{self, Replacements, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::Generate;
-
-/// The project's files, in the stages that the network is in.
-pub(super) struct Staged<'a> {
-    scope: &'a Scope,
-    templates: &'a Templates,
-    pub args: &'a ProjectArgs,
-    pub project: Project,
-}
 
 /// The orgs that this run may change, each with its key in [`Replacements`].
 fn managed(target: &Target) -> impl Iterator<Item = (String, &Org)> {
@@ -39,39 +29,23 @@ fn earliest(target: &Target) -> Option<Stage> {
     all.map(|replacing| replacing.stage).min()
 }
 
-impl<'a> Staged<'a> {
-    pub fn new(scope: &'a Scope, templates: &'a Templates, args: &'a ProjectArgs) -> Self {
-        Self {
-            scope,
-            templates,
-            args,
-            project: args.running_project(),
-        }
-    }
-
-    /// Reads the stores again for the same network. Its warnings have been reported.
-    pub fn prepare(&self, target: &Target, generate: Generate) -> anyhow::Result<Prepared> {
-        self.args.quietly(|problems| {
-            let (project, bar) = (&self.project, Bar::new());
-            let options = self.scope.options(project, generate, self.templates, &bar);
-            fabkube_live::deployment::deployment_of(Some(target.network.clone()), options, problems)
-        })
-    }
-
-    fn change(&mut self, target: &mut Target, replacing: Replacements) -> anyhow::Result<()> {
-        if replacing != target.replacing {
-            self.project.replacing = Some(replacing);
-            let prepared = self.prepare(target, Generate::InMemory)?;
-            *target = Target::new(prepared, target.live.cluster.clone());
+impl Target {
+    fn enter(&mut self, replacing: Replacements) -> Result<(), Error> {
+        if replacing != self.replacing {
+            let mut options = self.options.clone();
+            options.project.replacing = Some(replacing);
+            let prepared =
+                quietly(|problems| prepare(self.network.clone(), options, &Silent, problems))?;
+            *self = Self::new(prepared, self.live.cluster.clone());
         }
         Ok(())
     }
 
     /// Takes the stage of each org from its Secret, if that can be read.
-    pub async fn follow_cluster(&mut self, target: &mut Target) -> anyhow::Result<()> {
-        let mut replacing = target.replacing.clone();
-        for (key, org) in managed(target).filter(|(_, org)| !org.former.is_empty()) {
-            let secret = match target.live.cluster.secret(&org.secret).await {
+    pub async fn follow_cluster(&mut self) -> Result<(), Error> {
+        let mut replacing = self.replacing.clone();
+        for (key, org) in managed(self).filter(|(_, org)| !org.former.is_empty()) {
+            let secret = match self.live.cluster.secret(&org.secret).await {
                 Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => continue,
                 secret => secret?,
             };
@@ -81,35 +55,35 @@ impl<'a> Staged<'a> {
                 None => replacing.remove(&key),
             };
         }
-        self.change(target, replacing)
+        self.enter(replacing)
     }
 
     /// Moves the orgs in the earliest stage to the next one. Returns false if none is left.
-    pub fn advance(&mut self, target: &mut Target) -> anyhow::Result<bool> {
-        let Some(stage) = earliest(target) else {
+    pub(super) fn next_stage(&mut self) -> Result<bool, Error> {
+        let Some(stage) = earliest(self) else {
             return Ok(false);
         };
-        let mut replacing = target.replacing.clone();
-        for (key, _) in managed(target) {
+        let mut replacing = self.replacing.clone();
+        for (key, _) in managed(self) {
             if stage == Stage::Switch {
                 replacing.remove(&key);
             } else if let Some(replacing) = replacing.get_mut(&key) {
                 replacing.stage = Stage::Switch;
             }
         }
-        self.change(target, replacing).map(|()| true)
+        self.enter(replacing).map(|()| true)
     }
 
     /// Says what the next plan is for, and what follows it.
-    pub fn announce(&self, target: &Target) {
-        let what = match earliest(target) {
+    pub(super) fn announce_stage(&self, user: &impl User) {
+        let what = match earliest(self) {
             None => return,
             Some(Stage::Switch) => "2 of 3: nodes and administrators get their new keys",
             Some(_) => "1 of 3: nodes and channels get the new CA beside the old one",
         };
-        let orgs = managed(target).filter(|(_, org)| org.is_replacing_ca());
+        let orgs = managed(self).filter(|(_, org)| org.is_replacing_ca());
         let users: Vec<_> = orgs.flat_map(|(_, org)| &org.users).collect();
-        report::line(format!(
+        user.note(&format!(
             "note: replacing a CA, stage {what}. Stage 3 drops the old CA, and needs consent. From \
              stage 2 on, give applications the new certificates and keys of {}",
             first(20, users.iter())

@@ -11,10 +11,13 @@ use fabkube_generate::pipeline::{
 use fabkube_generate::render::{Secrets, Templates};
 use fabkube_model::diag::{Code, Problem, Problems, Progress, Stop};
 use fabkube_model::fs::Mode;
+use fabkube_model::lock::Lock;
 use fabkube_model::network::{Beginning, Network, Org, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Policy, Store};
+use std::collections::BTreeSet;
 use std::path::Path;
+use std::rc::Rc;
 
 /// Who applies the manifests.
 #[derive(Clone, Copy, Debug)]
@@ -33,21 +36,36 @@ impl AppliedBy {
     }
 }
 
-/// The options of [`deployment`].
-#[derive(Clone, Copy)]
-pub struct DeploymentOptions<'a> {
-    pub project: &'a Project,
+/// How the files of a project are deployed.
+#[derive(Clone)]
+pub struct Options {
+    pub project: Project,
+    /// With [`Generate::InMemory`], `apply` writes missing keys and blocks after it has consent.
     pub generate: Generate,
-    pub templates: &'a Templates,
+    pub templates: Rc<Templates>,
     pub applied_by: AppliedBy,
     pub founding: Founding,
     /// The only org that may change, by any of its names.
-    pub org: Option<&'a str>,
-    pub progress: &'a dyn Progress,
+    pub org: Option<String>,
+}
+
+impl Options {
+    /// For all orgs, with the built-in templates.
+    pub fn new(project: Project, generate: Generate) -> Self {
+        Self {
+            project,
+            generate,
+            templates: Templates::built_in().into(),
+            applied_by: AppliedBy::Fabkube,
+            founding: Founding::Own,
+            org: None,
+        }
+    }
 }
 
 /// A network, ready to be compared with the cluster.
 pub struct Prepared {
+    pub options: Options,
     pub generated: Generated,
     /// The keys on disk, in the order of the network's orgs.
     pub wallets: Vec<Wallet>,
@@ -65,35 +83,34 @@ pub fn network(project: &Project, problems: &mut Problems) -> Result<Network, St
 }
 
 /// Generates keys and blocks as `render` does, and adds what the actions of a plan send.
-pub fn deployment(
+pub fn prepare(
     network: Network,
-    options: DeploymentOptions<'_>,
+    options: Options,
+    progress: &dyn Progress,
     problems: &mut Problems,
 ) -> Result<Prepared, Stop> {
-    let project = options.project;
-    let keys = options.applied_by.secrets().keys();
     let run = RunOptions {
         policy: Policy {
             generate: options.generate,
-            keys,
+            keys: options.applied_by.secrets().keys(),
         },
         founding: options.founding,
-        progress: options.progress,
-        ..RunOptions::new(project, options.generate)
+        progress,
+        ..RunOptions::new(&options.project, options.generate)
     };
     // With `--deny-warnings`, warnings stop the run only after all stages have reported theirs.
     let mut found = Problems::new();
-    let generated = generate(run, network, &mut found);
-    let prepared = generated.and_then(|generated| prepare(generated, options, &mut found));
+    let prepared = generate(run, network, &mut found)
+        .and_then(|generated| assemble(generated, options, &mut found));
     found.deny(Code::FK0438);
     problems.append(found);
     problems.stop_on_errors()?;
     prepared
 }
 
-fn prepare(
+fn assemble(
     generated: Generated,
-    options: DeploymentOptions<'_>,
+    options: Options,
     problems: &mut Problems,
 ) -> Result<Prepared, Stop> {
     let network = &generated.network;
@@ -101,45 +118,16 @@ fn prepare(
     let keys = crypto::Request::new(network, &store, &generated.previous);
     let wallets = crypto::wallets(&keys, problems)?;
     crypto::warn_of_unsealed(&store, problems)?;
-    let only = options
-        .org
-        .map(|name| network.select_org(name, problems))
-        .transpose()?;
-    if only.is_some()
-        && network.agents.operator.is_some()
-        && matches!(options.applied_by, AppliedBy::Fabkube)
-    {
-        let message =
-            "`--org` cannot limit a change, because the operator applies all of your files";
-        problems.push(Problem::new(Code::FK0929, message).help("leave out `--org`"));
-        return Err(Stop::Reported);
-    }
+    let only = only_org(network, &options, problems)?;
 
     let Bundle {
         mut desired,
         payload,
     } = bundle(&generated, &wallets, problems)?;
     payload.add_blocks(&mut desired, problems)?;
-    // A new org gets its keys before anything is signed.
-    let signs = |(org, wallet): &(&Org, &Wallet)| {
-        let has_admin = org
-            .admin()
-            .is_some_and(|admin| wallet.users.contains_key(&admin.common_name));
-        only.is_none_or(|only| only.id == org.id) && (has_admin || wallet.authorities.is_empty())
-    };
-    let signers = network.orgs.iter().zip(&wallets).filter(signs);
-    let mut removed = crypto::removed_administrators(&keys);
-    removed.retain(|_| only.is_none());
-    let signers = signers
-        .map(|(org, _)| org.msp_id.clone())
-        .chain(removed.iter().map(|admin| admin.msp_id().to_owned()));
 
-    let all = objects(
-        &generated,
-        options.templates,
-        options.applied_by.secrets(),
-        problems,
-    )?;
+    let secrets = options.applied_by.secrets();
+    let all = objects(&generated, &options.templates, secrets, problems)?;
     let manifests = Manifests::new(&all, |namespace, org| {
         only.is_none_or(|only| org.map_or(only.namespace == namespace, |name| name == only.name))
     });
@@ -150,28 +138,31 @@ fn prepare(
             desired::Mode::WithoutManifests
         }
     };
+
+    let mut signers = signers(network, &wallets, only);
+    let mut administrators = crypto::administrators(&keys, problems)?;
+    administrators.extend(crypto::former_administrators(network, store.dir())?);
+    if only.is_none() {
+        let removed = crypto::removed_administrators(&keys);
+        signers.extend(removed.iter().map(|admin| admin.msp_id().to_owned()));
+        administrators.extend(removed);
+    }
+
     let scope = Scope {
         mode,
         orgs: only.map(|org| [desired.orgs[org.id.index()].name.clone()].into()),
-        signers: signers.collect(),
+        signers,
         checksum: Manifests::bundle_checksum(&all),
         ..Scope::default()
     };
-
-    let mut administrators = crypto::administrators(&keys, problems)?;
-    administrators.extend(crypto::former_administrators(network, store.dir())?);
-    administrators.extend(removed);
-    let locked = generated.previous.orgs.values();
-    let locked = locked.flat_map(|org| [&org.ca, &org.tlsca]);
-    let current = desired.orgs.iter();
-    let current = current.flat_map(|org| org.authorities.iter().chain(org.former.keys()));
     let deployment = Deployment {
-        authorities: locked.chain(current).cloned().collect(),
+        authorities: authorities(&generated.previous, &desired),
         administrators,
         manifests,
         payload,
     };
     Ok(Prepared {
+        options,
         generated,
         wallets,
         desired: desired.within(scope),
@@ -179,9 +170,54 @@ fn prepare(
     })
 }
 
+/// The org that `--org` selects.
+fn only_org<'a>(
+    network: &'a Network,
+    options: &Options,
+    problems: &mut Problems,
+) -> Result<Option<&'a Org>, Stop> {
+    let Some(name) = &options.org else {
+        return Ok(None);
+    };
+    let org = network.select_org(name, problems)?;
+    if network.agents.operator.is_some() && matches!(options.applied_by, AppliedBy::Fabkube) {
+        let message =
+            "`--org` cannot limit a change, because the operator applies all of your files";
+        problems.push(Problem::new(Code::FK0929, message).help("leave out `--org`"));
+        return Err(Stop::Reported);
+    }
+    Ok(Some(org))
+}
+
+/// The MSP IDs of the network's orgs for which this run signs.
+fn signers(network: &Network, wallets: &[Wallet], only: Option<&Org>) -> BTreeSet<String> {
+    let mut signers = BTreeSet::new();
+    for (org, wallet) in network.orgs.iter().zip(wallets) {
+        let has_admin = org
+            .admin()
+            .is_some_and(|admin| wallet.users.contains_key(&admin.common_name));
+        // A new org gets its keys before anything is signed.
+        let is_new = wallet.authorities.is_empty();
+        if only.is_none_or(|only| only.id == org.id) && (has_admin || is_new) {
+            signers.insert(org.msp_id.clone());
+        }
+    }
+    signers
+}
+
+/// See [`Deployment::authorities`].
+fn authorities(lock: &Lock, desired: &Desired) -> BTreeSet<String> {
+    let locked = lock.orgs.values().flat_map(|org| [&org.ca, &org.tlsca]);
+    let current = desired
+        .orgs
+        .iter()
+        .flat_map(|org| org.authorities.iter().chain(org.former.keys()));
+    locked.chain(current).cloned().collect()
+}
+
 /// The channels that orderers have created through the system channel, and whose genesis block the
 /// project lacks. It needs these blocks when the system channel is removed.
-pub fn unsaved_blocks(project: &Project, network: &Network) -> Result<Vec<String>, Stop> {
+pub(super) fn unsaved_blocks(project: &Project, network: &Network) -> Result<Vec<String>, Stop> {
     let store = Store::open(&project.artifacts_store(), Generate::Never)?;
     let mut names = Vec::new();
     for channel in network
@@ -197,14 +233,14 @@ pub fn unsaved_blocks(project: &Project, network: &Network) -> Result<Vec<String
 }
 
 /// Saves one of these blocks.
-pub fn save_block(project: &Project, channel: &str, block: &[u8]) -> Result<(), Stop> {
+pub(super) fn save_block(project: &Project, channel: &str, block: &[u8]) -> Result<(), Stop> {
     let store = Store::open(&project.artifacts_store(), Generate::Missing)?;
     store.add(Path::new(&format!("{channel}.block")), block, Mode::Public)?;
     Ok(store.keep()?)
 }
 
 /// See [`crypto::former_keys`].
-pub fn former_keys(project: &Project, network: &Network) -> Result<Vec<FormerKeys>, Stop> {
+pub(super) fn former_keys(project: &Project, network: &Network) -> Result<Vec<FormerKeys>, Stop> {
     let store = Store::open(&project.crypto_store(), Generate::Never)?;
     crypto::former_keys(network, &store)
 }

@@ -1,16 +1,14 @@
 //! The files as they were read, and access to their network.
 
-use super::text;
-use crate::cli::chaincode::build;
-use crate::cli::report;
+use super::prepare::{Options, Prepared};
+use super::{Error, User};
+use crate::cluster::{Cluster, IN_CLUSTER};
+use crate::live::{Deployment, Live};
+use crate::reconcile::action::{Action, Effect, Step};
+use crate::reconcile::{self, Observed, Plan};
 use fabkube_generate::chaincode::image;
 use fabkube_generate::crypto::EntryRole;
 use fabkube_generate::desired::Key;
-use fabkube_live::cluster::{Cluster, IN_CLUSTER};
-use fabkube_live::deployment::Prepared;
-use fabkube_live::live::{Deployment, Live};
-use fabkube_live::reconcile::action::{Action, Effect, Step};
-use fabkube_live::reconcile::{self, Observed, Plan};
 use fabkube_model::diag::{Code, Problem, minute};
 use fabkube_model::lock::Replacements;
 use fabkube_model::network::{ChaincodeServer, Network};
@@ -18,19 +16,23 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::rc::Rc;
 
+/// A network in a cluster. Its files are not read again, so what was shown is what runs.
 pub struct Target {
-    pub network: Network,
+    pub(super) options: Options,
+    pub(super) network: Network,
     pub live: Rc<Live>,
-    pub deployment: Deployment,
+    pub(super) deployment: Deployment,
     /// A step for each key and block that exists only in memory.
-    pub rehearsed: Vec<Step>,
+    pub(super) rehearsed: Vec<Step>,
     /// The stages that its keys are in.
-    pub replacing: Replacements,
+    pub(super) replacing: Replacements,
 }
 
 impl Target {
+    /// Does not connect yet.
     pub fn new(prepared: Prepared, cluster: Cluster) -> Self {
         let Prepared {
+            options,
             generated,
             wallets,
             desired,
@@ -47,6 +49,7 @@ impl Target {
             .iter()
             .map(|file| preparation("generate genesis block", file));
         Self {
+            options,
             rehearsed: keys.chain(blocks).collect(),
             network: generated.network,
             replacing: generated.previous.replacing,
@@ -57,13 +60,13 @@ impl Target {
 
     /// The plan, with what happens on this machine first. Also returns the servers whose
     /// images have to be built.
-    pub async fn plan(&self) -> anyhow::Result<(Plan, BTreeSet<Key>)> {
+    pub async fn plan(&self) -> Result<(Plan, Vec<ChaincodeServer>), Error> {
         self.live.check_no_restore().await?;
         let observed = self.live.survey(&self.deployment).await?;
         let mut plan = reconcile::plan(&self.live.desired, &observed);
         plan.refusals.extend(self.early_certificate());
 
-        let servers: Vec<_> = self.unbuilt(&observed).collect();
+        let servers: Vec<_> = self.unbuilt(&observed).cloned().collect();
         let images: BTreeSet<_> = servers
             .iter()
             .map(|server| &server.image.reference)
@@ -74,13 +77,7 @@ impl Target {
                 .into_iter()
                 .map(|image| Step::new(Action::Prepare, Effect::Add, "build image", image)),
         );
-        Ok((
-            plan,
-            servers
-                .into_iter()
-                .map(|server| Key::from(&server.workload))
-                .collect(),
-        ))
+        Ok((plan, servers))
     }
 
     /// The certificate that begins last, if that is in the cluster's future.
@@ -113,7 +110,7 @@ impl Target {
             .managed_workloads()
             .map(|workload| &workload.key)
             .collect();
-        build::built_servers(&self.network).filter(move |server| {
+        self.network.built_servers().filter(move |server| {
             let key = Key::from(&server.workload);
             let runs = observed.workloads.get(&key).is_some_and(|found| {
                 found.image == server.image.reference && found.is_ready() && !found.is_changing
@@ -122,21 +119,17 @@ impl Target {
         })
     }
 
-    /// Builds the images of these servers. That happens on another thread, so that Ctrl-C is
-    /// noticed.
-    pub async fn build(&self, servers: &BTreeSet<Key>) -> anyhow::Result<()> {
-        let all = build::built_servers(&self.network);
-        let wanted: Vec<_> = all
-            .filter(|server| servers.contains(&Key::from(&server.workload)))
-            .cloned()
-            .collect();
-        let context = self.live.cluster.context.clone();
-        let build = move || build::images(wanted.iter(), &context).map(drop);
-        Ok(tokio::task::spawn_blocking(build).await??)
+    /// Observes the network. Fails if the cluster has another one.
+    pub(super) async fn survey_own(&self) -> Result<Observed, Error> {
+        let observed = self.live.survey(&self.deployment).await?;
+        match reconcile::other_network(&self.live.desired, &observed) {
+            Some(refusal) => Err(refusal.into()),
+            None => Ok(observed),
+        }
     }
 
     /// Before the first run in a remote cluster, advises to name its context in the files.
-    pub async fn suggest_context(&self) {
+    pub(super) async fn suggest_context(&self, user: &impl User) {
         let Live {
             cluster, desired, ..
         } = &*self.live;
@@ -146,7 +139,7 @@ impl Target {
             && (cluster.history(&desired.name, desired.home()).await)
                 .is_ok_and(|runs| runs.is_empty())
         {
-            report::line(format!(
+            user.note(&format!(
                 "note: write `kubeContext: {:?}` in values.yaml, so that all commands use this \
                  cluster",
                 cluster.context
@@ -154,15 +147,11 @@ impl Target {
         }
     }
 
-    /// Whether a later stage follows. See [`super::stages`].
+    /// Whether a later stage follows.
     pub fn is_replacing_ca(&self) -> bool {
         let desired = &self.live.desired;
         let mut orgs = desired.orgs.iter();
         orgs.any(|org| desired.manages(&org.name) && org.is_replacing_ca())
-    }
-
-    pub fn heading(&self) -> String {
-        text::heading(&self.live.desired, &self.live.cluster.context)
     }
 }
 

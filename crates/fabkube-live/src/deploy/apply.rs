@@ -1,0 +1,199 @@
+//! `plan` and `apply`: first the proposals of others, then a plan for each stage of the keys.
+
+use super::prepare::{prepare, save_block, unsaved_blocks};
+use super::proposals::{self, Waiting};
+use super::state::State;
+use super::target::Target;
+use super::{Error, Message, Question, User, quietly, until};
+use crate::live::Proposals;
+use crate::reconcile::Plan;
+use crate::reconcile::action::Action;
+use crate::reconcile::history::{Command, Outcome};
+use crate::reconcile::progress::{Consent, Ending};
+use fabkube_generate::channel::Signable;
+use fabkube_generate::pipeline;
+use fabkube_model::diag::Stop;
+use fabkube_model::fs;
+use fabkube_model::store::Generate;
+
+/// Shows the proposals of other companies, and returns the first plan that `apply` would carry
+/// out. Writes nothing.
+pub async fn plan(
+    target: &mut Target,
+    given: &[Signable],
+    user: &impl User,
+) -> Result<Plan, Error> {
+    target.follow_cluster().await?;
+    for proposal in given {
+        let observed = target.survey_own().await?;
+        let proposals = Proposals::new(&target.live, &target.deployment, &observed);
+        proposals::review(&proposals, proposal, user).await?;
+    }
+    loop {
+        let (plan, _) = target.plan().await?;
+        if !plan.is_empty() || !target.next_stage()? {
+            target.announce_stage(user);
+            return Ok(plan);
+        }
+    }
+}
+
+/// Signs the proposals of other companies, and makes the network equal to the files. Nothing is
+/// written before the user has agreed. If `stop` ends first, it releases the Lease.
+pub async fn apply(
+    target: Target,
+    given: Vec<Signable>,
+    user: &impl User,
+    stop: impl Future,
+) -> Result<(), Error> {
+    let mut apply = Apply {
+        state: State::new(Command::Apply, &target.options.project),
+        target,
+        waiting: Vec::new(),
+        user,
+    };
+    let ended = until(stop, Box::pin(apply.run(given))).await;
+    apply.state.end(&apply.target, ended).await
+}
+
+struct Apply<'a, U> {
+    target: Target,
+    state: State,
+    /// The proposals that lack the signatures of others.
+    waiting: Vec<Waiting>,
+    user: &'a U,
+}
+
+impl<U: User> Apply<'_, U> {
+    async fn run(&mut self, given: Vec<Signable>) -> Result<(), Error> {
+        self.target.follow_cluster().await?;
+        self.target.suggest_context(self.user).await;
+        for proposal in given {
+            self.sign(proposal).await?;
+        }
+
+        self.apply_stage().await?;
+        while self.target.next_stage()? {
+            self.state.summary = (Outcome::Waiting, Some("a CA is being replaced".to_owned()));
+            self.apply_stage().await?;
+        }
+
+        let Target {
+            options,
+            network,
+            live,
+            ..
+        } = &self.target;
+        if options.project.replacing.is_some() {
+            self.user.note(&format!(
+                "note: the old CA is dropped: commit `{}`, and make a new backup",
+                options.project.lock_file().display()
+            ));
+        }
+        for channel in unsaved_blocks(&options.project, network)? {
+            if let Some(block) = live.genesis_block(&channel).await {
+                save_block(&options.project, &channel, &block)?;
+            }
+        }
+        if !self.waiting.is_empty() {
+            let reason = "a proposal needs more signatures".to_owned();
+            self.state.summary = (Outcome::Waiting, Some(reason));
+            return Err(Error::Others(Box::default(), self.waiting.clone()));
+        }
+
+        self.state.summary = (Outcome::Done, None);
+        let name = &network.name;
+        self.user.note(&match &options.org {
+            Some(org) => format!("{org}'s part of the network `{name}` equals your files"),
+            None => format!("the network `{name}` equals your files"),
+        });
+        Ok(())
+    }
+
+    /// Shows a proposal of another company, and signs it with consent.
+    async fn sign(&mut self, proposal: Signable) -> Result<(), Error> {
+        let Self {
+            target,
+            state,
+            waiting,
+            user,
+        } = self;
+        let observed = target.survey_own().await?;
+        let proposals = Proposals::new(&target.live, &target.deployment, &observed);
+        if let Some(review) = proposals::review(&proposals, &proposal, *user).await? {
+            user.confirm(Question::Proposal(&review)).await?;
+            waiting.extend(
+                proposals::sign(target, &proposals, proposal, &state.journal, *user).await?,
+            );
+        }
+        Ok(())
+    }
+
+    /// Makes the network equal to the files in their present stage.
+    async fn apply_stage(&mut self) -> Result<(), Error> {
+        let user = self.user;
+        let (mut plan, unbuilt) = self.target.plan().await?;
+        if plan.is_empty() && self.target.is_replacing_ca() {
+            return Ok(());
+        }
+        self.target.announce_stage(user);
+        let mut consent = self.confirm(&plan).await?;
+
+        let project = &self.target.options.project;
+        quietly(|problems| pipeline::save_stages(project, problems))?;
+        if !plan.is_empty() || !fs::named::exists(&project.lock_file()).map_err(Stop::from)? {
+            self.generate()?;
+            user.build(unbuilt, self.target.live.cluster.context.clone())
+                .await?;
+            plan.steps.retain(|step| step.action != Action::Prepare);
+        }
+
+        let target = &self.target;
+        while !plan.is_empty() {
+            plan = match self.state.converge(target, plan, &consent, user).await? {
+                Ending::Done => break,
+                Ending::Unconfirmed(plan) => plan,
+                Ending::Others(plan) => {
+                    proposals::write(target, &plan, &mut self.waiting, &self.state.journal, user)
+                        .await?;
+                    return Err(Error::Others(plan.into(), self.waiting.clone()));
+                }
+                ending => return Err(Error::Ended(ending.into(), user.timeout())),
+            };
+            consent = self.confirm(&plan).await?;
+        }
+        Ok(())
+    }
+
+    async fn confirm(&self, plan: &Plan) -> Result<Consent, Error> {
+        if !plan.refusals.is_empty() {
+            self.user.note(&self.target.live.heading());
+            return Err(Error::Refused(plan.refusals.clone()));
+        }
+        Ok(self.user.confirm_plan(&self.target, plan).await?)
+    }
+
+    /// Writes new keys, blocks and the lock file.
+    fn generate(&mut self) -> Result<(), Error> {
+        let target = &mut self.target;
+        let mut options = target.options.clone();
+        if options.generate == Generate::InMemory {
+            options.generate = Generate::Missing;
+        }
+        let progress = self.user.key_progress();
+        let mut prepared =
+            quietly(|problems| prepare(target.network.clone(), options, &progress, problems))?;
+        self.user.tell(Message::Generated(
+            &target.options.project,
+            &prepared.generated,
+        ));
+
+        // Without new keys, nothing that is sent may come from this second look at the stores.
+        if !target.rehearsed.is_empty() {
+            // A later stage needs its own consent before it writes anything.
+            prepared.options.generate = target.options.generate;
+            *target = Target::new(prepared, target.live.cluster.clone());
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,237 @@
+//! Creates, lists, verifies and deletes the backups of a project. `live::backup` copies the data.
+
+use super::prepare::{Options, Prepared, former_keys};
+use super::{Error, Message, Question, User, quietly};
+use crate::cluster::{self, Cluster};
+use crate::live::Live;
+use crate::live::backup::{self, Run, Store};
+use crate::reconcile::backup::Index;
+use fabkube_generate::crypto::{BackupKey, Wallet};
+use fabkube_generate::desired::{Desired, Key, digest};
+use fabkube_generate::pipeline;
+use fabkube_model::diag::{Code, Problem, timestamp};
+use fabkube_model::network::{Network, backup as settings};
+
+/// What a command does with the store, which decides the keys that it needs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum BackupAccess {
+    Create,
+    Restore,
+    Read,
+    Delete,
+}
+
+/// A project with its open store of backups.
+pub struct Backups {
+    pub desired: Desired,
+    pub store: Store,
+    pub(super) options: Options,
+    pub(super) network: Network,
+    /// Not every command needs a cluster.
+    live: Result<Live, cluster::Error>,
+}
+
+impl Backups {
+    /// Reads the key for backups, and opens the store. The caller closes it.
+    pub async fn open(
+        prepared: Prepared,
+        access: BackupAccess,
+        cluster: Result<Cluster, cluster::Error>,
+    ) -> Result<Self, Error> {
+        let Prepared {
+            options,
+            generated,
+            wallets,
+            desired,
+            ..
+        } = prepared;
+        let network = generated.network;
+        if matches!(access, BackupAccess::Create | BackupAccess::Restore) {
+            check_administrators(&desired, &wallets)?;
+        }
+        let key = match access {
+            BackupAccess::Delete => None,
+            _ => pipeline::backup_key(&options.project, &network)?,
+        };
+
+        let mut location = network.agents.backups.store.clone();
+        if let settings::Store::Folder { path } = &mut location {
+            *path = options.project.dir.join(&path);
+        }
+        let mut store = match &location {
+            settings::Store::Folder { path }
+                if access != BackupAccess::Create && !path.exists() =>
+            {
+                Store::empty()
+            }
+            _ => Store::open(&location, &desired, &cluster).await?,
+        };
+        store.key = key;
+        Ok(Self {
+            live: cluster.map(|cluster| Live::new(desired.clone(), wallets, cluster)),
+            desired,
+            store,
+            options,
+            network,
+        })
+    }
+
+    /// The running network, after the user has seen which one it is.
+    pub(super) fn announce(&self, user: &impl User) -> Result<&Live, Error> {
+        let live = self.live()?;
+        user.note(&live.heading());
+        Ok(live)
+    }
+
+    fn live(&self) -> Result<&Live, cluster::Error> {
+        self.live.as_ref().map_err(Clone::clone)
+    }
+
+    /// Saves a new backup. A project without a key for backups gets one first.
+    pub async fn create(&mut self, name: &str, user: &impl User) -> Result<(), Error> {
+        self.announce(user)?;
+        if self.store.key.is_none() {
+            self.store.key = Some(self.first_key(user).await?);
+        }
+        create(self.live()?, &self.store, name, user).await?;
+        if let settings::Store::Folder { path } = &self.network.agents.backups.store {
+            user.note(&format!(
+                "note: it is only in `{}`, and not in git; keep a copy on another machine",
+                self.options.project.dir.join(path).display()
+            ));
+        }
+        Ok(())
+    }
+
+    /// Generates the project's key for backups. In CI, it could be lost after each run: then the
+    /// store has encrypted backups, and the project has no key.
+    async fn first_key(&self, user: &impl User) -> Result<BackupKey, Error> {
+        let all = self.store.list().await?;
+        if let Some((name, _)) = all.iter().find(|(_, file)| file.is_ok()) {
+            let message = format!("the project has no key for backups, but `{name}` is encrypted");
+            let help = "get `backup.key` and `backup.pub` from whoever has saved it; if it is of \
+                        another network, `fabkube crypto seal` generates a key for this one";
+            return Err(Problem::new(Code::FK0377, message).help(help).into());
+        }
+
+        let project = &self.options.project;
+        let key = quietly(|problems| {
+            let key = pipeline::generate_backup_key(project, &self.network, problems)?;
+            user.tell(Message::Warnings(problems));
+            Ok(key)
+        })?;
+        user.note(&format!(
+            "note: generated `{}`; without it, nobody can read your backups: keep it with `fabkube \
+             crypto seal`",
+            project.crypto_store().join("backup.key").display()
+        ));
+        Ok(key)
+    }
+
+    /// Reads a whole backup, and checks that it is intact and fits the files.
+    pub async fn verify(&self, name: &str, user: &impl User) -> Result<(), Error> {
+        let former = former_keys(&self.options.project, &self.network)?;
+        let index = self.store.index(name).await?;
+        self.store.verify(&index, &user.copy_progress()).await?;
+        user.tell(Message::Intact(&index));
+        if index.fit(&self.desired, &former)?.accepts_old_keys {
+            user.note("note: you have replaced or revoked keys since; a restore does that again");
+        }
+        Ok(())
+    }
+
+    /// Deletes a backup with consent, unless it is still being written or restored.
+    pub async fn delete(&self, name: &str, user: &impl User) -> Result<(), Error> {
+        let all = self.store.list().await?;
+        let Some((_, index)) = all.iter().find(|(other, _)| other == name) else {
+            return Err(Index::unusable(name, "was not found").into());
+        };
+        let is_complete = index.is_ok();
+        user.confirm(Question::Loss(&format!("delete the backup `{name}`")))
+            .await?;
+        let remove = self.store.remove(name);
+        if is_complete && self.live.is_err() {
+            return Ok(remove.await?);
+        }
+
+        let cluster = &self.announce(user)?.cluster;
+        let namespaces = self.desired.managed_namespaces();
+        let restore = cluster
+            .unfinished_restore(&self.desired.name, &namespaces)
+            .await?;
+        if restore.is_some_and(|restore| restore.backup == name) {
+            return Err(cluster::Error::Restoring(name.to_owned()).into());
+        }
+        if is_complete {
+            return Ok(remove.await?);
+        }
+        Ok(cluster
+            .exclusively(&namespaces, user.timeout(), |_| {}, remove)
+            .await??)
+    }
+}
+
+/// Only the administrators' keys tie the key for backups to the network. A pull request could
+/// remove their sealed copies, and add an org of its own.
+fn check_administrators(desired: &Desired, wallets: &[Wallet]) -> Result<(), Error> {
+    for (org, wallet) in desired.orgs.iter().zip(wallets) {
+        if desired.manages(&org.name) && !wallet.users.contains_key(&org.admin) {
+            let message = format!("the private key of `{}` was not found", org.admin);
+            let help = "run `fabkube crypto unseal`, or select another organization with `--org`";
+            return Err(Problem::new(Code::FK0307, message).help(help).into());
+        }
+    }
+    Ok(())
+}
+
+/// The work of the CronJob: saves a backup with the keys in `secret`, and deletes all of its own
+/// but the newest `keep`.
+pub async fn scheduled_backup(
+    live: &Live,
+    secret: &Key,
+    location: &settings::Store,
+    keep: usize,
+    user: &impl User,
+) -> Result<(), Error> {
+    let mut keys = live.cluster.secret(secret).await?;
+    let recipient = keys.remove(settings::RECIPIENT).unwrap_or_default();
+    let hmac_key = keys.remove(settings::HMAC_KEY).unwrap_or_default();
+    let key = BackupKey::for_writing(&recipient, &hmac_key)
+        .ok_or_else(|| backup::Error::Store(format!("the Secret `{secret}` has no key")))?;
+    let mut store = Store::open(location, &live.desired, &Ok(live.cluster.clone())).await?;
+    store.key = Some(key);
+
+    // Networks can share a store, and even a name.
+    let prefix = format!("scheduled-{:.6}-", digest(&recipient));
+    // The remains of killed runs could fill the store.
+    prune(live, &store, &prefix, keep, user).await?;
+    create(live, &store, &format!("{prefix}{}", timestamp()), user).await?;
+    prune(live, &store, &prefix, keep, user).await
+}
+
+async fn prune(
+    live: &Live,
+    store: &Store,
+    prefix: &str,
+    keep: usize,
+    user: &impl User,
+) -> Result<(), Error> {
+    let namespaces = live.desired.managed_namespaces();
+    let work = store.prune(prefix, keep);
+    let deleted = live
+        .cluster
+        .exclusively(&namespaces, user.timeout(), |_| {}, work)
+        .await??;
+    for name in deleted {
+        user.note(&format!("deleted `{name}`"));
+    }
+    Ok(())
+}
+
+async fn create(live: &Live, store: &Store, name: &str, user: &impl User) -> Result<(), Error> {
+    let index = Run::new(live, store, user.timeout(), &user.copy_progress())
+        .create(name, user.interrupted())
+        .await?;
+    user.tell(Message::Saved(&index));
+    Ok(())
+}

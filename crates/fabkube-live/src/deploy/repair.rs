@@ -1,0 +1,151 @@
+//! `repair`: cures and runs of the loop take turns, because only a node's start shows whether a
+//! cure was enough.
+
+use super::state::State;
+use super::target::Target;
+use super::{Error, Question, User, until};
+use crate::live::backup::{Cured, Run, Store};
+use crate::reconcile::damage::{self, Cure, Damage, Fault};
+use crate::reconcile::history::{Command, Outcome};
+use crate::reconcile::progress::Ending;
+use crate::reconcile::{self, Plan};
+use fabkube_generate::desired::Key;
+use std::rc::Rc;
+
+/// Cures all damage that is certain, or all damage of one node. If that node shows none, its
+/// databases are rebuilt.
+pub async fn repair(mut target: Target, node: Option<&Key>, user: &impl User) -> Result<(), Error> {
+    let mut state = State::new(Command::Repair, &target.options.project);
+    let ended = Box::pin(take_turns(&mut target, node, &mut state, user)).await;
+    state.end(&target, ended.transpose()).await
+}
+
+/// Returns `None` if it was interrupted.
+async fn take_turns(
+    target: &mut Target,
+    node: Option<&Key>,
+    state: &mut State,
+    user: &impl User,
+) -> Result<Option<()>, Error> {
+    let desired = target.live.desired.clone();
+    let mut done = Vec::new();
+    let mut last_ending = None;
+    // The user may know of damage that nothing shows, such as a changed value in CouchDB.
+    let mut suspect = node;
+    loop {
+        target.live.check_no_restore().await?;
+        let observed = target.live.survey(&target.deployment).await?;
+        let mut plan = reconcile::plan(&target.live.desired, &observed);
+        if !plan.refusals.is_empty() {
+            return Err(Error::Refused(plan.refusals));
+        }
+        // A crashing pod shows no damage while it starts again.
+        if let Some(Ending::Refused(last)) = &last_ending {
+            plan.damage.clone_from(&last.damage);
+        }
+
+        let damage = damage_to_cure(&plan, node, suspect.take());
+        let cures = damage::cures(&desired, &observed, &damage, &done)?;
+        match (last_ending.take(), &cures[..]) {
+            (Some(ending), []) => return Err(Error::Ended(ending.into(), user.timeout())),
+            (None, []) if plan.is_empty() => break,
+            _ => {}
+        }
+        match until(user.interrupted(), confirm(target, &plan, &cures, user)).await {
+            Some(answer) => answer?,
+            None => return Ok(None),
+        }
+        if cure(target, &cures, state, user).await? == Cured::LacksBlocks {
+            suspect = node;
+        }
+        done.extend(cures);
+        if suspect.is_some() {
+            continue;
+        }
+
+        let follow_up = Box::pin(state.follow_up(target, user));
+        last_ending = match until(user.interrupted(), follow_up).await.transpose()? {
+            None => return Ok(None),
+            Some(Ending::Done) => break,
+            ending => ending,
+        };
+    }
+    state.summary = (Outcome::Done, None);
+    user.note(&format!(
+        "the network `{}` shows no damage, and equals your files",
+        desired.name
+    ));
+    Ok(Some(()))
+}
+
+fn damage_to_cure(plan: &Plan, node: Option<&Key>, suspect: Option<&Key>) -> Vec<Damage> {
+    let mut damage = plan.damage.clone();
+    damage.retain(|damage| node.map_or(damage.is_certain(), |node| damage.concerns(node)));
+    if damage.is_empty()
+        && let Some(node) = suspect
+    {
+        damage.push(Damage::Node {
+            node: node.clone(),
+            fault: Fault::Database,
+            details: Vec::new(),
+        });
+    }
+    damage
+}
+
+async fn confirm(
+    target: &Target,
+    plan: &Plan,
+    cures: &[Cure<'_>],
+    user: &impl User,
+) -> Result<(), Error> {
+    let cures: Vec<_> = cures
+        .iter()
+        .map(|cure| cure.step(&target.live.desired))
+        .collect();
+    let others: Vec<_> = plan
+        .changes()
+        .filter(|step| cures.is_empty() || !step.action.is_repair())
+        .collect();
+    if cures.is_empty() && others.is_empty() {
+        return Ok(());
+    }
+    let question = Question::Repair {
+        target,
+        damage: &plan.damage,
+        cures: &cures,
+        others: &others,
+    };
+    Ok(user.confirm(question).await?)
+}
+
+async fn cure(
+    target: &mut Target,
+    cures: &[Cure<'_>],
+    state: &State,
+    user: &impl User,
+) -> Result<Cured, Error> {
+    let store = Store::empty();
+    let progress = user.copy_progress();
+    let mut all = Cured::Yes;
+    for cure in cures {
+        let node = &cure.nodes()[0].key;
+        let run = Run::new(&target.live, &store, user.timeout(), &progress);
+        let cured = run.cure(cure, cures, &state.journal, user.interrupted());
+        if cured.await? == Cured::LacksBlocks {
+            user.note(&format!(
+                "{node} has started from a snapshot, and lacks the blocks for a rebuild"
+            ));
+            all = Cured::LacksBlocks;
+            continue;
+        }
+
+        let step = cure.step(&target.live.desired);
+        state.journal.add(&step.title, &step.subject);
+        user.note(&format!("done: {}", step.label()));
+        if let Some(live) = Rc::get_mut(&mut target.live) {
+            live.desired.scope.emptied.insert(node.clone());
+        }
+    }
+    Ok(all)
+}

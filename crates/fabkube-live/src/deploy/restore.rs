@@ -1,0 +1,118 @@
+//! Restores a backup, and then replaces the keys that have changed since it was saved.
+
+use super::backups::Backups;
+use super::prepare::{AppliedBy, Prepared, former_keys, prepare};
+use super::state::State;
+use super::target::Target;
+use super::{Error, Question, User, quietly, until};
+use crate::cluster::Manifests;
+use crate::live::backup::{Restoration, Run};
+use crate::reconcile::backup::{self, Index};
+use crate::reconcile::history::Command;
+use crate::reconcile::progress::Ending;
+use fabkube_generate::desired::{CouchDb, Desired};
+use fabkube_model::diag::{Silent, first};
+
+impl Backups {
+    /// Replaces the data of the nodes with a backup, after the user has agreed to the loss.
+    pub async fn restore(&self, name: &str, user: &impl User) -> Result<(), Error> {
+        let live = self.announce(user)?;
+        let desired = &self.desired;
+        let former = former_keys(&self.options.project, &self.network)?;
+        let index = self.store.index(name).await?;
+        let fit = index.fit(desired, &former)?;
+        let progress = user.copy_progress();
+        let deployed = Run::new(live, &self.store, user.timeout(), &progress)
+            .deployed()
+            .await?;
+        let later = backup::later_nodes(desired, &deployed, &index);
+        let targets = backup::targets(desired, &index, &later)?;
+
+        // Otherwise, a restore needs neither the keys of nodes nor the right to apply manifests.
+        let needs_manifests = !fit.former_keys.is_empty()
+            || desired.stateful_sets().any(|set| {
+                let found = deployed.workloads.get(&set.key);
+                found.is_some_and(|found| found.image != set.image)
+            });
+        let files = if needs_manifests || fit.accepts_old_keys {
+            Some(self.with_manifests()?)
+        } else {
+            None
+        };
+        let mut manifests = match &files {
+            Some(files) if needs_manifests => files.deployment.manifests.clone(),
+            _ => Manifests::default(),
+        };
+        for (orderer, keys) in &fit.former_keys {
+            manifests.use_former_keys(orderer, keys);
+        }
+        user.confirm(Question::Loss(&loss(desired, &index, &targets)))
+            .await?;
+
+        let restoration = Restoration {
+            index: &index,
+            targets: &targets,
+            manifests: &manifests,
+            accepts_old_keys: fit.accepts_old_keys,
+        };
+        let journal = State::new(Command::Restore, &self.options.project).journal;
+        Run::new(live, &self.store, user.timeout(), &progress)
+            .restore(&restoration, &journal, user.interrupted())
+            .await?;
+        drop(progress);
+        user.note(&format!("restored `{name}`"));
+
+        if fit.accepts_old_keys
+            && let Some(files) = files
+        {
+            return replace_old_keys(&Target::new(files, live.cluster.clone()), user).await;
+        }
+        user.note(&format!(
+            "next: {} waits for the nodes, and adds what your files have gained since",
+            user.commands(&live.cluster).deploy()
+        ));
+        Ok(())
+    }
+
+    fn with_manifests(&self) -> Result<Prepared, Error> {
+        let mut options = self.options.clone();
+        options.applied_by = AppliedBy::Fabkube;
+        quietly(|problems| prepare(self.network.clone(), options, &Silent, problems))
+    }
+}
+
+/// Makes a restored network equal to the files, as far as that needs no consent.
+async fn replace_old_keys(target: &Target, user: &impl User) -> Result<(), Error> {
+    user.note("the peers start when the channels have your new keys and revocations again");
+    let mut state = State::new(Command::Restore, &target.options.project);
+    let ended = until(user.interrupted(), Box::pin(state.follow_up(target, user))).await;
+    match state.end(target, ended).await? {
+        Ending::Done => {
+            user.note(&format!(
+                "the network `{}` equals your files",
+                target.network.name
+            ));
+            Ok(())
+        }
+        ending => Err(Error::Ended(ending.into(), user.timeout())),
+    }
+}
+
+/// What a restore does and loses.
+fn loss(desired: &Desired, index: &Index, targets: &[backup::Target<'_>]) -> String {
+    let nodes = first(4, targets.iter().map(|target| &target.set.key.name));
+    let mut text = format!("replace the data of {nodes} with that of {}", index.time());
+    let mut restored = desired
+        .nodes
+        .iter()
+        .filter(|node| targets.iter().any(|target| target.set.key == node.key));
+    if restored.any(|node| node.couchdb == Some(CouchDb::External)) {
+        text += ", empty their external CouchDB";
+    }
+    if !backup::goes_back(targets) || index.channels.is_empty() {
+        return text;
+    }
+    let channels = index.channels.iter();
+    let blocks = channels.map(|(name, saved)| format!("`{name}` from block {} on", saved.height));
+    format!("{text}, and lose {}", first(4, blocks))
+}

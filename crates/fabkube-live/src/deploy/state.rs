@@ -1,0 +1,108 @@
+//! A run of the loop by a person, and what is known about it when it ends or is interrupted.
+
+use super::target::Target;
+use super::{Error, Message, User};
+use crate::live::{self, Engine, Journal, Run};
+use crate::reconcile::Plan;
+use crate::reconcile::history::{Command, Outcome};
+use crate::reconcile::progress::{Consent, Ending, Progress};
+use crate::reconcile::status::Commands;
+use fabkube_model::diag::{Code, Problem, count};
+use fabkube_model::fs::Dir;
+use fabkube_model::project::Project;
+use std::collections::BTreeSet;
+use std::time::Duration;
+use tokio::time::Instant;
+
+pub(super) struct State {
+    pub journal: Journal,
+    progress: Progress,
+    /// See [`live::summary`].
+    pub summary: (Outcome, Option<String>),
+}
+
+impl State {
+    pub fn new(command: Command, project: &Project) -> Self {
+        Self {
+            journal: Journal::new(
+                command,
+                Dir::named(&project.dir).ok().and_then(|dir| dir.commit()),
+            ),
+            progress: Progress::default(),
+            summary: (Outcome::Failed, None),
+        }
+    }
+
+    /// One run of the loop, which begins with a plan that the user has accepted.
+    pub async fn converge(
+        &mut self,
+        target: &Target,
+        plan: Plan,
+        consent: &Consent,
+        user: &impl User,
+    ) -> Result<Ending, Error> {
+        let run = Run {
+            outside: &Engine {
+                live: &target.live,
+                deployment: &target.deployment,
+                journal: &self.journal,
+            },
+            consent,
+            timeout: user.timeout(),
+            begun: Instant::now(),
+            commands: &user.commands(&target.live.cluster),
+            report: &user.loop_progress(),
+        };
+        self.progress = Progress::new(plan);
+        let ending = run.converge(&mut self.progress).await;
+        self.summary = match &ending {
+            Ok(ending) => live::summary(ending),
+            Err(error) => (Outcome::Failed, Some(error.to_string())),
+        };
+        Ok(ending?)
+    }
+
+    /// A run after a change of volumes. Consent for that change does not extend to any other
+    /// destructive step.
+    pub async fn follow_up(&mut self, target: &Target, user: &impl User) -> Result<Ending, Error> {
+        let consent = Consent::Only(BTreeSet::new());
+        let ending = self
+            .converge(target, Plan::default(), &consent, user)
+            .await?;
+        let Ending::Unconfirmed(plan) = ending else {
+            return Ok(ending);
+        };
+
+        user.tell(Message::Plan(target, &plan));
+        let problem = Problem::new(Code::FK0928, "your files also have destructive changes");
+        let apply = user.commands(&target.live.cluster).deploy();
+        let help = format!("update your files if they are outdated, and finish with {apply}");
+        Ok(Ending::Refused(Plan {
+            refusals: vec![problem.help(help)],
+            ..Plan::default()
+        }))
+    }
+
+    /// Writes the history. `ended` is `None` after an interruption, which also releases the Lease.
+    pub async fn end<T>(
+        self,
+        target: &Target,
+        ended: Option<Result<T, Error>>,
+    ) -> Result<T, Error> {
+        let live = &target.live;
+        if let Some(ended) = ended {
+            let (outcome, reason) = self.summary;
+            self.journal.end(live, outcome, reason).await;
+            return ended;
+        }
+        live.cluster.release(&live.leases()).await;
+        self.journal.end(live, Outcome::Interrupted, None).await;
+
+        let mut left = self.progress.plan;
+        left.steps.retain(|step| !self.journal.has(step));
+        Err(Error::Interrupted {
+            done: self.journal.count(),
+            left: left.into(),
+        })
+    }
+}

@@ -1,0 +1,34 @@
+//! `fabkube backup`. Only `trust` is part of the generator.
+
+use super::project_args::ProjectArgs;
+use super::{live, report};
+use fabkube_generate::crypto::Recipient;
+use fabkube_generate::pipeline;
+
+#[derive(Debug, clap::Subcommand)]
+pub enum Command {
+    #[command(flatten)]
+    Live(live::Backup),
+    /// Confirm the key for backups, after you have replaced an administrator's key by hand
+    #[command(
+        after_help = "Examples:\n  fabkube backup trust age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"
+    )]
+    Trust {
+        /// The last line of `crypto-config/backup.pub`, from a commit that you trust
+        key: Recipient,
+    },
+}
+
+impl Command {
+    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+        match self {
+            Self::Live(command) => command.run(args),
+            Self::Trust { key } => {
+                let project = &args.project(None);
+                args.reported(|problems| pipeline::trust_backup_key(project, key, problems))?;
+                report::next(&["commit `backup.pub`".to_owned()]);
+                Ok(())
+            }
+        }
+    }
+}

@@ -1,0 +1,138 @@
+//! Says why `apply`, `repair` or a backup has not reached its goal, and what to do next.
+
+use super::apply::{proposals, text};
+use super::{live_args, status};
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::terminal::{Text, one_line};
+use crate::cli::{Exit, report};
+use anyhow::anyhow;
+use fabkube_live::deploy::{Error, Waiting};
+use fabkube_live::live::{self, backup};
+use fabkube_live::reconcile::Plan;
+use fabkube_live::reconcile::action::{Action, Wait};
+use fabkube_live::reconcile::progress::Ending;
+use fabkube_live::reconcile::status::Commands;
+use fabkube_model::diag::{Problem, Stop, count, first};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// Prints the details of an error, and returns the error for the exit code.
+pub(super) fn explain(error: Error, args: &ProjectArgs, commands: &Commands) -> anyhow::Error {
+    let message = one_line(&error.to_string());
+    match error {
+        Error::Cluster(error) | Error::Backup(backup::Error::Cluster(error)) => error.into(),
+        Error::Step(error) => error.into(),
+        Error::Stop(stop) => stop.into(),
+        Error::Refused(problems) => refuse(args, &problems),
+        Error::Ended(ending, timeout) => explain_ending(*ending, args, commands, timeout),
+        Error::Others(plan, waiting) => wait_for_others(&plan, &waiting),
+        Error::Interrupted { done, left } => {
+            let mut text = Text::from(format!("\ninterrupted after {}", count(done, "change")));
+            let left = text::visible(&left);
+            if !left.is_empty() {
+                text.push("; these steps are left, or were under way:\n")
+                    .push(text::steps(&left))
+                    .push("  help: apply again to continue");
+            }
+            live_args::interruption(text)
+        }
+        Error::Backup(backup::Error::Refused(problem)) => refuse(args, &[*problem]),
+        Error::Backup(backup::Error::Store(_)) => anyhow!(
+            "{message}\n  \
+             help: check `backup` in values.yaml, its credentials and its free space (`fabkube \
+             explain backup`)"
+        ),
+        Error::Backup(backup::Error::Interrupted) => live_args::interruption("interrupted"),
+        Error::Backup(backup::Error::Failed(_)) => {
+            anyhow!("{message}\n  help: run the command again")
+        }
+    }
+}
+
+/// Names the companies that the rest depends on, and returns the error for exit code 3.
+fn wait_for_others(plan: &Plan, waiting: &[Waiting]) -> anyhow::Error {
+    let mut steps: Vec<_> = plan
+        .steps
+        .iter()
+        .filter(|step| !step.others.is_empty())
+        .collect();
+    let help = if !waiting.is_empty() {
+        // A proposal knows better than the plan who has signed its update.
+        steps.retain(|step| !matches!(step.action, Action::Update { .. }));
+        &proposals::help(waiting)
+    } else if steps
+        .iter()
+        .any(|step| matches!(step.action, Action::Update { .. }))
+    {
+        "`fabkube apply` writes a proposal for them to sign (`fabkube explain parties`)"
+    } else {
+        "apply again when they have applied their files"
+    };
+
+    let mut others: BTreeSet<_> = steps.iter().flat_map(|step| &step.others).collect();
+    others.extend(waiting.iter().flat_map(|proposal| &proposal.missing));
+    let others = one_line(&first(10, others.iter()));
+    let mut text = Text::from(format!("waiting for {others}:\n"));
+    text.push(text::steps(&steps))
+        .push(format!("  help: {help}"));
+    report::error(text);
+    Exit(3).into()
+}
+
+/// Prints why the network does not equal the files, and returns the error for the exit code.
+fn explain_ending(
+    ending: Ending,
+    args: &ProjectArgs,
+    commands: &Commands,
+    timeout: Duration,
+) -> anyhow::Error {
+    match ending {
+        Ending::Done | Ending::Unconfirmed(_) => anyhow!("the run has not ended"),
+        Ending::Refused(plan) => refuse(args, &[plan.refusals, plan.obstacles].concat()),
+        Ending::Broken(findings) => {
+            for finding in &findings {
+                // Otherwise, the progress has shown the details and the remedy.
+                report::error(match report::is_quiet() {
+                    true => status::problem(finding),
+                    false => format!("error: giving up: {}", status::headline(finding)).into(),
+                });
+            }
+            Stop::Reported.into()
+        }
+        Ending::Failed { .. } | Ending::Ineffective(_) => anyhow!(
+            "a step keeps failing: {}\n  \
+             help: {} shows what works; correct the cause, and apply again",
+            one_line(&live::summary(&ending).1.unwrap_or_default()),
+            commands.status()
+        ),
+        Ending::Others(plan) => wait_for_others(&plan, &[]),
+        Ending::TimedOut(plan, findings) => {
+            for finding in &findings {
+                report::error(status::problem(finding));
+            }
+            let waits: BTreeSet<_> = plan
+                .steps
+                .iter()
+                .filter_map(|step| match &step.wait {
+                    Some(Wait::Network(reason)) => Some(format!("\n  {}", one_line(reason))),
+                    None => Some(format!("\n  {}", step.label())),
+                    Some(Wait::Earlier | Wait::Others) => None,
+                })
+                .collect();
+            anyhow!(
+                "the network does not equal your files after {:?}{}\n  \
+                 help: apply again to continue, or raise `--timeout`",
+                timeout,
+                waits.into_iter().take(10).collect::<String>()
+            )
+        }
+    }
+}
+
+/// Prints problems, and returns the error for exit code 1.
+pub(super) fn refuse(args: &ProjectArgs, refusals: &[Problem]) -> anyhow::Error {
+    let mut problems = args.problems();
+    problems.extend(refusals.iter().cloned());
+    report::problems(&problems);
+    Stop::Reported.into()
+}

@@ -1,0 +1,272 @@
+//! Shows the work of `apply`, `repair` and `backup` in the terminal, and asks for consent.
+
+use super::apply::progress::{Printer, locked};
+use super::apply::{proposals, text};
+use super::transfer::Bytes;
+use super::{backup, live_args};
+use crate::cli::chaincode::build;
+use crate::cli::progress::Bar;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::terminal::{self, Text, one_line};
+use crate::cli::{print, report};
+use fabkube_live::cluster::Cluster;
+use fabkube_live::deploy::{Message, Question, Target, User};
+use fabkube_live::live::{self, Event};
+use fabkube_live::reconcile::Plan;
+use fabkube_live::reconcile::action::Step;
+use fabkube_live::reconcile::progress::Consent;
+use fabkube_live::reconcile::status::Commands;
+use fabkube_model::diag::{Code, Problem, Progress, Stop, count};
+use fabkube_model::network::ChaincodeServer;
+use std::io::{self, IsTerminal};
+use std::path::Path;
+use std::time::Duration;
+use tokio::task::spawn_blocking;
+
+/// The terminal, and the options that answer questions in advance.
+pub struct Terminal<'a> {
+    pub args: &'a ProjectArgs,
+    pub yes: bool,
+    pub allow_destructive: bool,
+    pub watch: bool,
+    pub timeout: Duration,
+}
+
+/// The words of a question.
+struct Wording {
+    verb: &'static str,
+    object: &'static str,
+    hazard: &'static str,
+    /// What to do instead of accepting the hazards.
+    alternative: &'static str,
+}
+
+const PLAN: Wording = Wording {
+    verb: "apply",
+    object: "plan",
+    hazard: "destructive step",
+    alternative: "update your files if they are outdated",
+};
+const REPAIR: Wording = Wording {
+    verb: "run",
+    object: "repair",
+    hazard: "destructive step",
+    alternative: "keep the node as it is",
+};
+const PROPOSAL: Wording = Wording {
+    verb: "sign",
+    object: "proposal",
+    hazard: "destructive effect",
+    alternative: "to agree, make the same change in your files",
+};
+
+impl<'a> Terminal<'a> {
+    /// Asks every question, and waits for ten minutes.
+    pub fn new(args: &'a ProjectArgs) -> Self {
+        Self {
+            args,
+            yes: false,
+            allow_destructive: false,
+            watch: false,
+            timeout: Duration::from_secs(600),
+        }
+    }
+
+    /// Fails unless the options or the user accept what was printed.
+    async fn ask(&self, wording: Wording, hazards: usize) -> Result<(), Stop> {
+        let Wording { verb, object, .. } = wording;
+        let is_accepted = if hazards > 0 && !self.allow_destructive {
+            if self.yes || !terminal::is_interactive() {
+                return Err(self.refusal(&wording, hazards).into());
+            }
+            let question = format!("This {object} is destructive. Type `yes` to {verb} it: ");
+            read_answer(question).await? == "yes"
+        } else if self.yes {
+            true
+        } else if terminal::is_interactive() {
+            let mut question = format!("{verb} this {object}? [y/N] ");
+            question[..1].make_ascii_uppercase();
+            ["y", "yes"].contains(&&*read_answer(question).await?.to_lowercase())
+        } else {
+            return Err(no_terminal(&format!("{verb} this {object}")));
+        };
+        if is_accepted {
+            Ok(())
+        } else {
+            Err(cancelled())
+        }
+    }
+
+    fn refusal(&self, wording: &Wording, hazards: usize) -> Problem {
+        let yes = if self.yes { "" } else { " --yes" };
+        let once = if self.watch {
+            " to one run without `--watch`"
+        } else {
+            ""
+        };
+        let message = format!(
+            "the {} has {}",
+            wording.object,
+            count(hazards, wording.hazard)
+        );
+        Problem::new(Code::FK0928, message).help(format!(
+            "{}; or, to accept what is marked above, add `--allow-destructive{yes}`{once}",
+            wording.alternative
+        ))
+    }
+}
+
+impl User for Terminal<'_> {
+    fn tell(&self, message: Message<'_>) {
+        match message {
+            Message::Note(text) => report::line(one_line(text)),
+            Message::Warnings(found) => {
+                let mut problems = self.args.problems();
+                problems.extend(found.iter().cloned());
+                report::problems(&problems);
+            }
+            Message::Generated(project, generated) => {
+                report::keys(&project.crypto_store(), generated.material.made());
+                report::made(Path::new(""), generated.artifacts.made());
+                if !generated.material.made().is_empty() {
+                    report::line(format!(
+                        "note: the new keys are not sealed yet, so git cannot restore them: run \
+                         `fabkube crypto seal --to ~/.ssh/id_ed25519.pub`, and commit its files \
+                         and `{}`",
+                        project.lock_file().display()
+                    ));
+                }
+            }
+            Message::Plan(target, plan) => show(text::text(plan, &target.live.heading())),
+            Message::Review(proposal, review) => show(proposals::text(proposal, review)),
+            Message::Saved(index) => report::line(format!(
+                "saved `{}`: {}",
+                index.name,
+                backup::content(index)
+            )),
+            Message::Intact(index) => report::line(format!(
+                "`{}` is intact: {}",
+                index.name,
+                backup::content(index)
+            )),
+            Message::Locked(holder) => report::line(locked(holder)),
+        }
+    }
+
+    async fn confirm_plan(&self, target: &Target, plan: &Plan) -> Result<Consent, Stop> {
+        self.tell(Message::Plan(target, plan));
+        let hazards = plan.hazards();
+        if hazards.is_empty() && !self.yes && plan.changes().next().is_none() {
+            return Ok(Consent::Nothing);
+        }
+        self.ask(PLAN, count_destructive(&plan.steps)).await?;
+        if self.allow_destructive {
+            Ok(Consent::All)
+        } else {
+            Ok(Consent::Only(hazards))
+        }
+    }
+
+    async fn confirm(&self, question: Question<'_>) -> Result<(), Stop> {
+        match question {
+            Question::Proposal(review) => self.ask(PROPOSAL, review.hazards.len()).await,
+            Question::Loss(_) if self.yes => Ok(()),
+            Question::Loss(what) => confirm(&one_line(what)),
+            Question::Repair {
+                target,
+                damage,
+                cures,
+                others,
+            } => {
+                let mut text = Text::from(format!("{}\n\n", target.live.heading()));
+                for damage in damage {
+                    let line = format!("{}: {}", damage.subject(), damage.message());
+                    text.push(one_line(&line)).push("\n");
+                }
+                text.push(text::steps(&cures.iter().collect::<Vec<_>>()));
+                if !others.is_empty() {
+                    text.push("\nas `fabkube apply` would, if none of it is destructive:\n")
+                        .push(text::steps(others));
+                }
+                text.push("\n");
+                show(text);
+                self.ask(REPAIR, count_destructive(cures)).await
+            }
+        }
+    }
+
+    /// Builds on another thread, so that Ctrl-C is noticed meanwhile.
+    async fn build(&self, servers: Vec<ChaincodeServer>, context: String) -> Result<(), Stop> {
+        spawn_blocking(move || build::images(servers.iter(), &context).map(drop))
+            .await
+            .map_err(internal)?
+    }
+
+    async fn interrupted(&self) {
+        live_args::interrupted().await;
+    }
+
+    fn timeout(&self) -> Duration {
+        self.timeout
+    }
+
+    fn commands(&self, cluster: &Cluster) -> Commands {
+        live_args::commands(self.args, cluster)
+    }
+
+    fn loop_progress(&self) -> impl Fn(Event<'_>) {
+        let printer = Printer::new();
+        move |event| printer.show(event)
+    }
+
+    fn key_progress(&self) -> impl Progress {
+        Bar::new()
+    }
+
+    fn copy_progress(&self) -> impl live::backup::Progress {
+        Bytes::new()
+    }
+}
+
+/// Prints to stdout. A closed pipe is ignored, because it would end the run with exit code 0.
+fn show(text: impl Into<Text>) {
+    let _ = print(text);
+}
+
+fn count_destructive(steps: &[Step]) -> usize {
+    steps.iter().filter(|step| !step.hazards.is_empty()).count()
+}
+
+/// Waits on another thread, so that Ctrl-C is noticed meanwhile.
+async fn read_answer(question: String) -> Result<String, Stop> {
+    let answer = spawn_blocking(move || terminal::ask(&question)).await;
+    answer.map_err(internal)?.map_err(internal)
+}
+
+/// Fails unless the user accepts. `what` begins with a verb.
+pub fn confirm(what: &str) -> Result<(), Stop> {
+    if !io::stdin().is_terminal() {
+        return Err(no_terminal(what));
+    }
+    let answer = terminal::ask(&format!("Type `yes` to {what}: ")).map_err(internal)?;
+    if answer == "yes" {
+        Ok(())
+    } else {
+        Err(cancelled())
+    }
+}
+
+fn no_terminal(what: &str) -> Stop {
+    Problem::new(Code::FK0928, "cannot ask without a terminal")
+        .help(format!("add `--yes` to {what}"))
+        .into()
+}
+
+fn cancelled() -> Stop {
+    report::error("cancelled");
+    Stop::Reported
+}
+
+fn internal(error: impl std::error::Error) -> Stop {
+    Stop::Internal(error.to_string())
+}
