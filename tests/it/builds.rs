@@ -36,7 +36,7 @@ clusters: \
          [{{name: c, cluster: {{server: 'http://127.0.0.1:1'}}}}]"
     );
     project.write("kubeconfig", &config);
-    let ran = Command::new(env!("CARGO_BIN_EXE_fabkube"))
+    let ran = Command::new(crate::support::program())
         .args(["chaincode", "build"])
         .current_dir(project.path())
         .envs([("KUBECONFIG", "kubeconfig"), ("PATH", "bin")])

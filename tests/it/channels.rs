@@ -1,5 +1,5 @@
 //! `channel genesis`, `tx` and `anchors` on the command line: what they generate, where, and for
-//! which Fabric version. The tests in `src/channel` cover block contents.
+//! which Fabric version. The tests in `crates/fabkube-generate/src/channel` cover block contents.
 
 use crate::block;
 use crate::support::Project;

@@ -69,6 +69,22 @@ fn party_samples_match_golden_files() {
     }
 }
 
+#[test]
+#[ignore = "needs FABKUBE_PROGRAM, built with `--no-default-features`"]
+fn generator_says_how_to_get_other_commands() {
+    for command in [
+        "apply --yes",
+        "ledger tx 1",
+        "backup list",
+        "chaincode query assets Read",
+        "channel fetch config",
+    ] {
+        let arguments: Vec<_> = command.split(' ').collect();
+        let stderr = Project::empty().run(&arguments).stderr;
+        assert!(stderr.contains("cargo install"), "{command}: {stderr}");
+    }
+}
+
 /// Renders a project and compares each file with its golden file.
 fn renders_as(project: &Project, golden: &str) {
     project.ok("render --frozen --output-dir out");

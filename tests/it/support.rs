@@ -36,8 +36,8 @@ pub fn root() -> &'static Path {
 }
 
 /// A copy of the fabkube binary. The OS maps a file written in one go faster than one the linker
-/// wrote in pieces, which makes each run about 8% faster.
-fn program() -> &'static Path {
+/// wrote in pieces, which makes each run about 8% faster. `FABKUBE_PROGRAM` selects another build.
+pub fn program() -> &'static Path {
     static COPY: OnceLock<PathBuf> = OnceLock::new();
     COPY.get_or_init(|| {
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR"));
@@ -46,7 +46,9 @@ fn program() -> &'static Path {
         // Copy in a child process: a binary cannot be run while this process has it open for
         // writing.
         let mut command = Command::new("cp");
-        command.arg(env!("CARGO_BIN_EXE_fabkube")).arg(&new);
+        let original =
+            std::env::var_os("FABKUBE_PROGRAM").unwrap_or(env!("CARGO_BIN_EXE_fabkube").into());
+        command.arg(original).arg(&new);
         assert!(command.status().unwrap().success());
         std::fs::rename(new, &copy).unwrap();
         copy
