@@ -129,5 +129,5 @@ fn external_hosts_are_reported_but_not_rewritten() {
         "{addressing: domain, defaults: {hostAliases: [{ip: 203.0.113.7, hostnames: \
          [peer9.partner.example.org]}]}}",
     );
-    assert!(!coredns(&project, &[]).ok().stderr.contains("elsewhere"));
+    assert_lacks!(coredns(&project, &[]).ok().stderr, "no rules for");
 }

@@ -416,7 +416,7 @@ fn fabric_3_runs_a_network_with_ed25519_keys() {
         // Ed25519 keys need this capability, which requires Fabric 3.
         calls::raise_to_3(&project);
         project.ok("crypto generate");
-        let listed = project.stdout("crypto list");
+        let listed = project.stdout("crypto list -o wide");
         // Six CAs, plus two key pairs each for three orderers, two peers and one user.
         assert_count!(listed, " Ed25519 ", 18);
         project
