@@ -6,8 +6,6 @@
 mod shared;
 
 use fabkube_generate::desired::Desired;
-use fabkube_generate::pipeline::{self};
-use fabkube_generate::render::Templates;
 use fabkube_live::deploy::{self, Options};
 use fabkube_live::reconcile::observed::{self, Compared, Ledger, Object, Pod};
 use fabkube_live::reconcile::{Observed, plan};

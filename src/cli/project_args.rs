@@ -53,11 +53,30 @@ pub struct ProjectArgs {
 
 /// An option with its value for a shell, after a space.
 pub fn option(name: &str, value: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=,:@".contains(c);
-    match value.chars().all(is_plain) {
-        true => format!(" {name} {value}"),
-        false => format!(" {name} '{}'", value.replace('\'', r"'\''")),
+    format!(" {name} {}", quoted(value))
+}
+
+/// A text as one word of a shell.
+pub fn quoted(text: &str) -> String {
+    if text
+        .chars()
+        .all(|c| c.is_ascii_alphanumeric() || "-_./=,:@".contains(c))
+    {
+        text.to_owned()
+    } else {
+        format!("'{}'", text.replace('\'', r"'\''"))
     }
+}
+
+fn paths(name: &str, paths: &[PathBuf]) -> String {
+    paths
+        .iter()
+        .map(|path| option(name, &path.to_string_lossy()))
+        .collect()
+}
+
+fn texts(name: &str, texts: &[String]) -> String {
+    texts.iter().map(|text| option(name, text)).collect()
 }
 
 impl ProjectArgs {
@@ -107,13 +126,6 @@ impl ProjectArgs {
 
     /// The same for a project in another folder.
     pub fn repeated_in(&self, dir: &Path) -> String {
-        let paths = |option, paths: &[PathBuf]| -> Vec<(&str, String)> {
-            let shown = paths.iter().map(|path| path.display().to_string());
-            shown.map(|path| (option, path)).collect()
-        };
-        let texts = |option, texts: &[String]| -> Vec<(&str, String)> {
-            texts.iter().map(|text| (option, text.clone())).collect()
-        };
         let dir = (dir != Path::new(".")).then(|| dir.to_owned());
         let options = [
             paths("-C", dir.as_slice()),
@@ -129,8 +141,7 @@ impl ProjectArgs {
             paths("--crypto-dir", self.crypto_dir.as_slice()),
             paths("--artifacts-dir", self.artifacts_dir.as_slice()),
         ];
-        let options = options.concat().into_iter();
-        options.map(|(name, value)| option(name, &value)).collect()
+        options.concat()
     }
 
     /// `-n`.
@@ -161,27 +172,21 @@ impl ProjectArgs {
     /// The same without a note, for commands that only use a running network.
     pub fn running_project(&self) -> Project {
         fabkube_model::fs::set_project(self.dir());
-        let of_kind = |kind: SetKind, texts: &[String]| -> Vec<Assignment> {
-            texts
-                .iter()
-                .map(|text| Assignment {
-                    kind,
-                    text: text.clone(),
-                })
-                .collect()
-        };
-        let assignments = [
-            of_kind(SetKind::Typed, &self.set),
-            of_kind(SetKind::String, &self.set_string),
-            of_kind(SetKind::File, &self.set_file),
-        ];
+        let mut assignments = Vec::new();
+        for (kind, texts) in [
+            (SetKind::Typed, &self.set),
+            (SetKind::String, &self.set_string),
+            (SetKind::File, &self.set_file),
+        ] {
+            assignments.extend(texts.iter().cloned().map(|text| Assignment { kind, text }));
+        }
         let mut project = Project {
             dir: self.dir().to_owned(),
             crypto_config: self.crypto_config.clone(),
             configtx: self.configtx.clone(),
             network: self.network.clone(),
             values: self.values.clone(),
-            assignments: assignments.concat(),
+            assignments,
             crypto_dir: self.crypto_dir.clone(),
             artifacts_dir: self.artifacts_dir.clone(),
             namespace: self.namespace.clone(),

@@ -2,8 +2,6 @@
 
 use crate::support::{Project, Ran, root};
 use fabkube_generate::channel::{Current, Review, Signable, Standing};
-use fabkube_generate::pipeline::Founding;
-use fabkube_generate::render::Templates;
 use fabkube_live::deploy::{self, Options};
 use fabkube_model::diag::{Place, Problems, Silent};
 use fabkube_model::store::Generate;

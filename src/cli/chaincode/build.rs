@@ -7,7 +7,7 @@ use fabkube_generate::chaincode::image::{Builder, Failure};
 use fabkube_generate::pipeline;
 use fabkube_model::diag::Stop;
 use fabkube_model::input::kubeconfig;
-use fabkube_model::network::{ChaincodeServer, Network, Stage};
+use fabkube_model::network::{ChaincodeServer, Stage};
 use std::collections::BTreeMap;
 
 #[derive(Debug, clap::Args)]

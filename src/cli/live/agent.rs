@@ -9,7 +9,6 @@ use fabkube_live::cluster::{Backoff, Cluster, EventKind};
 use fabkube_live::deploy;
 use fabkube_live::live::{self, Agent, Loaded};
 use fabkube_live::reconcile::progress::Ending;
-use fabkube_live::reconcile::status::Commands;
 use fabkube_model::network::agent::PORT;
 use fabkube_model::network::backup::Store;
 use std::net::{Ipv4Addr, Ipv6Addr};

@@ -91,9 +91,10 @@ pub struct Options {
 /// Checks a backup's name, which is a folder in the store.
 fn name(text: &str) -> Result<String, &'static str> {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
-    match text.chars().all(is_plain) && !text.is_empty() && !text.starts_with('.') {
-        true => Ok(text.to_owned()),
-        false => Err("use letters, digits, `-`, `_` and `.`, and do not start with `.`"),
+    if text.chars().all(is_plain) && !text.is_empty() && !text.starts_with('.') {
+        Ok(text.to_owned())
+    } else {
+        Err("use letters, digits, `-`, `_` and `.`, and do not start with `.`")
     }
 }
 
@@ -130,8 +131,8 @@ impl Command {
             Ok(())
         })?;
         cluster.access(network).run_optional(args, async |cluster| {
-            let mut backups = Backups::open(prepared, access, cluster).await?;
-            let result = Box::pin(self.run_on(&mut backups, &user)).await;
+            let mut backups = Box::pin(Backups::open(prepared, access, cluster)).await?;
+            let result = self.run_on(&mut backups, &user).await;
             backups.store.close().await;
             result
         })
@@ -141,11 +142,11 @@ impl Command {
         match self {
             Self::Create { name, .. } => {
                 let name = name.clone().unwrap_or_else(timestamp);
-                backups.create(&name, user).await?;
+                Box::pin(backups.create(&name, user)).await?;
             }
             Self::List(_) => list(&backups.desired, &backups.store).await?,
             Self::Verify { name, .. } => backups.verify(name, user).await?,
-            Self::Restore(restore) => backups.restore(&restore.name, user).await?,
+            Self::Restore(restore) => Box::pin(backups.restore(&restore.name, user)).await?,
             Self::Delete { name, .. } => {
                 backups.delete(name, user).await?;
                 report::line(format!("deleted `{name}`"));

@@ -1,6 +1,5 @@
 //! `fabkube bench`: measures a chaincode under load, and names what limits the network.
 
-use super::apply;
 use super::call::Call;
 use super::live_args::{interrupted, interruption};
 use crate::cli::formats::TextOrJson;

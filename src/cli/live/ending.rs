@@ -92,9 +92,10 @@ fn explain_ending(
         Ending::Broken(findings) => {
             for finding in &findings {
                 // Otherwise, the progress has shown the details and the remedy.
-                report::error(match report::is_quiet() {
-                    true => status::problem(finding),
-                    false => format!("error: giving up: {}", status::headline(finding)).into(),
+                report::error(if report::is_quiet() {
+                    status::problem(finding)
+                } else {
+                    format!("error: giving up: {}", status::headline(finding)).into()
                 });
             }
             Stop::Reported.into()

@@ -13,7 +13,6 @@ use fabkube_live::ledger::Failure;
 use fabkube_live::live::{Caller, Live};
 use fabkube_live::reconcile::status::Commands;
 use fabkube_model::diag::{Severity, Stop};
-use fabkube_model::fs::Dir;
 use fabkube_model::network::Network;
 use fabric_client::Error;
 
@@ -60,7 +59,7 @@ pub async fn terminated() {
             }
         }
     }
-    std::future::pending().await
+    std::future::pending::<()>().await;
 }
 
 /// Prints a text, and returns the error for the exit code after Ctrl-C.
@@ -192,12 +191,7 @@ impl CallerArgs {
             user: self.user.as_deref(),
             chaincode,
         };
-        let selected = project.reported(|problems| {
-            wanted.select(&network, &wallets).map_err(|problem| {
-                problems.push(*problem);
-                Stop::Reported
-            })
-        })?;
+        let selected = wanted.select(&network, &wallets)?;
         if let Some(note) = &selected.note {
             report::line(format!("note: {note}"));
         }
@@ -212,7 +206,8 @@ impl CallerArgs {
 
 /// Errors that the user's arguments cause end with exit code 1.
 fn explained(failure: &Failure, commands: &Commands) -> anyhow::Error {
-    let (text, status) = (one_line(&failure.to_string()), commands.status());
+    let text = one_line(&failure.to_string());
+    let status = commands.status();
     report::error(&match &failure.error {
         Error::Chaincode(message) => format!("error: the chaincode failed: {}", one_line(message)),
         Error::NotFound(_) => {

@@ -8,7 +8,6 @@ use fabkube_generate::crypto::Names;
 use fabkube_generate::pipeline::{self, Founding, Generated, RunOptions};
 use fabkube_generate::render::{Object, Secrets, Templates};
 use fabkube_model::diag::{Problems, Silent};
-use fabkube_model::lock::LockPolicy;
 use fabkube_model::network::Stage;
 use fabkube_model::store::{Generate, Keys, Policy};
 use rayon::prelude::*;

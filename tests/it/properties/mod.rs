@@ -15,7 +15,6 @@ use case::{for_all, in_folder};
 use fabkube_generate::pipeline;
 use fabkube_generate::render::{Secrets, Templates};
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::lock::LockPolicy;
 use fabkube_model::network::Stage;
 use rayon::prelude::*;
 

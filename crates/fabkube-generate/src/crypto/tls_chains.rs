@@ -4,7 +4,7 @@ use super::found;
 use super::material::{PublicMaterial, chain};
 use super::plan::Usage;
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::{Network, Org, OrgId};
+use fabkube_model::network::{Network, OrgId};
 use fabkube_model::store::Store;
 use std::collections::BTreeMap;
 

@@ -11,7 +11,8 @@ use fabkube_model::guard;
 use fabkube_model::network::Beginning;
 use std::collections::BTreeMap;
 
-/// `wallets` are in the order of the network's orgs.
+/// The desired network, and everything that actions send. `wallets` are in the order
+/// of the network's orgs.
 pub fn bundle(
     generated: &Generated,
     wallets: &[Wallet],
@@ -19,6 +20,28 @@ pub fn bundle(
 ) -> Result<Bundle, Stop> {
     let network = &generated.network;
     let mut desired = Desired::new(network, wallets);
+    add_keys(generated, &mut desired);
+    let system_channel = &generated.previous.system_channel;
+    if !system_channel.is_empty() && network.channel(system_channel).is_none() {
+        desired.former_system_channel = Some(system_channel.clone());
+    }
+
+    // Other messages guess what a running channel has. A plan knows it.
+    let mut found = Problems::new();
+    let configs = configs(generated, &mut found);
+    found.retain(|problem| problem.severity == Severity::Error);
+    problems.append(found);
+    let payload = Payload {
+        configs: configs?,
+        beginnings: beginnings(generated, problems)?,
+        packages: packages(generated, &mut desired, problems)?,
+    };
+    Ok(Bundle { desired, payload })
+}
+
+/// Adds the keys that nodes should run with, and the revocations of each org.
+fn add_keys(generated: &Generated, desired: &mut Desired) {
+    let network = &generated.network;
     for (node, wanted) in network.nodes().zip(&mut desired.nodes) {
         let public = generated.material.public().node(node.id);
         wanted.tls_key = Some(public.tls.certificate.key_fingerprint.clone());
@@ -43,21 +66,6 @@ pub fn bundle(
             .admin(org)
             .is_some_and(|admin| public.revocations.has(&admin.certificate));
     }
-    let system_channel = Some(&generated.previous.system_channel);
-    let former = system_channel.filter(|name| !name.is_empty() && network.channel(name).is_none());
-    desired.former_system_channel = former.cloned();
-
-    // Other messages guess what a running channel has. A plan knows it.
-    let mut found = Problems::new();
-    let configs = configs(generated, &mut found);
-    found.retain(|problem| problem.severity == Severity::Error);
-    problems.append(found);
-    let payload = Payload {
-        configs: configs?,
-        beginnings: beginnings(generated, problems)?,
-        packages: packages(generated, &mut desired, problems)?,
-    };
-    Ok(Bundle { desired, payload })
 }
 
 /// The bundle of agents. It depends only on public files, so it is the same without private keys.
@@ -66,7 +74,8 @@ pub(super) fn text(
     objects: &[Object],
     problems: &mut Problems,
 ) -> Result<String, Stop> {
-    let (network, public) = (&generated.network, generated.material.public());
+    let network = &generated.network;
+    let public = generated.material.public();
     let wallets: Vec<_> = public.orgs.iter().map(Wallet::public).collect();
     let mut bundle = bundle(generated, &wallets, problems)?;
     add_checksums(objects, &mut bundle.desired);
@@ -83,10 +92,10 @@ pub(super) fn text(
     let configs = bundle.payload.configs.values().map(Wanted::to_bytes);
     let beginnings = bundle.payload.beginnings.values().cloned();
     let mut parts = configs.chain(beginnings).chain([network]);
-    match parts.any(|part| guard::holds_key(&part)) {
-        true => Err(Problem::private_key("the files of the operator").into()),
-        false => Ok(bundle.into_text()),
+    if parts.any(|part| guard::holds_key(&part)) {
+        return Err(Problem::private_key("the files of the operator").into());
     }
+    Ok(bundle.into_text())
 }
 
 /// Adds what shows whether others have applied the manifests.
@@ -127,7 +136,9 @@ pub(super) fn configs(
     if let Some(index) = channels.position(|channel| channel.begins_with == Beginning::SystemBlock)
     {
         let system = all[index].clone();
-        all.iter_mut().for_each(|config| config.inherit(&system));
+        for config in &mut all {
+            config.inherit(&system);
+        }
     }
     Ok(all
         .into_iter()
@@ -143,12 +154,11 @@ fn beginnings(
     let mut all = BTreeMap::new();
     for channel in &generated.network.channels {
         let mut blocks = generated.artifacts.blocks.iter();
-        let bytes = match blocks.find(|block| block.channel == channel.name) {
-            Some(block) => block.bytes.clone(),
-            None => {
-                let creation = channel::channel_creation(channel)?;
-                Signable::from_bytes(&creation, channel.place.clone(), problems)?.into_update()
-            }
+        let bytes = if let Some(block) = blocks.find(|block| block.channel == channel.name) {
+            block.bytes.clone()
+        } else {
+            let creation = channel::channel_creation(channel)?;
+            Signable::from_bytes(&creation, channel.place.clone(), problems)?.into_update()
         };
         all.insert(channel.name.clone(), bytes);
     }

@@ -4,8 +4,7 @@ use super::{lock_file, network};
 use crate::crypto::{self, Credentials, Wallet};
 use crate::desired::joins;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
-use fabkube_model::lock::LockPolicy;
-use fabkube_model::network::{Beginning, Channel, Network, Org, OrgId, OrgKind, Stage, User};
+use fabkube_model::network::{Beginning, Channel, Network, Org, OrgId, OrgKind, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Store};
 use std::sync::Arc;
@@ -42,94 +41,79 @@ pub struct SelectedCaller {
 impl WantedCaller<'_> {
     /// Fills in the defaults: the only possible channel, and its first user who has a key and is
     /// not revoked.
-    pub fn select(
-        self,
-        network: &Network,
-        wallets: &[Wallet],
-    ) -> Result<SelectedCaller, Box<Problem>> {
+    pub fn select(self, network: &Network, wallets: &[Wallet]) -> Result<SelectedCaller, Stop> {
         let channel = self.channel(network)?;
-        let orgs = self.orgs(network, channel)?;
-        let all = || {
-            orgs.iter()
-                .flat_map(|org| org.users.iter().map(|user| (org.id, user)))
+        let mut users = Vec::new();
+        let mut known = Vec::new();
+        for org in self.orgs(network, channel)? {
+            for user in &org.users {
+                known.push(&user.common_name);
+                if self.user.is_none_or(|name| user.is_called(name)) {
+                    users.push((org.id, &user.common_name));
+                }
+            }
+        }
+        let Some(&(first_org, first)) = users.first() else {
+            let message = format!("unknown user `{}`", self.user.unwrap_or_default());
+            return Err(wrong_option("--user", message, known.into_iter()));
         };
-        let is_meant = |user: &User| self.user.is_none_or(|name| user.is_called(name));
 
-        let mut users: Vec<_> = all().filter(|(_, user)| is_meant(user)).collect();
-        let is_revoked = |org: OrgId, user: &User| {
-            let mut entries = wallets[org.index()].certificates.iter();
-            entries.any(|entry| entry.is_revoked && entry.name == user.common_name)
-        };
-        let revoked = users.first().filter(|(org, user)| is_revoked(*org, user));
-        let revoked = revoked.map(|(_, user)| user.common_name.clone());
-        users.sort_by_cached_key(|(org, user)| is_revoked(*org, user));
-        let Some((_, first)) = users.first() else {
-            let name = self.user.unwrap_or_default();
-            let known = all().map(|(_, user)| &user.common_name);
-            return Err(wrong_option(
-                "--user",
-                format!("unknown user `{name}`"),
-                known,
-            ));
-        };
-        let with_key = users.iter().find_map(|&(org, user)| {
-            let name = &user.common_name;
-            let user = wallets[org.index()].users.get(name)?.clone();
-            let note = revoked.as_ref().map(|revoked| match revoked == name {
-                true => format!("`{revoked}` is revoked"),
-                false => format!("`{revoked}` is revoked, so `{name}` signs"),
-            });
-            Some(SelectedCaller {
+        users.sort_by_cached_key(|(org, name)| is_revoked(&wallets[org.index()], name));
+        for &(org, name) in &users {
+            let Some(user) = wallets[org.index()].users.get(name) else {
+                continue;
+            };
+            let note = if !is_revoked(&wallets[first_org.index()], first) {
+                None
+            } else if name == first {
+                Some(format!("`{first}` is revoked"))
+            } else {
+                Some(format!("`{first}` is revoked, so `{name}` signs"))
+            };
+            return Ok(SelectedCaller {
                 channel: channel.name.clone(),
                 org,
-                user,
+                user: user.clone(),
                 note,
-            })
-        });
-        with_key.ok_or_else(|| {
-            let message = format!("the private key of `{}` was not found", first.common_name);
-            let help = "run `fabkube crypto unseal`, or copy it into `crypto-config`; for a new \
-                        network or user, `fabkube crypto generate` generates it";
-            Problem::new(Code::FK0307, message).help(help).into()
-        })
+            });
+        }
+
+        let message = format!("the private key of `{}` was not found", users[0].1);
+        let help = "run `fabkube crypto unseal`, or copy it into `crypto-config`; for a new network \
+                    or user, `fabkube crypto generate` generates it";
+        Err(Problem::new(Code::FK0307, message).help(help).into())
     }
 
-    fn channel(self, network: &Network) -> Result<&Channel, Box<Problem>> {
+    fn channel(self, network: &Network) -> Result<&Channel, Stop> {
         let all = network.channels.iter();
         if let Some(name) = self.channel {
-            let unknown = || {
-                wrong_option(
-                    "--channel",
-                    format!("unknown channel `{name}`"),
-                    all.map(|channel| &channel.name),
-                )
-            };
-            return network.channel(name).ok_or_else(unknown);
+            let known = all.map(|channel| &channel.name);
+            return network.channel(name).ok_or_else(|| {
+                wrong_option("--channel", format!("unknown channel `{name}`"), known)
+            });
         }
 
-        let mut possible: Vec<_> = all
+        let (without_chaincode, with_chaincode): (Vec<_>, Vec<_>) = all
             .filter(|channel| channel.begins_with != Beginning::SystemBlock)
-            .collect();
-        let has_chaincode = |channel: &&Channel| !self.running(network, channel).is_empty();
-        if possible.iter().any(has_chaincode) {
-            possible.retain(has_chaincode);
+            .partition(|channel| self.running(network, channel).is_empty());
+        let possible = if with_chaincode.is_empty() {
+            without_chaincode
+        } else {
+            with_chaincode
+        };
+        if let [only] = possible[..] {
+            return Ok(only);
         }
-        match possible[..] {
-            [only] => Ok(only),
-            _ => Err(wrong_option(
-                "--channel",
-                "no channel is selected".to_owned(),
-                possible.iter().map(|channel| &channel.name),
-            )),
-        }
+        let known = possible.iter().map(|channel| &channel.name);
+        Err(wrong_option(
+            "--channel",
+            "no channel is selected".to_owned(),
+            known,
+        ))
     }
 
     /// The possible orgs: first those that run the chaincode, last the ordering orgs.
-    fn orgs<'n>(
-        self,
-        network: &'n Network,
-        channel: &Channel,
-    ) -> Result<Vec<&'n Org>, Box<Problem>> {
+    fn orgs<'n>(self, network: &'n Network, channel: &Channel) -> Result<Vec<&'n Org>, Stop> {
         let mut members: Vec<_> = network
             .orgs
             .iter()
@@ -172,11 +156,18 @@ impl WantedCaller<'_> {
     }
 }
 
+fn is_revoked(wallet: &Wallet, user: &str) -> bool {
+    wallet
+        .certificates
+        .iter()
+        .any(|entry| entry.is_revoked && entry.name == user)
+}
+
 pub(super) fn wrong_option<'a>(
     option: &str,
     message: String,
     known: impl Iterator<Item = &'a String>,
-) -> Box<Problem> {
+) -> Stop {
     let known: Vec<_> = known.map(String::as_str).collect();
     let help = names_or(
         &format!("use `{option}` with one of"),

@@ -7,7 +7,6 @@ use crate::channel::{self, Encoding, Hosts};
 use crate::crypto::Material;
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::input;
-use fabkube_model::lock::LockPolicy;
 use fabkube_model::network::{self, Network, Stage};
 use fabkube_model::project::Project;
 

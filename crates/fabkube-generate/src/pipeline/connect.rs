@@ -47,12 +47,11 @@ impl WantedUser<'_> {
                 .map(|name| format!(" `{name}`"))
                 .unwrap_or_default();
             let message = format!("no organization{name} has peers");
-            problems.push(*wrong_option(
+            return Err(wrong_option(
                 "--org",
                 message,
                 orgs().map(|org| &org.short_name),
             ));
-            return Err(Stop::Reported);
         };
         let of_org = public.org(org.id);
         let mut users: Vec<_> = org.users.iter().zip(&of_org.users).collect();
@@ -60,12 +59,11 @@ impl WantedUser<'_> {
         users.sort_by_key(|(_, identity)| of_org.revocations.has(&identity.certificate));
         let Some((user, _)) = users.first() else {
             let message = format!("unknown user `{}`", self.user.unwrap_or_default());
-            problems.push(*wrong_option(
+            return Err(wrong_option(
                 "--user",
                 message,
                 org.users.iter().map(|user| &user.common_name),
             ));
-            return Err(Stop::Reported);
         };
 
         let is_local = of_org

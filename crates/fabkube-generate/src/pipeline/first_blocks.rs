@@ -57,7 +57,7 @@ fn one_channel_with_block<'a>(
     problems: &mut Problems,
 ) -> Result<&'a Channel, Stop> {
     one(
-        network.channels_with_block().collect(),
+        &network.channels_with_block().collect::<Vec<_>>(),
         "starts with a genesis block",
         "channel tx",
         network,
@@ -68,13 +68,13 @@ fn one_channel_with_block<'a>(
 /// The only channel of those that a command supports. `kind` describes them, and `other` is the
 /// command for other channels.
 pub(super) fn one<'a>(
-    channels: Vec<&'a Channel>,
+    channels: &[&'a Channel],
     kind: &str,
     other: &str,
     network: &Network,
     problems: &mut Problems,
 ) -> Result<&'a Channel, Stop> {
-    match (channels.as_slice(), network.channels.as_slice()) {
+    match (channels, network.channels.as_slice()) {
         ([channel], _) => return Ok(channel),
         ([], [channel]) => {
             let problem = Problem::new(

@@ -53,7 +53,7 @@ pub(super) fn resolve(
         && network.addressing == Addressing::Service
         && crypto::names_hosts_alone(network, &keys)?
     {
-        lock.addressing = "domain".to_owned();
+        lock.addressing = "domain".into();
         // This finds the same problems again.
         return network::resolve(inputs, lock, stage, problems);
     }

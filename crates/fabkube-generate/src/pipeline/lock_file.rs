@@ -2,12 +2,11 @@
 //! stored keys and blocks.
 
 use super::RunOptions;
-use crate::channel::{self, Hosts};
+use crate::channel::Hosts;
 use crate::crypto;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::input::Inputs;
 use fabkube_model::lock::{Lock, LockFile, LockPolicy};
-use fabkube_model::network::{self, Addressing, Beginning, Network, Stage};
+use fabkube_model::network::{Addressing, Beginning, Network};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Store};
 
@@ -56,7 +55,7 @@ pub(super) fn remember_choices(network: &Network, lock: &mut Lock) {
     };
     let mut channels = network.channels.iter();
     if let Some(system) = channels.find(|channel| channel.begins_with == Beginning::SystemBlock) {
-        lock.system_channel = system.name.clone();
+        lock.system_channel.clone_from(&system.name);
     }
 }
 

@@ -37,18 +37,17 @@ pub use transactions::{
 };
 
 use first_blocks::{check_begins_with_block, one};
-use lock_file::{check_ports, lock, needs_ports, remember, remember_choices, remember_ports};
+use lock_file::{check_ports, needs_ports, remember, remember_choices, remember_ports};
 
 use crate::chaincode::{self, PackageIds};
 use crate::channel::{self, Artifacts, History, Hosts};
 use crate::crypto::{self, Material, Names, TlsChains};
 use crate::render::{self, Object, Secrets, Templates};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Progress, Silent, Stop};
+use fabkube_model::diag::{Code, Problem, Problems, Progress, Silent, Stop};
 use fabkube_model::fs::{self, Claim};
-use fabkube_model::input;
-use fabkube_model::lock::{Lock, LockFile, LockPolicy, Replacing};
+use fabkube_model::lock::{Lock, LockFile};
 use fabkube_model::network::{Network, Stage};
-use fabkube_model::project::{ChannelChoice, Project};
+use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Keys, Policy, Store};
 
 /// The channels for which this run can create genesis blocks.

@@ -5,10 +5,8 @@ use super::{RunOptions, keys, network};
 use crate::chaincode::{self, Package};
 use crate::crypto::TlsChains;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
-use fabkube_model::lock::Lock;
-use fabkube_model::network::{Chaincode, Content, Install, Network, ServerTls, Stage, names};
+use fabkube_model::network::{Chaincode, Install, Network, Stage, names};
 use fabkube_model::project::Project;
-use fabkube_model::store::Generate;
 
 /// Selects install packages.
 #[derive(Clone, Copy, Debug)]

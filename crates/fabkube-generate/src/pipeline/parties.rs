@@ -4,12 +4,11 @@
 use super::lock_file::{lock, remember_ports};
 use super::{KeyedNetwork, RunOptions, keys};
 use crate::channel;
-use crate::crypto::Names;
 use crate::party::{self, Export, ExportOptions, Import, LocalState, PartyFile};
 use fabkube_model::diag::{Place, Problems, Progress, Stop};
 use fabkube_model::fs;
 use fabkube_model::input;
-use fabkube_model::lock::{Lock, LockPolicy};
+use fabkube_model::lock::Lock;
 use fabkube_model::network::{self, Network, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Store};

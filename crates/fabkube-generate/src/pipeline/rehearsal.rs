@@ -7,7 +7,6 @@ use crate::crypto;
 use crate::output;
 use crate::render::{Object, Secrets, Templates};
 use fabkube_model::diag::{Code, Problems, Stop};
-use fabkube_model::lock::LockPolicy;
 use fabkube_model::network::{Content, Network, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Keys, Policy, Store};

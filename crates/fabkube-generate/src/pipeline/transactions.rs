@@ -1,7 +1,7 @@
 //! Transactions that create channels or set anchor peers. They need no keys.
 
 use super::{needs_ports, network, one};
-use crate::channel::{self, ArtifactFile, Hosts};
+use crate::channel::{self, ArtifactFile};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs::Mode;
 use fabkube_model::network::{Beginning, Channel, Network, Stage};
@@ -25,7 +25,7 @@ fn one_created<'a>(
     problems: &mut Problems,
 ) -> Result<&'a Channel, Stop> {
     one(
-        created_channels(network, project),
+        &created_channels(network, project),
         "is created by a transaction",
         "channel genesis",
         network,
@@ -89,7 +89,7 @@ pub fn anchors_transaction(
         .iter()
         .filter(|channel| channel.config.application.is_some());
     let channel = one(
-        with_application.collect(),
+        &with_application.collect::<Vec<_>>(),
         "has an Application section",
         "channel genesis",
         &network,

@@ -67,8 +67,7 @@ fn open(
         }
         Standing::Outdated(path) => {
             let message = format!(
-                "this proposal is outdated: `{}` of `{channel}` has changed since it was written",
-                path
+                "this proposal is outdated: `{path}` of `{channel}` has changed since it was written"
             );
             let help = "ask the company that has sent it to run `fabkube apply` again, which \
                         writes a new one";
@@ -104,7 +103,7 @@ pub(super) async fn sign(
     check_harmless(&proposal, &review)?;
     let Some(missing) = review.missing() else {
         let on_wait = |holder: &str| user.tell(Message::Locked(holder));
-        proposals.submit(&proposal, journal, on_wait).await?;
+        Box::pin(proposals.submit(&proposal, journal, on_wait)).await?;
         user.note(&format!(
             "submitted the proposal to `{}`, signed by {}",
             proposal.channel,

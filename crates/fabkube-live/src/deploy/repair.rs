@@ -131,8 +131,8 @@ async fn cure(
     for cure in cures {
         let node = &cure.nodes()[0].key;
         let run = Run::new(&target.live, &store, user.timeout(), &progress);
-        let cured = run.cure(cure, cures, &state.journal, user.interrupted());
-        if cured.await? == Cured::LacksBlocks {
+        let work = run.cure(cure, cures, &state.journal, user.interrupted());
+        if work.await? == Cured::LacksBlocks {
             user.note(&format!(
                 "{node} has started from a snapshot, and lacks the blocks for a rebuild"
             ));

@@ -3,17 +3,14 @@
 //!
 //! The cluster says how far it has come. The lock file can be behind it, such as in CI, or ahead.
 
-use super::prepare::{Prepared, prepare};
+use super::prepare::prepare;
 use super::target::Target;
 use super::{Error, User, quietly};
 use crate::cluster;
 use fabkube_generate::crypto;
 use fabkube_generate::desired::Org;
-use fabkube_generate::render::Templates;
 use fabkube_model::diag::{Silent, first};
 use fabkube_model::lock::{self, Replacements, Stage};
-use fabkube_model::project::Project;
-use fabkube_model::store::Generate;
 
 /// The orgs that this run may change, each with its key in [`Replacements`].
 fn managed(target: &Target) -> impl Iterator<Item = (String, &Org)> {

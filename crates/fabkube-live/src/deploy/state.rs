@@ -6,12 +6,10 @@ use crate::live::{self, Engine, Journal, Run};
 use crate::reconcile::Plan;
 use crate::reconcile::history::{Command, Outcome};
 use crate::reconcile::progress::{Consent, Ending, Progress};
-use crate::reconcile::status::Commands;
-use fabkube_model::diag::{Code, Problem, count};
+use fabkube_model::diag::{Code, Problem};
 use fabkube_model::fs::Dir;
 use fabkube_model::project::Project;
 use std::collections::BTreeSet;
-use std::time::Duration;
 use tokio::time::Instant;
 
 pub(super) struct State {

@@ -6,14 +6,11 @@ use crate::cli::live::live_args;
 use crate::cli::live::user::Terminal;
 use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::template_args::TemplateArgs;
 use clap::ValueEnum;
-use fabkube_live::cluster::Cluster;
 use fabkube_live::deploy::{self, Target};
-use fabkube_live::live::Proposals;
 use fabkube_live::reconcile::Plan;
-use fabkube_live::reconcile::action::{Effect, Step};
-use fabkube_model::diag::{Problem, Stop};
+use fabkube_live::reconcile::action::Effect;
+use fabkube_model::diag::Stop;
 use serde_json::json;
 
 #[derive(Debug, clap::Args)]

@@ -1,17 +1,10 @@
 //! Reads and prints proposals: updates that several companies must sign.
 
-use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::report;
 use crate::cli::terminal::one_line;
-use fabkube_generate::channel::{Change, Review, Signable, Standing};
+use fabkube_generate::channel::{Change, Review, Signable};
 use fabkube_live::deploy::Waiting;
-use fabkube_live::live::{Journal, Proposals};
-use fabkube_live::reconcile::Plan;
-use fabkube_live::reconcile::action::Wait;
-use fabkube_model::diag::{Code, Problem, first};
-use fabkube_model::fs::{self, Mode};
-use std::collections::BTreeSet;
+use fabkube_model::diag::first;
 use std::path::PathBuf;
 
 /// Reads the files, and joins the signatures of those with the same update.
@@ -48,9 +41,10 @@ pub fn text(proposal: &Signable, review: &Review) -> String {
         }
     }
     lines.push(format!("  fingerprint {}", proposal.fingerprint()));
-    lines.push(match review.signers.is_empty() {
-        true => "  it has no valid signature of an administrator".to_owned(),
-        false => format!("  signed by {}", first(usize::MAX, review.signers.iter())),
+    lines.push(if review.signers.is_empty() {
+        "  it has no valid signature of an administrator".to_owned()
+    } else {
+        format!("  signed by {}", first(usize::MAX, review.signers.iter()))
     });
     lines.extend(review.missing().map(|missing| {
         format!(

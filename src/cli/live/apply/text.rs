@@ -3,7 +3,6 @@
 use crate::cli::report;
 use crate::cli::terminal::{self, Text, one_line};
 use anstyle::{AnsiColor, Style};
-use fabkube_generate::desired::Desired;
 use fabkube_live::reconcile::Plan;
 use fabkube_live::reconcile::action::{Action, Effect, Step};
 use fabkube_model::diag::{count, first};

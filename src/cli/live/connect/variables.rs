@@ -1,5 +1,6 @@
 //! The variables with which programs find the forwarded ports and the user's keys.
 
+use crate::cli::project_args::quoted;
 use fabkube_generate::pipeline::LocalUser;
 use fabkube_model::network::{Forward, LOCALHOST, Role, Tls};
 use std::path::Path;
@@ -91,16 +92,11 @@ impl Variables {
 
     /// As `export` commands.
     pub fn for_shell(&self) -> String {
-        let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:@".contains(c);
         let mut text = String::new();
         for Group { readers, variables } in &self.0 {
             text += &format!("# For {readers}\n");
             for (name, value) in variables {
-                if value.chars().all(is_plain) {
-                    text += &format!("export {name}={value}\n");
-                } else {
-                    text += &format!("export {name}='{}'\n", value.replace('\'', r"'\''"));
-                }
+                text += &format!("export {name}={}\n", quoted(value));
             }
         }
         text

@@ -59,7 +59,8 @@ fn fabric_confirms_the_verdicts_on_random_updates() {
     };
     let mut court = Court::new(&cluster, &project, bin);
 
-    let (mut results, mut wrong) = (BTreeMap::<_, u64>::new(), Vec::new());
+    let mut results = BTreeMap::<_, u64>::new();
+    let mut wrong = Vec::new();
     let mut before = court.new_channel();
     while results.values().sum::<u64>() < number("FABKUBE_TRIALS", 30) {
         let mut after = before.clone();

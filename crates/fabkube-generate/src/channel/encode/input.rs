@@ -1,7 +1,7 @@
 //! The input of the encoder.
 
 use crate::crypto::PublicMaterial;
-use fabkube_model::network::{Address, HostPort, Network};
+use fabkube_model::network::Network;
 
 pub use fabkube_model::project::Hosts;
 

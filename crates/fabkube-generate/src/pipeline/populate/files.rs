@@ -10,28 +10,25 @@ use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::network::populate::chaincodes;
 use fabkube_model::network::populate::elsewhere;
 use fabkube_model::network::populate::steps::{self, PublicFiles, Step};
-use fabkube_model::network::{Chaincode, Channel, Network, Org, OrgKind, OrgRoot};
+use fabkube_model::network::{Channel, Network, OrgKind, OrgRoot};
 use fabkube_model::yaml::Value;
 use std::collections::BTreeMap;
 
 /// The files of all private data collections, in Fabric's own format.
 pub(super) fn collections(network: &Network) -> BTreeMap<String, String> {
-    let some = network
-        .chaincodes
-        .iter()
-        .filter(|chaincode| !chaincode.collections.is_empty());
-    let file = |chaincode: &Chaincode| {
+    let mut files = BTreeMap::new();
+    for chaincode in &network.chaincodes {
         let all: Vec<&Value> = chaincode
             .collections
             .iter()
             .map(|collection| &collection.definition)
             .collect();
-        (
-            chaincodes::collections_file(chaincode),
-            BASE64_STANDARD.encode(serde_json::json!(all).to_string()),
-        )
-    };
-    some.map(file).collect()
+        if !all.is_empty() {
+            let text = BASE64_STANDARD.encode(serde_json::json!(all).to_string());
+            files.insert(chaincodes::collections_file(chaincode), text);
+        }
+    }
+    files
 }
 
 /// The ConfigMaps that the steps use, in every namespace where a step needs them.
@@ -42,19 +39,20 @@ pub(super) fn public_files(
 ) -> Vec<PublicFiles> {
     let mut all = Vec::new();
     for namespace in &network.namespaces {
-        let own = || steps.iter().filter(|step| step.namespace == namespace.name);
-        let wanted = |name: &String| own().any(|step| step.files.contains(name));
-        all.extend(
-            known
-                .iter()
-                .filter(|(name, _)| wanted(name))
-                .map(|(name, data)| PublicFiles {
+        let own: Vec<_> = steps
+            .iter()
+            .filter(|step| step.namespace == namespace.name)
+            .collect();
+        for (name, data) in known {
+            if own.iter().any(|step| step.files.contains(name)) {
+                all.push(PublicFiles {
                     name: name.clone(),
                     namespace: namespace.name.clone(),
                     labels: network.flow.labels.clone(),
                     data: data.clone(),
-                }),
-        );
+                });
+            }
+        }
     }
     all
 }
@@ -130,22 +128,18 @@ fn roots(
     kind: OrgKind,
     public: &PublicMaterial,
 ) -> Result<BTreeMap<String, String>, Stop> {
-    // An org with peers can have orderers that run elsewhere.
-    let orders = |org: &&Org| {
-        let mut channels = network.channels.iter();
-        kind == OrgKind::Orderer && channels.any(|channel| channel.config.is_ordered_by(org.id))
-    };
-    let orgs = network
-        .orgs
-        .iter()
-        .filter(|org| org.kind == kind || orders(org));
-    let root = |org: &Org| {
-        (
-            OrgRoot::of(org).file,
-            BASE64_STANDARD.encode(public.org(org.id).tls_roots()),
-        )
-    };
-    let mut roots: BTreeMap<String, String> = orgs.map(root).collect();
+    let mut roots = BTreeMap::new();
+    for org in &network.orgs {
+        // An org with peers can have orderers that run elsewhere.
+        let orders = network
+            .channels
+            .iter()
+            .any(|channel| channel.config.is_ordered_by(org.id));
+        if org.kind == kind || (kind == OrgKind::Orderer && orders) {
+            let text = BASE64_STANDARD.encode(public.org(org.id).tls_roots());
+            roots.insert(OrgRoot::of(org).file, text);
+        }
+    }
     for (member, dir) in elsewhere::orgs(network, kind) {
         let files = MspFolder::elsewhere(dir, &mut Problems::new())?.tlscacerts;
         let bytes: Vec<u8> = files.into_iter().flat_map(|file| file.bytes).collect();

@@ -48,12 +48,13 @@ pub fn populate(
     let packages = packages(generated, &mut known, problems)?;
     let mut steps = channels::steps(network);
     steps.extend(chaincodes::steps(network, &packages, problems));
-    let with_checksums = |step: Step| {
-        let checksums = checksums(&step, &known);
-        step.with_env(vec![("CHECKSUMS", checksums)])
-    };
-    let steps: Vec<Step> = steps.into_iter().map(with_checksums).collect();
-    steps.iter().for_each(|step| step.check(problems));
+    let steps: Vec<Step> = steps
+        .into_iter()
+        .map(|step| with_checksums(step, &known))
+        .collect();
+    for step in &steps {
+        step.check(problems);
+    }
     problems.stop_on_errors()?;
 
     let files = public_files(network, &steps, &known);
@@ -68,18 +69,14 @@ pub fn populate(
     render(&hex::encode(&Sha256::digest(text)[..5]), problems)
 }
 
-/// The SHA-256 and the name of each file of a step, on a line each.
-fn checksums(step: &Step, known: &ConfigMaps) -> String {
-    let files = step
-        .files
-        .iter()
-        .filter_map(|name| known.get(name))
-        .flatten();
-    let line = |(name, data): (&String, &String)| {
+/// Tells a step the SHA-256 and the name of each of its files, on a line each.
+fn with_checksums(step: Step, known: &ConfigMaps) -> Step {
+    let mut lines = String::new();
+    for (name, data) in step.files.iter().filter_map(|map| known.get(map)).flatten() {
         let bytes = BASE64_STANDARD.decode(data).unwrap_or_default();
-        format!("{} {name}\n", hex::encode(Sha256::digest(bytes)))
-    };
-    files.map(line).collect()
+        lines += &format!("{} {name}\n", hex::encode(Sha256::digest(bytes)));
+    }
+    step.with_env(vec![("CHECKSUMS", lines)])
 }
 
 /// Packs all chaincodes, and adds their ConfigMaps to `known`.
@@ -88,7 +85,7 @@ fn packages(
     known: &mut ConfigMaps,
     problems: &mut Problems,
 ) -> Result<Vec<Packaged>, Stop> {
-    let (network, public) = (&generated.network, Some(generated.material.public()));
+    let network = &generated.network;
     let mut packages = Vec::new();
     for chaincode in network.installed_chaincodes() {
         for install in &chaincode.installs {
@@ -97,19 +94,16 @@ fn packages(
             else {
                 continue;
             };
-            let packaged = Packaged {
+            let entry = Packaged {
                 org: install.org,
                 chaincode: chaincode.name.clone(),
                 version: chaincode.version.clone(),
                 id: package.id.clone(),
                 file: chaincodes::file_name(&package.file(&network.org(install.org).msp_id)),
             };
-            let data = [(
-                packaged.file.clone(),
-                BASE64_STANDARD.encode(&package.bytes),
-            )];
-            known.insert(chaincodes::files_of(network, &packaged), data.into());
-            packages.push(packaged);
+            let data = [(entry.file.clone(), BASE64_STANDARD.encode(&package.bytes))];
+            known.insert(chaincodes::files_of(network, &entry), data.into());
+            packages.push(entry);
         }
     }
     Ok(packages)
