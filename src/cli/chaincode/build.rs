@@ -21,21 +21,23 @@ impl Args {
         let network = project.quietly(|problems| {
             pipeline::network(&project.running_project(), Stage::Deployment, problems)
         })?;
-        let context = self
-            .cluster
-            .select(&network)
-            .or_else(kubeconfig::current_context);
+        let selected = self.cluster.select(&network);
         let are_pushed = network
             .built_servers()
             .filter_map(|server| server.build.as_ref())
             .all(|build| build.is_pushed);
-        anyhow::ensure!(
-            are_pushed || context.is_some(),
-            "no cluster is configured: no kubeconfig with a current context was found\n  \
-             help: name a local cluster with `--context`, or set `chaincode.registry` in values.yaml"
-        );
+        let context = match kubeconfig::context(selected.as_deref()) {
+            Ok(context) => context,
+            Err(_) if are_pushed => String::new(),
+            Err(reason) => anyhow::bail!(
+                "no cluster is configured: {}\n  \
+                 help: use `--context` with a name in `kubectl config get-contexts`, or set \
+                 `chaincode.registry` in values.yaml",
+                terminal::one_line(&reason)
+            ),
+        };
 
-        let images = images(network.built_servers(), &context.unwrap_or_default())?;
+        let images = images(network.built_servers(), &context)?;
         if images.is_empty() {
             report::line("nothing to build: no chaincode has a `path` without an `image`");
         }
