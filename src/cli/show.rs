@@ -65,6 +65,7 @@ fn variables(project: &Project, problems: &mut Problems) -> Result<Value, Stop> 
     };
     let network = pipeline::network(project, Stage::Deployment, problems)?;
     let generated = pipeline::generate(options, network, problems)?;
+    generated.warn_of_pending_changes(problems);
     if !generated.ports.is_empty() {
         report::line(format!(
             "note: `render` has not allocated these node ports yet and may choose others: {}",

@@ -179,3 +179,12 @@ fn fabric_1_4_treats_an_empty_address_list_as_unset() {
     let block = project.bytes("deployed.block");
     assert!(!block.windows(14).any(|part| part == b"127.0.0.1:7050"));
 }
+
+#[test]
+fn block_with_other_brokers_can_be_replaced() {
+    let project = Project::other_sample_with_stores("kafka");
+    project.replace("configtx.yaml", ":9092", ":9093");
+    assert_contains!(project.refusal("render"), "FK0414");
+    project.ok("channel genesis --replace --channel testchainid");
+    project.ok("render");
+}

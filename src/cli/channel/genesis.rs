@@ -74,6 +74,7 @@ impl Genesis {
             (None, true) => return Ok(vec![pipeline::replace_block(options, network, problems)?]),
             (None, false) => {
                 let generated = pipeline::generate(options, network, problems)?;
+                generated.warn_of_pending_changes(problems);
                 report::keys(&project.crypto_store(), generated.material.made());
                 return Ok(generated.artifacts.made().to_vec());
             }

@@ -167,7 +167,7 @@ impl<'a> Member<'a> {
 
 /// The type of a certificate, which determines its key usages and constraints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Stage {
+pub(super) enum Purpose {
     Authority,
     Identity,
     Tls,
@@ -178,7 +178,7 @@ pub(super) enum Stage {
 pub(super) struct Profile {
     /// In order, without empty ones.
     pub subject: Vec<(DnType, String)>,
-    pub purpose: Stage,
+    pub purpose: Purpose,
     pub sans: Vec<String>,
     pub attributes: BTreeMap<String, String>,
     pub lifetime: Duration,
@@ -197,7 +197,7 @@ impl Profile {
         ];
         Self {
             subject: subject(org, own),
-            purpose: Stage::Authority,
+            purpose: Purpose::Authority,
             sans: Vec::new(),
             attributes: BTreeMap::new(),
             lifetime: org.ca.lifetime.max(CA_LIFETIME),
@@ -223,11 +223,11 @@ impl Profile {
             (DnType::CommonName, common_name),
         ];
         let (purpose, sans) = match (usage, member) {
-            (Usage::Identity, _) => (Stage::Identity, Vec::new()),
-            (Usage::Tls, Member::Node(node)) => (Stage::Tls, node.sans.clone()),
-            (Usage::Tls, Member::User(_)) => (Stage::Tls, Vec::new()),
-            (Usage::Tls, Member::FabricCa(ca)) => (Stage::Tls, ca.sans.clone()),
-            (Usage::Tls, Member::Chaincode(server)) => (Stage::Tls, server.sans.clone()),
+            (Usage::Identity, _) => (Purpose::Identity, Vec::new()),
+            (Usage::Tls, Member::Node(node)) => (Purpose::Tls, node.sans.clone()),
+            (Usage::Tls, Member::User(_)) => (Purpose::Tls, Vec::new()),
+            (Usage::Tls, Member::FabricCa(ca)) => (Purpose::Tls, ca.sans.clone()),
+            (Usage::Tls, Member::Chaincode(server)) => (Purpose::Tls, server.sans.clone()),
         };
         let attributes = match (usage, member.named()) {
             (Usage::Identity, Some(user)) => user.attributes.clone(),

@@ -80,7 +80,7 @@ fn revise_servers(project: &Project, network: &Network, lock: &mut Lock) -> Resu
     }
 }
 
-/// Keeps only the channel that the user named, without chaincodes.
+/// Keeps only the channel that the user named.
 fn only(
     mut network: Network,
     choice: &ChannelChoice,
@@ -111,10 +111,6 @@ fn only(
                 }),
         );
         return Err(Stop::Reported);
-    }
-    network.chaincodes.clear();
-    for org in &mut network.orgs {
-        org.chaincodes.clear();
     }
     Ok(network)
 }

@@ -32,8 +32,6 @@ pub fn packages(
     problems: &mut Problems,
 ) -> Result<Vec<OrgPackage>, Stop> {
     let network = network(project, Stage::Deployment, problems)?;
-    // `installs` reports this as an error, if it is about the selected chaincode.
-    problems.retain(|problem| problem.code != Code::FK0814);
     let chaincode = the_one(&network, wanted.chaincode, problems)?;
     let installs = installs(&network, chaincode, wanted.org, problems)?;
 
@@ -107,6 +105,10 @@ fn installs<'c>(
     if !found.is_empty() {
         return Ok(found);
     }
+    // This error replaces the warning that nobody installs the chaincode.
+    problems.retain(|problem| {
+        problem.code != Code::FK0814 || !problem.places.contains(&chaincode.place)
+    });
     let message = match wanted {
         Some(org) => format!("`{org}` does not install chaincode `{}`", chaincode.name),
         None => format!("no org installs chaincode `{}`", chaincode.name),

@@ -1,7 +1,7 @@
 //! How much of a network a command needs.
 
-/// The last stage that a command needs. Valid files give the same network for each of them.
-/// Mistakes in later stages are not reported, and the parts that have them are left out.
+/// The last stage that a command needs. Later parts of the network are not checked, and may be left
+/// out. The parts that a command gets are the same for all commands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Stage {
     /// Organizations, nodes and users, as cryptogen needs them.

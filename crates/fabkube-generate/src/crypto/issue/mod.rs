@@ -4,7 +4,7 @@ use super::armor;
 use super::certificate::{Attributes, Certificate};
 use super::der;
 use super::key::{PrivateKey, PublicKey};
-use super::plan::{CA_LIFETIME, Profile, Stage};
+use super::plan::{CA_LIFETIME, Profile, Purpose};
 use super::signer::{Signer, random};
 use fabkube_model::diag::Stop;
 use rcgen::string::{Ia5String, PrintableString};
@@ -201,17 +201,17 @@ fn params(
     params.subject_alt_names = sans(profile)?;
     params.key_identifier_method = KeyIdMethod::PreSpecified(key_id(key));
     (params.key_usages, params.extended_key_usages) = match profile.purpose {
-        Stage::Authority => (
+        Purpose::Authority => (
             vec![DigitalSignature, KeyEncipherment, KeyCertSign, CrlSign],
             vec![ClientAuth, ServerAuth],
         ),
-        Stage::Identity => (vec![DigitalSignature], vec![]),
-        Stage::Tls => (
+        Purpose::Identity => (vec![DigitalSignature], vec![]),
+        Purpose::Tls => (
             vec![DigitalSignature, KeyEncipherment],
             vec![ServerAuth, ClientAuth],
         ),
     };
-    if profile.purpose == Stage::Authority {
+    if profile.purpose == Purpose::Authority {
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     } else {
         // rcgen's own way to say CA:FALSE adds a subject key identifier, which cryptogen's leaves

@@ -18,7 +18,7 @@ use time::Duration;
 pub struct Context<'a> {
     pub inputs: &'a Inputs,
     pub lock: &'a Lock,
-    /// It decides only which problems are reported.
+    /// It decides which steps and checks run, but never what a step builds.
     pub stage: Stage,
     /// `network.name` of values.yaml.
     pub network: String,
@@ -124,28 +124,25 @@ impl<'a> Context<'a> {
         self.problems.borrow().stop_on_errors()
     }
 
-    /// Runs a step of a stage. A command that stops earlier gets its result too, because channels
-    /// and chaincodes add to the keys, but it continues without that result after an error.
-    pub fn step<T: Default>(&self, stage: Stage, step: impl FnOnce() -> T) -> T {
-        if stage <= self.stage {
-            step()
-        } else {
-            self.attempt(step).unwrap_or_default()
-        }
-    }
-
     /// Whether channels are read exactly as configtxgen reads them, without any guess.
     pub fn is_as_written(&self) -> bool {
         self.inputs.hosts == Hosts::AsWritten
     }
 
-    /// Runs an optional step. Returns its result unless it reports an error, and drops its
-    /// problems.
-    pub fn attempt<T>(&self, step: impl FnOnce() -> T) -> Option<T> {
+    /// Runs a step. If only keys are needed, its problems are dropped, and so is its result after an
+    /// error.
+    pub fn optional_for_keys<T: Default>(&self, step: impl FnOnce() -> T) -> T {
+        if self.stage > Stage::Keys {
+            return step();
+        }
         let before = self.problems.take();
         let result = step();
         let found = self.problems.replace(before);
-        (!found.has_errors()).then_some(result)
+        if found.has_errors() {
+            T::default()
+        } else {
+            result
+        }
     }
 }
 

@@ -32,15 +32,21 @@ impl<'a> Plan<'a> {
         let exposures = Exposures::new(cx, &roster.orgs, &ordering);
         let external = ExternalNodes::new(cx, &roster.orgs);
 
-        let channels = cx.step(Stage::Channels, || channels::build(cx, &roster, &exposures));
+        // Channels and chaincode servers add names and keys to those of cryptogen. Their mistakes
+        // must not prevent the other keys.
+        let channels = cx.optional_for_keys(|| channels::build(cx, &roster, &exposures));
         let endpoints = Endpoints::new(cx, &roster, &ordering, &exposures, &channels);
-        let kafka = cx.step(Stage::Deployment, || {
-            kafka::kafka(cx, &channels, &roster.orgs)
-        });
+        let kafka = match cx.stage {
+            Stage::Keys | Stage::Channels => None,
+            Stage::Deployment => kafka::kafka(cx, &channels, &roster.orgs),
+        };
         let runtimes = Runtimes::new(cx, &roster.orgs);
-        let chaincodes = cx.step(Stage::Deployment, || {
-            chaincodes::build(cx, &roster.orgs, &runtimes, &channels)
-        });
+        let chaincodes = match cx.stage {
+            Stage::Channels => Chaincodes::default(),
+            Stage::Keys | Stage::Deployment => {
+                cx.optional_for_keys(|| chaincodes::build(cx, &roster.orgs, &runtimes, &channels))
+            }
+        };
         Self {
             roster,
             ordering,
