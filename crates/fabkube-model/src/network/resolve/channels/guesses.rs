@@ -8,7 +8,7 @@ use crate::network::resolve::reach::hosts::Meaning;
 use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
 use crate::network::resolve::roster::orgs::Known;
 use crate::network::resolve::wanted::Wanted;
-use crate::network::{HostPort, Role, addresses};
+use crate::network::{HostPort, Role, Stage, addresses};
 use crate::yaml::Spanned;
 
 /// A host counts as a misspelt name if at most `TYPOS` letters are wrong, and at most one in
@@ -147,7 +147,7 @@ impl Reader<'_> {
         let Some(section) = &channel.profile.orderer else {
             return;
         };
-        let is_solo = channel.orderer_type() == Some("solo");
+        let is_solo = self.cx.stage == Stage::Deployment && channel.orderer_type() == Some("solo");
         if self.cx.is_as_written() || self.known == Known::Some {
             return;
         }
