@@ -139,8 +139,12 @@ peer:
   logFormat: ""
   # Metrics of the node.
   metrics:
-    # `prometheus` (served at `/metrics` on port 9443), `statsd` (sent to Fabric's `metrics.statsd.address` in `config`) or `disabled`.
+    # `prometheus` (served at `/metrics` on port 9443), `statsd` (sent to a StatsD server) or `disabled`.
     provider: prometheus
+    # The StatsD server, for `provider: statsd`.
+    statsd:
+      # Its `host:port` (UDP). Metric names start with the node's name.
+      address: ""
   # The database for the world state: `couchdb` (in the peer's pod), `leveldb` (embedded in the peer, no rich queries) or `external`
   # (your own CouchDB, see `couchdb.external`). Cannot be changed once the peer runs.
   stateDatabase: couchdb
@@ -234,6 +238,7 @@ orderer:
   logFormat: ""
   metrics:
     provider: prometheus
+    statsd: {address: ""}
   # Additional settings for Fabric's orderer.yaml, with its keys: `{General: {Authentication: {TimeWindow: 10m}}}`.
   config: {}
   resources:

@@ -19,6 +19,7 @@ fn metrics_provider_is_set_per_node() {
             orderer: {metrics: {provider: disabled}}
             orgs:
               org1.example.com:
+                peer: {metrics: {statsd: {address: 'statsd:8125'}}}
                 nodes: {peer1: {metrics: {provider: statsd}}}
             ",
         ),
@@ -29,6 +30,8 @@ fn metrics_provider_is_set_per_node() {
         StatefulSet/org1-peer1
         - value: prometheus
         + value: statsd
+        + - name: CORE_METRICS_STATSD_ADDRESS
+        + value: statsd:8125
         + - name: CORE_METRICS_STATSD_PREFIX
         + value: org1-peer1
         ",
@@ -39,7 +42,8 @@ fn metrics_provider_is_set_per_node() {
 #[test]
 fn custom_statsd_prefix_replaces_the_node_name() {
     let values = "orgs: {org1.example.com: {nodes: {peer0: {
-        metrics: {provider: statsd}, config: {metrics: {statsd: {address: 'a:1', prefix: mine}}}}}}}";
+        metrics: {provider: statsd, statsd: {address: 'a:1'}}, config: {metrics: {statsd: {prefix: \
+                  mine}}}}}}}";
     let changed = with_values(values);
     assert_contains!(changed, "a:1");
     assert_contains!(changed, "+ prefix: mine\n");

@@ -77,7 +77,7 @@ pub use node::{
     EnvVar, Image, Listener, Node, NodeId, NodeSecrets, Paths, Port, Probe, Probes, Resources,
     Role, ServicePort, Storage, Toleration, VolumeClaim,
 };
-pub use operations::{Operations, OperationsTls};
+pub use operations::{Metrics, Operations, OperationsTls};
 pub use org::{
     AdminSecrets, Budget, CertificateAuthority, KeyAlgorithm, NamedUser, Org, OrgId, OrgKind,
     OrgSecrets, Service, SessionAffinity, Subject, User,

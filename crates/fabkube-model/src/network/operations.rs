@@ -1,12 +1,11 @@
 //! The operations port of a node: its metrics and its TLS settings.
 
-use crate::input::choices::MetricsProvider;
 use serde::Serialize;
 
 /// The settings of a node's operations port.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Operations {
-    pub metrics: MetricsProvider,
+    pub metrics: Metrics,
     /// `None`: it speaks plain HTTP.
     pub tls: Option<OperationsTls>,
 }
@@ -14,12 +13,37 @@ pub struct Operations {
 impl Operations {
     /// Whether everybody who reaches the port can read the node's metrics.
     pub fn is_public(&self) -> bool {
-        self.tls.is_none() && self.metrics == MetricsProvider::Prometheus
+        self.tls.is_none() && self.metrics == Metrics::Prometheus
     }
 
     /// The Secret with the CA of clients, if that is not the node's own TLS CA.
     pub fn client_secret(&self) -> Option<&str> {
         self.tls.as_ref()?.client_secret.as_deref()
+    }
+}
+
+/// Where a node's metrics go (`metrics.provider` of core.yaml, `Metrics.Provider` of orderer.yaml).
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(tag = "provider", rename_all = "kebab-case")]
+pub enum Metrics {
+    /// Prometheus reads them at `/metrics`.
+    Prometheus,
+    /// The node sends them.
+    Statsd {
+        /// `host:port`.
+        address: String,
+    },
+    Disabled,
+}
+
+impl Metrics {
+    /// Fabric's word for it.
+    pub fn as_str(&self) -> &'static str {
+        match self {
+            Metrics::Prometheus => "prometheus",
+            Metrics::Statsd { .. } => "statsd",
+            Metrics::Disabled => "disabled",
+        }
     }
 }
 

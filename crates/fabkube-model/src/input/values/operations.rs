@@ -8,6 +8,13 @@ use serde::Deserialize;
 #[serde(default, rename_all = "camelCase")]
 pub struct MetricsSettings {
     pub provider: Spanned<Choice<MetricsProvider>>,
+    pub statsd: StatsdSettings,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct StatsdSettings {
+    pub address: Spanned<String>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]

@@ -29,6 +29,8 @@ const ELSEWHERE: &[(&str, &str)] = &[
     ("ORDERER_OPERATIONS_TLS_ENABLED", OPERATIONS_TLS),
     ("CORE_METRICS_PROVIDER", METRICS),
     ("ORDERER_METRICS_PROVIDER", METRICS),
+    ("CORE_METRICS_STATSD_ADDRESS", STATSD),
+    ("ORDERER_METRICS_STATSD_ADDRESS", STATSD),
     (
         "CORE_PEER_LOCALMSPID",
         "remove it: fabkube sets it to the organization's `ID` in configtx.yaml",
@@ -76,6 +78,7 @@ const HSM: &str = "use `hsm: {library: …, label: …, pinSecret: …}`";
 const METRICS: &str = "use `metrics.provider`: `prometheus`, `statsd` or `disabled`";
 const OPERATIONS_TLS: &str =
     "use `operations: {tls: {enabled: true}}` at the top level of values.yaml";
+const STATSD: &str = "use `metrics: {provider: statsd, statsd: {address: …}}`";
 const PROBES: &str = "the kubelet's probes have no client certificate and would fail; with TLS, \
                       `/metrics` requires a client certificate even without this setting";
 const TLS_PORT: &str =

@@ -13,7 +13,9 @@ use crate::network::names::COMPONENT;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod;
 use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{FabricCa, Kafka, Labels, Node, Org, PodSet, Service, StateDatabase, names};
+use crate::network::{
+    FabricCa, Kafka, Labels, Metrics, Node, Org, PodSet, Service, StateDatabase, names,
+};
 use crate::yaml::{Choice, Ordered, Spanned};
 
 /// The labels of a node's time series, and the labels of its Service from which they come.
@@ -214,10 +216,10 @@ fn service_monitor(
 pub fn check_provider(
     cx: &Context<'_>,
     provider: &Spanned<Choice<MetricsProvider>>,
-    metrics: MetricsProvider,
+    metrics: &Metrics,
 ) {
     let monitor = &cx.inputs.values.settings.monitoring.service_monitor;
-    if monitor.enabled.value && metrics != MetricsProvider::Prometheus {
+    if monitor.enabled.value && *metrics != Metrics::Prometheus {
         let message = format!(
             "Prometheus would find no metrics: a ServiceMonitor is enabled, but \
              `metrics.provider` is `{provider}`"

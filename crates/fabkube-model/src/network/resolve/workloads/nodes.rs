@@ -47,7 +47,7 @@ impl NodeBuilder<'_> {
         let secrets = names::node_secrets(&draft.name);
         let state_database = self.state_database(draft, &settings, &secrets.couchdb, databases);
         let operations = operations::operations(self.cx, &settings.metrics);
-        monitoring::check_provider(self.cx, &settings.metrics.provider, operations.metrics);
+        monitoring::check_provider(self.cx, &settings.metrics.provider, &operations.metrics);
         operations::check_log_format(self.cx, &settings.log_format);
         if let Some(database) = &state_database {
             operations::check_password(self.cx, &settings.log_spec, database);

@@ -8,8 +8,10 @@ use crate::network::addresses::port;
 use crate::network::fabric::log_spec;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
-use crate::network::{EnvVar, Operations, OperationsTls, Paths, Role, StateDatabase};
-use crate::yaml::Spanned;
+use crate::network::{
+    EnvVar, HostPort, Metrics, Operations, OperationsTls, Paths, Role, StateDatabase,
+};
+use crate::yaml::{Choice, Spanned};
 
 /// The metrics of a node, and the TLS of its operations port.
 pub fn operations(cx: &Context<'_>, metrics: &MetricsSettings) -> Operations {
@@ -17,8 +19,7 @@ pub fn operations(cx: &Context<'_>, metrics: &MetricsSettings) -> Operations {
     let secret = &tls.client_secret;
     let client_secret = given(secret).then(|| secret.value.clone());
     Operations {
-        metrics: settings::choice(cx, &metrics.provider, "metrics provider")
-            .unwrap_or(MetricsProvider::Prometheus),
+        metrics: self::metrics(cx, metrics),
         tls: tls.enabled.then_some(OperationsTls { client_secret }),
     }
 }
@@ -34,6 +35,37 @@ pub fn check(cx: &Context<'_>) {
             "`operations.tls.clientSecret` has no effect: the operations port uses plain HTTP";
         let help = "write `operations: {tls: {enabled: true}}`, or remove `clientSecret`";
         cx.report_at(Code::FK0105, &secret.place, message, help);
+    }
+}
+
+/// Where a node sends its metrics.
+fn metrics(cx: &Context<'_>, settings: &MetricsSettings) -> Metrics {
+    let MetricsSettings { provider, statsd } = settings;
+    let chosen = settings::choice(cx, provider, "metrics provider");
+    match chosen.unwrap_or(MetricsProvider::Prometheus) {
+        MetricsProvider::Statsd => {
+            check_statsd(cx, provider, &statsd.address);
+            Metrics::Statsd {
+                address: statsd.address.value.clone(),
+            }
+        }
+        MetricsProvider::Disabled => Metrics::Disabled,
+        MetricsProvider::Prometheus => Metrics::Prometheus,
+    }
+}
+
+fn check_statsd(
+    cx: &Context<'_>,
+    provider: &Spanned<Choice<MetricsProvider>>,
+    address: &Spanned<String>,
+) {
+    let help = "write the address of StatsD: `metrics: {provider: statsd, statsd: {address: \
+                \"statsd:8125\"}}`";
+    if !given(address) {
+        let message = "`provider: statsd` needs `metrics.statsd.address`, which is empty";
+        cx.report_at(Code::FK0217, &provider.place, message, help);
+    } else if let Err(reason) = address.parse::<HostPort>() {
+        cx.report_at(Code::FK0224, &address.place, reason, help);
     }
 }
 
@@ -75,8 +107,11 @@ pub fn env(operations: &Operations, role: Role, name: &str) -> Vec<EnvVar> {
         }
     }
     all.push(variable("METRICS_PROVIDER", metrics.as_str()));
-    if *metrics == MetricsProvider::Statsd {
-        all.push(variable("METRICS_STATSD_PREFIX", name));
+    if let Metrics::Statsd { address } = metrics {
+        all.extend([
+            variable("METRICS_STATSD_ADDRESS", address),
+            variable("METRICS_STATSD_PREFIX", name),
+        ]);
     }
     all
 }
