@@ -50,7 +50,10 @@ const ELSEWHERE: &[(Code, &str)] = &[
 
 #[test]
 fn invalid_projects_get_the_expected_report_and_stay_unchanged() {
-    let cases = cases();
+    let mut cases = cases();
+    if let Ok(part) = std::env::var("FABKUBE_CASE") {
+        cases.retain(|(path, _)| path.to_string_lossy().contains(&part));
+    }
     assert!(!cases.is_empty());
     let wrong: Vec<String> = cases
         .par_iter()
@@ -254,6 +257,11 @@ fn run(path: &Path, text: &str) -> Result<(), String> {
     let before = project.state();
     let ran = project.run(&case.args);
     let name = path.file_name().unwrap().to_string_lossy();
+    if ran.stdout.contains("[FK") {
+        return Err(format!(
+            "{name}: only stderr is recorded, so use `fabkube render` instead of `check`"
+        ));
+    }
     if ran.code != 0 && !ran.stdout.is_empty() {
         return Err(format!(
             "{name}: exit {} with output on stdout:\n{}",

@@ -21,14 +21,14 @@ impl<'a> Planner<'a> {
             return;
         };
         let all = self.differences(view, lost, out);
-        let (theirs, mut own): (Vec<_>, Vec<_>) = all
+        let (theirs, mut to_apply): (Vec<_>, Vec<_>) = all
             .iter()
             .partition(|difference| difference.origin == Origin::Channel);
         if !theirs.is_empty() {
             out.plan.obstacles.push(changed_by_others(view, &theirs));
         }
-        own.retain(|difference| !self.replaces_unmanaged_key(view, difference));
-        let steps = self.updates(view, self.groups(view, &own, lost), lost, out);
+        to_apply.retain(|difference| !self.replaces_unmanaged_key(view, difference));
+        let steps = self.updates(view, self.groups(view, &to_apply, lost), lost, out);
 
         if comparison.state == ConsensusState::Maintenance && out.record.migration.is_none() {
             let name = view.name();
@@ -48,8 +48,8 @@ impl<'a> Planner<'a> {
         // Each update needs the configuration that the previous one leads to, so only one can run.
         let mut has_ready_update = false;
         for step in steps {
-            let is_early = is_joining && step.effect != Effect::Remove;
-            let step = step.later_if(is_early || !view.takes_transactions() || has_ready_update);
+            let must_wait = is_joining && step.effect != Effect::Remove;
+            let step = step.later_if(must_wait || !view.takes_transactions() || has_ready_update);
             has_ready_update |= step.wait.is_none();
             out.plan.add(step);
         }
@@ -81,16 +81,16 @@ impl<'a> Planner<'a> {
             match group {
                 Group::Revocations | Group::OwnSettings | Group::SharedSettings => {
                     out.is_changing |= group != Group::SharedSettings;
-                    let is_early = differences
+                    let must_wait = differences
                         .iter()
                         .any(|difference| self.awaits_restarts(view, difference));
-                    steps.push(self.update(view, &differences).later_if(is_early));
+                    steps.push(self.update(view, &differences).later_if(must_wait));
                 }
                 Group::Consensus if view.is_migrating() => {
                     out.is_changing = true;
-                    let is_early = !steps.is_empty();
+                    let must_wait = !steps.is_empty();
                     for step in self.begin_migration(view, &differences, out) {
-                        steps.push(step.later_if(is_early));
+                        steps.push(step.later_if(must_wait));
                     }
                 }
                 Group::Consensus => {

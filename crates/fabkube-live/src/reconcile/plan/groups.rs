@@ -105,7 +105,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// The one exception to the groups. If a member joins or leaves with a single consenter, all
+    /// The one exception to the groups. If exactly one consenter is added or removed, all
     /// that other companies must sign becomes one update, so that they sign only once.
     fn combine_shared(&self, groups: &mut Groups<'_, 'a>) {
         let Some(&[consenter]) = groups.get(&Group::Consensus).map(Vec::as_slice) else {

@@ -88,7 +88,7 @@ pub struct Settings {
     pub image: RegistrySettings,
     pub defaults: PlacementSettings,
     pub peer: PeerSettings,
-    pub orderer: PodSettings,
+    pub orderer: OrdererSettings,
     pub gateway: GatewaySettings,
     pub couchdb: CouchDbSettings,
     pub kafka: KafkaSettings,
@@ -192,24 +192,32 @@ macro_rules! node_section {
 
 node_section! {
     /// All orderers, or the orderers of an org.
-    PodSettings {}
+    OrdererSettings {}
 }
-node_section! {
+
+/// The same with the settings that only peers have.
+macro_rules! peer_section {
+    ($(#[$doc:meta])* $name:ident { $($field:ident: $type:ty,)* }) => {
+        node_section! {
+            $(#[$doc])*
+            $name {
+                state_database: Spanned<Choice<DatabaseKind>>,
+                join_by: Spanned<Choice<JoinBy>>,
+                termination_grace_period_seconds: Option<Spanned<i64>>,
+                discovery_port: Option<Spanned<i64>>,
+                $($field: $type,)*
+            }
+        }
+    };
+}
+
+peer_section! {
     /// All peers, or the peers of an org.
-    PeerSettings {
-        state_database: Spanned<Choice<DatabaseKind>>,
-        join_by: Spanned<Choice<JoinBy>>,
-        termination_grace_period_seconds: Option<Spanned<i64>>,
-        discovery_port: Option<Spanned<i64>>,
-    }
+    PeerSettings {}
 }
-node_section! {
-    /// One node. The state database and CouchDB are only for peers.
+peer_section! {
+    /// One node. `resolve` reports the settings of peers if it is an orderer.
     NodeSettings {
-        state_database: Spanned<Choice<DatabaseKind>>,
-        join_by: Spanned<Choice<JoinBy>>,
-        termination_grace_period_seconds: Option<Spanned<i64>>,
-        discovery_port: Option<Spanned<i64>>,
         couchdb: Option<Spanned<CouchDbSettings>>,
     }
 }
@@ -340,7 +348,7 @@ pub struct ConnectionProfileSettings {
 pub struct OrgSettings {
     pub name: Spanned<String>,
     pub peer: PeerSettings,
-    pub orderer: PodSettings,
+    pub orderer: OrdererSettings,
     /// Only for peer orgs.
     pub gateway: Option<Spanned<GatewaySettings>>,
     pub couchdb: CouchDbSettings,
