@@ -1,6 +1,6 @@
 //! A client for the peers and orderers of Hyperledger Fabric 1.4 to 3.1.
 //!
-//! An [`Endpoint`] says how to reach one port of a node, and a [`Signer`] who is calling. [`Peer`],
+//! An [`Endpoint`] says how to reach one port of a node, and a `Signer` who is calling. [`Peer`],
 //! [`Orderer`], [`Participation`] and [`Operations`] connect at their first call, and again after a
 //! failure. Every call ends within the endpoint's timeout, and is never repeated. Calls need a
 //! Tokio runtime.

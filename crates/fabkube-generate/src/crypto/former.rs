@@ -25,7 +25,7 @@ pub struct FormerCa {
     /// certificate, for clients that know only the old CA. A peer that starts from the genesis
     /// block is always one of them.
     pub successor: Option<Certificate>,
-    /// Whether nodes still run with its certificates. See [`super::stages`].
+    /// Whether nodes still run with its certificates. See `stages.rs`.
     pub is_in_use: bool,
     /// The folder `renewed-…`.
     pub(super) dir: PathBuf,

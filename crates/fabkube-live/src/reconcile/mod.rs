@@ -1,4 +1,4 @@
-//! Compares the network in the files ([`Desired`]) with the one that runs ([`Observed`]). Both are
+//! Compares the network in the files (`Desired`) with the one that runs ([`Observed`]). Both are
 //! plain data, and nothing here does I/O.
 
 pub mod action;
