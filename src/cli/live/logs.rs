@@ -13,7 +13,7 @@ use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// A node (`org1-peer0` or `peer0.org1.example.com`), a chaincode, an organization, or
+    /// A node (`org1-peer0` or `peer0.org1.example.com`), a chaincode, an organization, `job` or
     /// `operator`
     name: String,
     /// Keep printing new lines, also after pods restart
@@ -128,6 +128,12 @@ pub(super) fn select<'a>(
         found.extend(namespace.map(|namespace| Pods {
             namespace,
             selector: workload.selector.clone(),
+        }));
+    }
+    if found.is_empty() && name == "job" {
+        found.extend(network.orgs.iter().map(|org| Pods {
+            namespace: &org.namespace,
+            selector: [("fabkube/job".to_owned(), network.name.clone())].into(),
         }));
     }
     if found.is_empty() {

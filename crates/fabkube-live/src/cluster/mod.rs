@@ -6,6 +6,7 @@ mod agents;
 mod backoff;
 mod claims;
 mod clock;
+mod current_job;
 mod diff;
 mod exec;
 mod forward;

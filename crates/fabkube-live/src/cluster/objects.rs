@@ -45,6 +45,21 @@ pub struct Data {
     pub data: BTreeMap<String, String>,
 }
 
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub struct Job {
+    pub metadata: Metadata,
+    pub status: WorkloadStatus,
+}
+
+impl Job {
+    /// The condition of this type, if it holds.
+    pub fn condition(&self, name: &str) -> Option<&Condition> {
+        let mut all = self.status.conditions.iter();
+        all.find(|condition| condition.r#type == name && condition.status == "True")
+    }
+}
+
 /// A StatefulSet or a Deployment.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]

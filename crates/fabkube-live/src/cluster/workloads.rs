@@ -178,6 +178,16 @@ impl Cluster {
         Some(event.message)
     }
 
+    /// Why a controller cannot create pods. Events outlive an earlier object with the same name.
+    pub(super) async fn creation_event(
+        &self,
+        namespace: &str,
+        of: &objects::Metadata,
+    ) -> Option<String> {
+        let filter = format!(",involvedObject.uid={},reason=FailedCreate", of.uid);
+        Some(self.last_event(namespace, &of.name, &filter).await?.message)
+    }
+
     /// `filter` continues the field selector.
     async fn last_event(&self, namespace: &str, name: &str, filter: &str) -> Option<Event> {
         let selection =
@@ -229,7 +239,7 @@ fn read_workload(found: &objects::Workload, pods: Vec<Pod>) -> Workload {
 }
 
 /// `main` is the name of its main container, and `revision` the newest one of its StatefulSet.
-fn read_pod(pod: &objects::Pod, main: &str, revision: Option<&String>) -> Pod {
+pub(super) fn read_pod(pod: &objects::Pod, main: &str, revision: Option<&String>) -> Pod {
     let status = &pod.status;
     let unscheduled = status.condition("PodScheduled", "False");
     let is_running = status

@@ -36,7 +36,7 @@ pub struct Observed {
     pub activity: Activity,
 }
 
-/// What else happens in the network's namespaces. It only explains the status.
+/// What else happens in the network's namespaces. Only the status needs it.
 #[derive(Clone, Debug, Default)]
 pub struct Activity {
     /// The run that holds the Lease, by namespace.
@@ -45,6 +45,27 @@ pub struct Activity {
     pub operators: BTreeMap<String, history::Entry>,
     /// The pods with the network's labels, each with the name of its workload.
     pub pods: BTreeMap<Key, Option<String>>,
+    /// By namespace.
+    pub jobs: BTreeMap<String, Job>,
+}
+
+/// The Job of the manifests that were applied last, until it has completed.
+#[derive(Clone, Debug)]
+pub struct Job {
+    pub name: String,
+    pub state: JobState,
+}
+
+/// Why a Job does not count as completed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum JobState {
+    Running,
+    /// Its pod has not started, for this reason.
+    Stuck(String),
+    /// With its last line, or else the reason that Kubernetes gives.
+    Failed(String),
+    /// The user may not list Jobs.
+    Hidden,
 }
 
 /// What only a plan needs of Kubernetes.

@@ -14,7 +14,7 @@ use anyhow::anyhow;
 use fabkube_generate::desired::Desired;
 use fabkube_live::cluster;
 use fabkube_live::live::Live;
-use fabkube_live::reconcile::status::{Cause, Commands, Health, Status};
+use fabkube_live::reconcile::status::{Commands, Health, Status};
 use fabkube_model::diag::Stop;
 use fabkube_model::input::watch::Watch;
 use serde::Serialize;
@@ -30,11 +30,11 @@ pub struct Args {
     /// Keep running, and show the status again whenever it or your files change
     #[arg(short, long, conflicts_with = "wait")]
     watch: bool,
-    /// Wait until the network is healthy
+    /// Wait until the Jobs have completed and the network is healthy; stop if a Job fails
     #[arg(long)]
     wait: bool,
     /// How long `--wait` waits
-    #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::timeout, requires = "wait")]
+    #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = duration::timeout, requires = "wait")]
     timeout: Duration,
     /// The output format
     #[arg(short, long, value_enum, default_value_t = TextOrJson::Text)]
@@ -111,13 +111,7 @@ impl Monitor {
     /// Updates `status` until it is healthy, or until waiting cannot help.
     async fn wait(&self, status: &mut Status) {
         let mut reported = None;
-        while status.health != Health::Healthy
-            && let Some(first) = status.problems.first()
-            && !matches!(
-                first.cause,
-                Cause::OtherNetwork | Cause::Damaged | Cause::NoCredentials | Cause::NoAccess
-            )
-        {
+        while let Some(first) = status.awaited() {
             if reported.replace(first.message.clone()).as_ref() != Some(&first.message) {
                 report::line(format!("waiting: {}", text::headline(first)));
             }

@@ -56,7 +56,7 @@ pub fn problem(finding: &Finding) -> Text {
     };
     let mut details = String::new();
     for line in &finding.details {
-        details += &format!("  | {:.400}\n", one_line(line));
+        details += &format!("  | {:.800}\n", one_line(line));
     }
     let headline = headline(finding);
     let help = one_line(&finding.help);

@@ -73,10 +73,11 @@ impl Live {
                 cluster.history(network, namespace),
                 cluster.pods(network, namespace),
                 cluster.notes(namespace),
+                cluster.open_job(network, namespace),
             );
             (namespace.to_owned(), answers)
         });
-        for (namespace, (holder, history, pods, notes)) in concurrently(answers).await {
+        for (namespace, (holder, history, pods, notes, job)) in concurrently(answers).await {
             let workloads = &observed.workloads;
             if !workloads.keys().any(|key| key.namespace == namespace) {
                 let claims = optional(cluster.claims(&namespace, &[]).await)?;
@@ -85,6 +86,9 @@ impl Live {
             let activity = &mut observed.activity;
             if let Some(holder) = optional(holder)? {
                 activity.holders.insert(namespace.clone(), holder);
+            }
+            if let Some(job) = optional(job)? {
+                activity.jobs.insert(namespace.clone(), job);
             }
             let last = optional(history)?
                 .into_iter()
@@ -105,7 +109,7 @@ impl Live {
     }
 }
 
-/// These facts only explain others, so the status does not need the rights for them.
+/// The status does not need the rights for these facts.
 fn optional<T: Default>(answer: Result<T, cluster::Error>) -> Result<T, cluster::Error> {
     match answer {
         Err(cluster::Error::Forbidden(_) | cluster::Error::Record(_)) => Ok(T::default()),

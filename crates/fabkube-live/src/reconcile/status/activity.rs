@@ -1,9 +1,11 @@
-//! Other runs of fabkube, and pods that the files do not describe.
+//! Jobs, other runs of fabkube, and pods that the files do not describe.
 
 use super::{Cause, Diagnosis};
 use crate::reconcile::history::{Entry, Outcome};
+use crate::reconcile::observed::{Job, JobState};
 use fabkube_generate::desired::Key;
 use fabkube_model::network::names;
+use std::slice;
 
 impl<'a> Diagnosis<'a> {
     pub(super) fn activity(&mut self) {
@@ -15,8 +17,15 @@ impl<'a> Diagnosis<'a> {
             self.report(namespace, Cause::Changing.finding(message, help));
         }
 
-        for namespace in desired.operated_namespaces() {
+        let operated = desired.operated_namespaces();
+        for namespace in &operated {
             self.operator(namespace);
+        }
+        // The operator replaces the Jobs, but kubectl leaves the last one behind.
+        if operated.is_empty() {
+            for (namespace, job) in &activity.jobs {
+                self.job(namespace, job);
+            }
         }
 
         for (pod, workload) in &activity.pods {
@@ -46,6 +55,40 @@ impl<'a> Diagnosis<'a> {
                 self.report(&key, Cause::NotInFiles.finding(message, help));
             }
         }
+    }
+
+    fn job(&mut self, namespace: &str, job: &Job) {
+        let logs = self.commands.logs("job");
+        let kubectl = |verb: &str| {
+            self.commands
+                .kubectl(namespace, &format!("{verb} job {}", job.name))
+        };
+        let finding = match &job.state {
+            JobState::Running => Cause::JobUnfinished
+                .finding("the Job has not finished", format!("wait, or see {logs}")),
+            JobState::Stuck(reason) => Cause::JobUnfinished.finding(
+                format!("the Job's pod cannot start: {reason:.400}"),
+                "create what is missing; or correct your files, and apply the manifests again",
+            ),
+            JobState::Failed(reason) => {
+                let message = format!("the Job in `{namespace}` has failed");
+                let help = format!(
+                    "do what it says, or see {logs}; to repeat it, run {}, and apply the \
+                     manifests again",
+                    kubectl("delete")
+                );
+                Cause::JobFailed
+                    .finding(message, help)
+                    .with_details(slice::from_ref(reason))
+            }
+            JobState::Hidden => Cause::NoAccess
+                .finding(
+                    "cannot see whether the Job has finished",
+                    "ask the cluster's administrator for the right to list Jobs",
+                )
+                .into_warning(),
+        };
+        self.report(&job.name, finding);
     }
 
     /// What the operator's present pod has said, unless that is done.

@@ -126,19 +126,37 @@ impl Diagnosis<'_> {
             let should_run = chaincode.orgs.contains(&node.msp_id)
                 && other.approvals.get(&node.msp_id) == Some(&true)
                 && self.observed.ledger(node, &channel.name).is_some();
-            if should_run
-                && let Some(Ok(packages)) = &self.observed.nodes[&node.key].packages
-                && !packages
-                    .values()
-                    .flatten()
+            if !should_run {
+                continue;
+            }
+            let Some(Ok(packages)) = &self.observed.nodes[&node.key].packages else {
+                continue;
+            };
+            let package = packages.iter().find(|(_, uses)| {
+                uses.iter()
                     .any(|used| used.channel == channel.name && used.chaincode == chaincode.name)
-            {
-                let message = format!(
-                    "the package of `{}` {}, which `{}` runs, is not installed",
-                    chaincode.name, other.version, channel.name
-                );
+            });
+            let what = format!(
+                "`{}` {}, which `{}` runs,",
+                chaincode.name, other.version, channel.name
+            );
+            let Some((id, _)) = package else {
+                let message = format!("the package of {what} is not installed");
                 let finding = Cause::NoPackage.finding(message, self.run_apply());
                 self.report(&node.key, finding);
+                continue;
+            };
+            let mut servers = self.observed.workloads.values();
+            if !chaincode.servers.is_empty()
+                && !servers.any(|server| server.package.as_ref() == Some(id))
+            {
+                let message = format!("{what} has no server in the cluster");
+                let help = format!(
+                    "run {} to commit the version in your files; old servers are needed until \
+                     then, so do not use `kubectl apply --prune`",
+                    self.commands.deploy()
+                );
+                self.report(&node.key, Cause::NoServer.finding(message, help));
             }
         }
     }

@@ -35,6 +35,7 @@ pub enum Cause {
     NotDeployed,
     /// A ledger has forked, or has lost data.
     Damaged,
+    JobFailed,
     OperatorBlocked,
     CertificateExpired,
     NoQuorum,
@@ -43,12 +44,15 @@ pub enum Cause {
     Unschedulable,
     Crashing,
     NotRunning,
+    JobUnfinished,
     NoAnswer,
     NotJoined,
     NotConsenter,
     NoLeader,
     Lagging,
     NoAnchorPeers,
+    /// The committed version of a chaincode has no server.
+    NoServer,
     NotCommitted,
     NotApproved,
     NoPackage,

@@ -123,4 +123,22 @@ impl Status {
         };
         status
     }
+
+    /// The worst problem, unless the network is healthy or waiting cannot help.
+    pub fn awaited(&self) -> Option<&Finding> {
+        let first = self.problems.first()?;
+        let is_final = |finding: &Finding| {
+            matches!(
+                finding.cause,
+                Cause::OtherNetwork | Cause::Damaged | Cause::JobFailed
+            )
+        };
+        let has_ended = self.health == Health::Healthy
+            || matches!(first.cause, Cause::NoCredentials | Cause::NoAccess)
+            || self
+                .problems
+                .iter()
+                .any(|finding| finding.severity == Severity::Error && is_final(finding));
+        (!has_ended).then_some(first)
+    }
 }

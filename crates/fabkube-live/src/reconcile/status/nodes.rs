@@ -2,7 +2,7 @@
 
 use super::{Cause, Diagnosis, Finding};
 use crate::reconcile::history::Outcome;
-use crate::reconcile::observed::{PodState, Workload};
+use crate::reconcile::observed::{JobState, PodState, Workload};
 use fabkube_generate::desired::Node;
 use fabkube_model::diag::first;
 use fabkube_model::network::Role;
@@ -91,13 +91,8 @@ impl Diagnosis<'_> {
         Cause::NotJoined.finding(format!("not joined to {names}"), self.run_apply())
     }
 
-    /// The remedy for steps that the Jobs of `render --populate` also take.
+    /// The remedy for steps that the operator and the Jobs also take.
     pub(super) fn run_apply(&self) -> String {
-        let namespace = self
-            .desired
-            .nodes
-            .last()
-            .map_or("", |node| &node.key.namespace);
         let deploy = self.commands.deploy();
         let operated = self.desired.operated_namespaces();
         let mut entries = operated
@@ -110,8 +105,11 @@ impl Diagnosis<'_> {
             let logs = self.commands.logs("operator");
             return format!("wait for the operator ({logs}), or run {deploy}");
         }
-        let jobs = self.commands.kubectl(namespace, "get pods -l job-name");
-        format!("run {deploy}; right after `render --populate`, Jobs do this: see {jobs}")
+        let mut jobs = self.observed.activity.jobs.values();
+        if jobs.any(|job| matches!(job.state, JobState::Running | JobState::Stuck(_))) {
+            return format!("wait for the Job, or run {deploy}");
+        }
+        format!("run {deploy}")
     }
 
     /// Reports a question that a node did not answer.

@@ -1,7 +1,7 @@
 //! Each test breaks a healthy network, and expects only the cause to be reported.
 
 use super::*;
-use crate::reconcile::observed::{self, Definition, Ledger, Pod, PodState, Runnable};
+use crate::reconcile::observed::{self, Definition, JobState, Ledger, Pod, PodState, Runnable};
 use fabkube_generate::channel::Membership;
 use fabkube_generate::crypto::EntryRole;
 use fabkube_generate::desired::{self, Key};
@@ -389,4 +389,49 @@ fn a_changed_collection_is_not_committed() {
         .collections = Some(lifecycle::CollectionConfigPackage { config });
     let status = case.expect("Unhealthy; NotCommitted assets");
     assert!(status.problems[0].message.contains("`collections`"));
+}
+
+#[test]
+fn waiting_lasts_until_the_job_has_ended() {
+    let with_job = |state| {
+        let mut case = healthy();
+        let job = observed::Job {
+            name: "job".into(),
+            state,
+        };
+        case.observed.activity.jobs.insert("fabric".into(), job);
+        case
+    };
+    let running = with_job(JobState::Running).expect("Unhealthy; JobUnfinished job");
+    assert!(running.awaited().is_some());
+    let stuck =
+        with_job(JobState::Stuck("no Secret".into())).expect("Unhealthy; JobUnfinished job");
+    assert!(stuck.awaited().unwrap().message.ends_with("no Secret"));
+    with_job(JobState::Hidden).expect("Healthy; NoAccess job");
+
+    let mut case = with_job(JobState::Failed("why".into()));
+    case.observed.workloads.remove(&key("server"));
+    let failed = case.expect("Unhealthy; NotDeployed server; JobFailed job");
+    assert!(failed.awaited().is_none());
+    assert_eq!(failed.problems[1].details, ["why"]);
+}
+
+#[test]
+fn the_committed_version_needs_a_server_until_it_is_replaced() {
+    let mut case = healthy();
+    case.desired.channels[0].chaincodes[0].definition.version = "2".into();
+    let used = observed::PackageUse {
+        channel: "trade".into(),
+        chaincode: "assets".into(),
+        version: "1".into(),
+    };
+    case.node("a").packages = Some(Ok([("old".into(), vec![used])].into()));
+    case.expect("Unhealthy; NoServer a; NotCommitted assets");
+
+    let server = observed::Workload {
+        package: Some("old".into()),
+        ..Default::default()
+    };
+    case.observed.workloads.insert(key("old"), server);
+    case.expect("Unhealthy; NotCommitted assets");
 }

@@ -1,0 +1,93 @@
+//! Reads the Job of the manifests that were applied last.
+
+use super::manifests::collection;
+use super::workloads::read_pod;
+use super::{Cluster, Error, objects};
+use crate::reconcile::observed::{Job, JobState};
+use kube::api::ListParams;
+
+impl Cluster {
+    /// `None` if the namespace has no such Job, or if that has completed.
+    pub async fn open_job(&self, network: &str, namespace: &str) -> Result<Option<Job>, Error> {
+        let maps = collection("v1", "ConfigMap", namespace);
+        let pointer: Option<objects::Data> = self.find(&maps, &format!("{network}-job")).await?;
+        let Some(name) = pointer.and_then(|mut map| map.data.remove("current")) else {
+            return Ok(None);
+        };
+
+        let selection = ListParams::default().labels(&format!("fabkube/job={network}"));
+        let path = collection("batch/v1", "Job", namespace).url_path;
+        let jobs: Vec<objects::Job> = match self.list(path, &selection).await {
+            Err(Error::Forbidden(_)) => {
+                let state = JobState::Hidden;
+                return Ok(Some(Job { name, state }));
+            }
+            jobs => jobs?,
+        };
+        let Some(job) = jobs
+            .iter()
+            .find(|job| job.metadata.name == name && job.condition("Complete").is_none())
+        else {
+            return Ok(None);
+        };
+        let state = self.job_state(namespace, job).await?;
+        Ok(Some(Job { name, state }))
+    }
+
+    async fn job_state(&self, namespace: &str, job: &objects::Job) -> Result<JobState, Error> {
+        // An earlier Job with the same name may have left pods.
+        let selector = format!("batch.kubernetes.io/controller-uid={}", job.metadata.uid);
+        let selection = ListParams::default().labels(&selector);
+        let path = collection("v1", "Pod", namespace).url_path;
+        let pods: Vec<objects::Pod> = self.list(path, &selection).await?;
+        if let Some(failed) = job.condition("Failed") {
+            let reason = last_line(&pods).unwrap_or(&failed.message);
+            return Ok(JobState::Failed(reason.to_owned()));
+        }
+
+        let obstacle = match pods.iter().find(|pod| pod.status.phase == "Pending") {
+            Some(pod) => match read_pod(pod, "", None).details.pop() {
+                None => self.warning_event(namespace, &pod.metadata.name).await,
+                reason => reason,
+            },
+            None if pods.is_empty() => self.creation_event(namespace, &job.metadata).await,
+            None => None,
+        };
+        Ok(obstacle.map_or(JobState::Running, JobState::Stuck))
+    }
+}
+
+/// The end of the termination message of the first container, in the last attempt.
+fn last_line(pods: &[objects::Pod]) -> Option<&str> {
+    let ends = pods.iter().filter_map(|pod| {
+        // Statuses are sorted by name.
+        let first = &pod.spec.containers.first()?.name;
+        let status = pod.status.containers().find(|one| one.name == *first)?;
+        status.state.terminated.as_ref()
+    });
+    let last = ends.max_by_key(|end| &end.finished_at)?;
+    last.message.trim_end().lines().next_back()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn the_first_container_of_the_last_attempt_says_why_a_job_has_failed() {
+        let pod = |time: &str, message: &str| {
+            let pod = json!({
+                "spec": {"containers": [{"name": "z"}, {"name": "a"}]},
+                "status": {"containerStatuses": [
+                    {"name": "a", "state": {"terminated": {"message": "other"}}},
+                    {"name": "z", "state": {"terminated": {"finishedAt": time, "message": message}}},
+                ]},
+            });
+            serde_json::from_value(pod).unwrap()
+        };
+        let pods = [pod("2", "log\nreason\n"), pod("1", "earlier")];
+        assert_eq!(last_line(&pods), Some("reason"));
+        assert_eq!(last_line(&[pod("1", "")]), None);
+    }
+}
