@@ -1,6 +1,8 @@
 //! The fields in which two versions of an object differ.
 
+use super::labels::items;
 use super::manifests::LAST_APPLIED;
+use fabkube_model::network::names::MANIFEST_CHECKSUM;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -28,8 +30,14 @@ pub(super) struct Field<'a> {
 }
 
 impl Field<'_> {
+    /// Whether it is the other field, or a part of it.
+    pub fn is_within(&self, other: &Field<'_>) -> bool {
+        let rest = self.path.strip_prefix(&other.path);
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+    }
+
     /// Its path, with its values if they are short and cannot be secret.
-    pub fn describe(&self, kind: &str) -> String {
+    fn describe(&self, kind: &str) -> String {
         let path = &self.path;
         // Users put passwords into variables and arguments.
         let is_public = kind != "Secret"
@@ -62,7 +70,7 @@ pub(super) fn fields<'a>(old: &'a Value, new: &'a Value) -> Vec<Field<'a>> {
 }
 
 fn compare<'a>(path: &mut String, old: &'a Value, new: &'a Value, found: &mut Vec<Field<'a>>) {
-    if old == new || IGNORED.contains(&path.as_str()) || path.ends_with(LAST_APPLIED) {
+    if old == new || is_ignored(path) {
         return;
     }
 
@@ -102,6 +110,81 @@ fn compare<'a>(path: &mut String, old: &'a Value, new: &'a Value, found: &mut Ve
     }
 }
 
+/// The fields of an object that a manager has applied, and that the manifest lacks. `owned` is the
+/// manager's `fieldsV1`.
+pub(super) fn leftovers<'a>(owned: &Value, live: &'a Value, manifest: &Value) -> Vec<Field<'a>> {
+    let mut found = Vec::new();
+    find_leftovers("", owned, live, manifest, &mut found);
+    found
+}
+
+fn find_leftovers<'a>(
+    path: &str,
+    owned: &Value,
+    live: &'a Value,
+    manifest: &Value,
+    found: &mut Vec<Field<'a>>,
+) {
+    for (key, below) in owned.as_object().into_iter().flatten() {
+        let (path, old, new) = match key.split_once(':') {
+            Some(("f", name)) if path.is_empty() => {
+                (name.to_owned(), &live[name], manifest.get(name))
+            }
+            Some(("f", name)) => (format!("{path}.{name}"), &live[name], manifest.get(name)),
+            Some(("k", id)) => {
+                let id: Value = serde_json::from_str(id).unwrap_or_default();
+                let Some(index) = items(live).position(|item| has_id(item, &id)) else {
+                    continue;
+                };
+                let name = text(&live[index]["name"]).unwrap_or(index.to_string());
+                let new = items(manifest).find(|item| has_id(item, &id));
+                (format!("{path}[{name}]"), &live[index], new)
+            }
+            _ => continue,
+        };
+        if is_ignored(&path) || is_empty(old) {
+            continue;
+        }
+        // Other managers can own the rest of a map.
+        let is_whole = below
+            .as_object()
+            .is_none_or(|parts| parts.is_empty() || key.starts_with("k:"));
+        if new.is_none() && is_whole {
+            found.push(Field {
+                path,
+                old,
+                new: &Value::Null,
+            });
+        } else {
+            find_leftovers(&path, below, old, new.unwrap_or(&Value::Null), found);
+        }
+    }
+}
+
+/// Whether an element of a list has these keys. A manifest can leave out defaults, such as the
+/// protocol of a port.
+fn has_id(item: &Value, id: &Value) -> bool {
+    let mut keys = id.as_object().into_iter().flatten();
+    keys.all(|(key, value)| item.get(key).is_none_or(|own| own == value))
+}
+
+fn is_ignored(path: &str) -> bool {
+    IGNORED.contains(&path) || path.ends_with(LAST_APPLIED)
+}
+
+/// One line for each field. The checksum of a manifest changes with any other field, so it only
+/// appears alone.
+pub(super) fn describe(fields: &[Field<'_>], kind: &str) -> Vec<String> {
+    let is_checksum = |field: &Field<'_>| field.path.ends_with(MANIFEST_CHECKSUM);
+    let is_alone = fields.iter().all(is_checksum);
+    let lines: BTreeSet<_> = fields
+        .iter()
+        .filter(|field| is_alone || !is_checksum(field))
+        .map(|field| field.describe(kind))
+        .collect();
+    lines.into_iter().collect()
+}
+
 /// The names of a list's elements, if each has one.
 fn names(list: &[Value]) -> Option<BTreeSet<&str>> {
     list.iter().map(|item| item["name"].as_str()).collect()
@@ -128,10 +211,7 @@ mod tests {
     use serde_json::json;
 
     fn lines(kind: &str, old: &Value, new: &Value) -> Vec<String> {
-        fields(old, new)
-            .iter()
-            .map(|field| field.describe(kind))
-            .collect()
+        describe(&fields(old, new), kind)
     }
 
     #[test]
@@ -146,6 +226,34 @@ mod tests {
                 "containers[c] (added)"
             ]
         );
+    }
+
+    #[test]
+    fn only_owned_fields_that_the_manifest_lacks_are_left_over() {
+        let owned = json!({
+            "f:annotations": {"f:old": {}, format!("f:{LAST_APPLIED}"): {}},
+            "f:env": {r#"k:{"name":"OLD"}"#: {".": {}, "f:name": {}}},
+            "f:ports": {r#"k:{"port":1,"protocol":"TCP"}"#: {".": {}, "f:port": {}}},
+        });
+        let live = json!({
+            "annotations": {"old": "x", "foreign": "x", LAST_APPLIED: "{}"},
+            "env": [{"name": "INJECTED"}, {"name": "OLD"}],
+            "ports": [{"port": 1, "protocol": "TCP"}],
+        });
+        let found = leftovers(&owned, &live, &json!({"ports": [{"port": 1}]}));
+        assert_eq!(
+            describe(&found, "Pod"),
+            ["annotations.old (removed)", "env[OLD] (removed)"]
+        );
+    }
+
+    #[test]
+    fn the_checksum_is_listed_only_if_nothing_explains_it() {
+        let set =
+            |sum, replicas| json!({"annotations": {MANIFEST_CHECKSUM: sum}, "replicas": replicas});
+        let changes = |new| lines("Deployment", &set("a", 1), &new);
+        assert_eq!(changes(set("b", 2)), ["replicas: 1 → 2"]);
+        assert_eq!(changes(set("b", 1)), ["annotations.checksum/manifest"]);
     }
 
     #[test]

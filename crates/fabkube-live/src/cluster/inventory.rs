@@ -312,7 +312,14 @@ impl Cluster {
         } else {
             Object::Same
         };
-        if differing.is_empty() && removed.is_empty() {
+        // A field stays while any manager owns it, whichever has applied the last manifest. The
+        // entry of a client-side apply is of no use, because it also has all defaults.
+        let mut left: Vec<_> = managers(live)
+            .filter(|entry| entry["operation"] == "Apply")
+            .filter(|entry| entry["manager"] == MANAGER || is_kubectl(entry))
+            .flat_map(|entry| diff::leftovers(&entry["fieldsV1"], live, manifest))
+            .collect();
+        if differing.is_empty() && removed.is_empty() && left.is_empty() {
             return Ok(same);
         }
 
@@ -341,16 +348,19 @@ impl Cluster {
             differing.extend(diff::fields(live, result));
         }
 
-        let fields: BTreeSet<_> = differing
-            .iter()
-            .chain(&removed)
-            .map(|field| field.describe(&object.kind))
-            .collect();
+        differing.extend(removed);
+        left.retain(|field| {
+            !differing
+                .iter()
+                .any(|known| field.is_within(known) || known.is_within(field))
+        });
+        differing.extend(left);
+        let fields = diff::describe(&differing, &object.kind);
         if fields.is_empty() {
             return Ok(same);
         }
         Ok(Object::Changed(Changed {
-            fields: fields.into_iter().collect(),
+            fields,
             claims,
             ..Changed::default()
         }))
