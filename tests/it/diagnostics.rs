@@ -46,6 +46,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::FK0932, "needs two projects"),
     (Code::FK0933, "needs a cluster"),
     (Code::FK0934, "needs a cluster"),
+    (Code::FK1006, "needs a cluster"),
 ];
 
 #[test]

@@ -8,7 +8,7 @@ use crate::cli::table::Table;
 use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, print, report};
 use fabkube_generate::desired::Desired;
-use fabkube_live::deploy::{BackupAccess, Backups, Error};
+use fabkube_live::deploy::{AppliedBy, BackupAccess, Backups, Error};
 use fabkube_live::live::backup::Store;
 use fabkube_live::reconcile::backup::Index;
 use fabkube_model::diag::{count, timestamp};
@@ -44,8 +44,8 @@ pub enum Command {
     },
     /// Replace the data of the nodes with a backup
     ///
-    /// Verifies the backup, stops the nodes, and replaces their data. Everything since the backup
-    /// is lost. If it is interrupted, run it again.
+    /// Verifies the backup, deploys missing nodes, stops all, and replaces their data. Everything
+    /// since the backup is lost. If it is interrupted, run it again.
     #[command(after_help = "Examples:\n  fabkube backup restore friday")]
     Restore(Restore),
     /// Delete a backup from the store
@@ -70,6 +70,9 @@ pub struct Restore {
     /// Do not ask before deleting the current data
     #[arg(short, long)]
     yes: bool,
+    /// Wait for another tool to deploy missing nodes, such as Helm, Argo CD or Flux
+    #[arg(long)]
+    skip_manifests: bool,
     #[command(flatten)]
     templates: TemplateArgs,
     #[command(flatten)]
@@ -146,7 +149,14 @@ impl Command {
             }
             Self::List(_) => list(&backups.desired, &backups.store).await?,
             Self::Verify { name, .. } => backups.verify(name, user).await?,
-            Self::Restore(restore) => Box::pin(backups.restore(&restore.name, user)).await?,
+            Self::Restore(restore) => {
+                let applied_by = if restore.skip_manifests {
+                    AppliedBy::Others
+                } else {
+                    AppliedBy::Fabkube
+                };
+                Box::pin(backups.restore(&restore.name, applied_by, user)).await?;
+            }
             Self::Delete { name, .. } => {
                 backups.delete(name, user).await?;
                 report::line(format!("deleted `{name}`"));

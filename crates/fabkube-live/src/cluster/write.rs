@@ -42,6 +42,31 @@ impl Cluster {
             .map(drop)
     }
 
+    /// Creates the objects that do not exist. StatefulSets come last, so that one of them is still
+    /// missing after any interruption.
+    pub async fn create_missing(&self, manifests: &Manifests) -> Result<(), Error> {
+        let mut objects = manifests.keys();
+        objects.retain(|object| object.kind != "Namespace");
+        objects.sort_by_key(|object| (object.is_workload(), object.kind == "StatefulSet"));
+        for object in objects {
+            if self.get(manifests, &object).await?.is_none() {
+                self.apply(manifests, &object).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a namespace is known not to exist. Many users may not read namespaces.
+    pub async fn lacks_namespace(&self, name: &str) -> Result<bool, Error> {
+        match self
+            .find::<IgnoredAny>(&collection("v1", "Namespace", ""), name)
+            .await
+        {
+            Err(Error::Forbidden(_)) => Ok(false),
+            found => Ok(found?.is_none()),
+        }
+    }
+
     /// Applies a StatefulSet without pods, and the objects that its pods mount. Does nothing if the
     /// manifests lack it.
     pub async fn apply_stopped(&self, manifests: &Manifests, set: &Key) -> Result<(), Error> {

@@ -5,17 +5,24 @@ use super::prepare::{AppliedBy, Prepared, former_keys, prepare};
 use super::state::State;
 use super::target::Target;
 use super::{Error, Question, User, quietly, until};
-use crate::cluster::Manifests;
-use crate::live::backup::{Restoration, Run};
+use crate::cluster::{self, Manifests};
+use crate::live::backup::{Missing, Restoration, Run};
 use crate::reconcile::backup::{self, Index};
 use crate::reconcile::history::Command;
 use crate::reconcile::progress::Ending;
 use fabkube_generate::desired::{CouchDb, Desired};
 use fabkube_model::diag::{Silent, first};
+use std::collections::BTreeSet;
 
 impl Backups {
     /// Replaces the data of the nodes with a backup, after the user has agreed to the loss.
-    pub async fn restore(&self, name: &str, user: &impl User) -> Result<(), Error> {
+    /// `applied_by` says who deploys the nodes that the cluster lacks.
+    pub async fn restore(
+        &self,
+        name: &str,
+        applied_by: AppliedBy,
+        user: &impl User,
+    ) -> Result<(), Error> {
         let live = self.announce(user)?;
         let desired = &self.desired;
         let former = former_keys(&self.options.project, &self.network)?;
@@ -28,13 +35,32 @@ impl Backups {
         let later = backup::later_nodes(desired, &deployed, &index);
         let targets = backup::targets(desired, &index, &later)?;
 
+        let sets = desired.stateful_sets().map(|set| &set.key);
+        let missing: BTreeSet<_> = sets
+            .filter(|key| !deployed.workloads.contains_key(*key))
+            .collect();
+        if let Some(reason) = missing
+            .iter()
+            .find_map(|key| deployed.hidden.get(&key.namespace))
+        {
+            return Err(cluster::Error::Forbidden(reason.clone()).into());
+        }
+        let deploys = !missing.is_empty() && matches!(applied_by, AppliedBy::Fabkube);
+        if deploys {
+            user.note(&format!(
+                "note: the restore first deploys {}; to leave that to Helm, Kustomize, Argo CD or \
+                 Flux, add `--skip-manifests`",
+                first(3, missing.iter().map(|key| &key.name))
+            ));
+        }
+
         // Otherwise, a restore needs neither the keys of nodes nor the right to apply manifests.
         let needs_manifests = !fit.former_keys.is_empty()
             || desired.stateful_sets().any(|set| {
                 let found = deployed.workloads.get(&set.key);
                 found.is_some_and(|found| found.image != set.image)
             });
-        let files = if needs_manifests || fit.accepts_old_keys {
+        let files = if deploys || needs_manifests || fit.accepts_old_keys {
             Some(self.with_manifests()?)
         } else {
             None
@@ -52,6 +78,13 @@ impl Backups {
         let restoration = Restoration {
             index: &index,
             targets: &targets,
+            missing: Missing {
+                sets: missing,
+                manifests: match &files {
+                    Some(files) if deploys => Some(&files.deployment.manifests),
+                    _ => None,
+                },
+            },
             manifests: &manifests,
             accepts_old_keys: fit.accepts_old_keys,
         };
@@ -67,9 +100,13 @@ impl Backups {
         {
             return replace_old_keys(&Target::new(files, live.cluster.clone()), user).await;
         }
+        let apply = match applied_by {
+            AppliedBy::Fabkube => "apply",
+            AppliedBy::Others => "apply --skip-manifests",
+        };
         user.note(&format!(
             "next: {} waits for the nodes, and adds what your files have gained since",
-            user.commands(&live.cluster).deploy()
+            user.commands(&live.cluster).on_cluster(apply)
         ));
         Ok(())
     }

@@ -618,6 +618,8 @@ codes! {
         "Nodes refuse certificates that are not valid yet, and requests that are more than 15 minutes off.\nIf this machine and the cluster differ by more than 4 minutes, `plan` and `apply` stop, and other\ncommands warn."
     FK0934 Error "a network that Helm has installed"
         "`destroy` leaves the objects of a release to Helm. Afterwards, it deletes the Secrets, and with\n`--delete-volumes` the ledgers."
+    FK1006 Error "a restore without its namespace"
+        "A restore marks each namespace before any node starts, so that no Job or operator sets up a new network.\nWith `--skip-manifests` or `namespaces: {create: false}`, it does not create the namespace."
 }
 
 impl fmt::Display for Code {

@@ -3,10 +3,12 @@
 
 mod archive;
 mod create;
+mod missing;
 mod repair;
 mod restore;
 mod store;
 
+pub use missing::Missing;
 pub use repair::Cured;
 pub use restore::Restoration;
 pub use store::Store;
@@ -84,8 +86,9 @@ async fn stateful_set(cluster: &Cluster, key: &Key) -> Result<StatefulSet, Error
                 "`{key}` is not deployed in the namespace `{}`",
                 key.namespace
             );
-            let help = "start the nodes first, without joining them to channels: `fabkube \
-                        render | kubectl apply -f -`, or install your chart or overlay";
+            let help = "run `fabkube apply`; before a restore from a claim, start only the nodes: \
+                        `fabkube render --set jobs.enabled=false,operator.enabled=false | kubectl \
+                        apply -f -`";
             Err(Problem::new(Code::FK0767, message).help(help).into())
         }
         found => Ok(found?),
@@ -109,9 +112,18 @@ impl<'a> Run<'a> {
         &self,
         work: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Error> {
+        self.exclusively_without(&BTreeSet::new(), work).await
+    }
+
+    /// The same, although these StatefulSets are not deployed.
+    async fn exclusively_without<T>(
+        &self,
+        missing: &BTreeSet<&Key>,
+        work: impl Future<Output = Result<T, Error>>,
+    ) -> Result<T, Error> {
         let live = self.live;
         let namespaces = self.live.desired.managed_namespaces();
-        let claims = self.claims().await?;
+        let claims = self.claims(missing).await?;
         live.own_objects().await??;
 
         let on_wait = |holder: &str| {
@@ -143,10 +155,11 @@ impl<'a> Run<'a> {
         Err(Error::Interrupted)
     }
 
-    /// The claims of all StatefulSets. Fails if one of these is not deployed.
-    async fn claims(&self) -> Result<BTreeSet<Key>, Error> {
+    /// The claims of all StatefulSets but the `missing` ones. Fails if one of these is not deployed.
+    async fn claims(&self, missing: &BTreeSet<&Key>) -> Result<BTreeSet<Key>, Error> {
         let mut claims = BTreeSet::new();
-        for wanted in self.live.desired.stateful_sets() {
+        let sets = self.live.desired.stateful_sets();
+        for wanted in sets.filter(|set| !missing.contains(&set.key)) {
             let set = &stateful_set(&self.live.cluster, &wanted.key).await?;
             claims.extend(set.claims(wanted.stateful_pods));
         }

@@ -1,7 +1,7 @@
 //! Restores a backup. It begins anew each time, so it can be repeated after any interruption.
 
 use super::store::script;
-use super::{Error, Run};
+use super::{Error, Missing, Run};
 use crate::cluster::{self, Backoff, Manifests, Restore, StatefulSet};
 use crate::live::{Journal, observe};
 use crate::reconcile::Observed;
@@ -21,6 +21,7 @@ const UNPACK: &str = r#"cd /volume; find . -mindepth 1 -maxdepth 1 ! -name lost+
 pub struct Restoration<'r, 'a> {
     pub index: &'r Index,
     pub targets: &'r [Target<'a>],
+    pub missing: Missing<'r>,
     /// What the nodes need to start with this backup, if the cluster has something else: another
     /// version of Fabric, or old keys.
     pub manifests: &'r Manifests,
@@ -59,7 +60,9 @@ impl<'a> Run<'a> {
             journal.begin(self.live).await;
             self.replace(restoration, &restore).await
         };
-        let result = self.until(stop, self.exclusively(Box::pin(work))).await;
+        self.create_namespaces(&restoration.missing).await?;
+        let work = self.exclusively_without(&restoration.missing.sets, Box::pin(work));
+        let result = self.until(stop, work).await;
         let (outcome, reason) = match &result {
             Ok(()) => (Outcome::Done, None),
             Err(Error::Interrupted) => (Outcome::Interrupted, None),
@@ -109,11 +112,12 @@ impl<'a> Run<'a> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
         let namespaces = desired.managed_namespaces();
-        self.create_claims(targets).await?;
-
         cluster
             .mark_restore(&desired.name, &namespaces, Some(restore))
             .await?;
+        Box::pin(self.deploy(&restoration.missing)).await?;
+        self.create_claims(targets).await?;
+
         // All stop first, so that none receives newer data from another.
         self.report.note("stopping the nodes");
         let workloads: Vec<_> = targets.iter().map(|target| target.set).collect();

@@ -1,0 +1,79 @@
+//! Deploys the nodes that a restore needs, such as in a new cluster.
+
+use super::{Error, Run};
+use crate::cluster::Manifests;
+use crate::reconcile::Observed;
+use crate::reconcile::observed::PodState;
+use fabkube_generate::desired::{Key, ObjectKey};
+use fabkube_model::diag::{Code, Problem};
+use std::collections::BTreeSet;
+
+/// The StatefulSets of the files that the cluster lacks.
+pub struct Missing<'a> {
+    pub sets: BTreeSet<&'a Key>,
+    /// `None` if another tool deploys them.
+    pub manifests: Option<&'a Manifests>,
+}
+
+impl Missing<'_> {
+    /// Fails with the first one whose pods have not started. Until then, its volumes may be unbound,
+    /// and helpers would bind them without regard to `podAntiAffinity`.
+    fn check_started(&self, observed: &Observed) -> Result<(), String> {
+        for key in &self.sets {
+            let Some(found) = observed.workloads.get(*key) else {
+                return Err(format!("{key}: not deployed"));
+            };
+            // A volume that was kept may be damaged.
+            let started = found
+                .pods
+                .iter()
+                .filter(|pod| pod.is_running || matches!(pod.state, PodState::Crashing { .. }));
+            if started.count() < found.replicas as usize {
+                return Err(format!("{key}: the pod has not started"));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Run<'_> {
+    /// The Lease and the marker of a restore need their namespaces.
+    pub(super) async fn create_namespaces(&self, missing: &Missing<'_>) -> Result<(), Error> {
+        if missing.sets.is_empty() {
+            return Ok(());
+        }
+        let cluster = &self.live.cluster;
+        if let Some(manifests) = missing.manifests {
+            for object @ ObjectKey { kind, key } in &manifests.keys() {
+                if kind == "Namespace" && cluster.lacks_namespace(&key.name).await? {
+                    cluster.apply(manifests, object).await?;
+                }
+            }
+        }
+        for name in self.live.desired.managed_namespaces() {
+            if cluster.lacks_namespace(name).await? {
+                let message = format!("the namespace `{name}` does not exist");
+                let help = format!("run `kubectl create namespace {name}`, and restore again");
+                return Err(Problem::new(Code::FK1006, message).help(help).into());
+            }
+        }
+        Ok(())
+    }
+
+    /// The marker of the restore must exist, so that no Job or operator sets up the empty nodes.
+    pub(super) async fn deploy(&self, missing: &Missing<'_>) -> Result<(), Error> {
+        if missing.sets.is_empty() {
+            return Ok(());
+        }
+        if let Some(manifests) = missing.manifests {
+            self.report.note("deploying the nodes");
+            self.live.cluster.create_missing(manifests).await?;
+        } else {
+            self.report
+                .note("waiting for the nodes: apply the manifests and their Secrets now");
+        }
+        self.wait(|observed| missing.check_started(observed))
+            .await
+            .map(drop)
+    }
+}
