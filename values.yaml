@@ -119,8 +119,8 @@ defaults:
 
 # All peers.
 peer:
-  # How changed nodes restart. `ordered`: one by one, by `fabkube apply` or the operator. `rolling`: all at once, by Kubernetes,
-  # which interrupts the network.
+  # How changed nodes restart. `ordered`: one by one, by the Jobs, `fabkube apply` or the operator. `rolling`: all at once, by
+  # Kubernetes, which interrupts the network.
   rollout: ordered
   # The container image.
   image:
@@ -521,7 +521,7 @@ administrators:
   # Whether to always render them, for your own pods: `<org>-admin-msp` and `<org>-admin-tls`.
   secrets: false
 
-# fabkube itself in the cluster, for the operator, `fabkube flow` and scheduled backups.
+# fabkube itself in the cluster, for the Jobs, the operator, `fabkube flow` and scheduled backups.
 fabkube:
   # Build the image with fabkube's Dockerfile, and set its name here (`fabkube explain operator`).
   image:
@@ -534,11 +534,17 @@ fabkube:
     # Pin the image to this digest (`sha256:…`); the tag is then ignored.
     digest: ""
 
+# A Job in each namespace that sets up channels and chaincodes, and restarts changed nodes (`fabkube explain deploy`).
+jobs:
+  # Whether `render` prints the Jobs, and the administrators' keys for them. The operator replaces them. Empty: true, but a project
+  # that an older fabkube has rendered must choose.
+  enabled:
+
 # A pod in each namespace that keeps the network equal to the rendered files (`fabkube explain operator`).
 operator:
   # Whether to deploy it. It needs `fabkube.image`, and has the keys of the administrators in its namespace.
   enabled: false
-  # The destructive changes that it may make, by the IDs in its messages: [downgrade-5874c997aba6]. Each ID permits one change.
+  # The destructive changes that it or a Job may make, by the IDs in its messages: [downgrade-5874c997aba6]. Each ID permits one change.
   allow: []
   resources:
     requests: {cpu: 20m, memory: 64Mi}
@@ -573,9 +579,9 @@ backup:
   # How many scheduled backups to keep. Older ones are deleted.
   keep: 7
 
-# The pods of `render --populate`, `fabkube flow` and scheduled backups.
+# The pods of the Jobs, `fabkube flow` and scheduled backups.
 flow:
-  # The image with a shell and curl, in which `render --populate` joins orderers to channels.
+  # The image with a shell and curl, in which the Jobs run their scripts if `fabkube.image` is not set.
   image:
     registry: ""
     repository: curlimages/curl

@@ -1,13 +1,13 @@
-//! `fabkube flow`: the engine as Jobs or Argo Workflows, for pipelines.
+//! `fabkube flow`: the loop as Argo Workflows, for pipelines.
 
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use super::{duration, report};
-use clap::{Subcommand, ValueEnum};
+use clap::Subcommand;
 use fabkube_generate::output;
 use fabkube_generate::pipeline;
 use fabkube_generate::render::Object;
-use fabkube_model::network::agent::{Flow, Kind};
+use fabkube_model::network::agent::Flow;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -19,8 +19,7 @@ pub enum Command {
     /// Restart changed nodes, update their channels, and deploy the chaincodes of network.yaml
     #[command(
         after_help = "Examples:\n  fabkube flow chaincodes | kubectl apply -f -\n  \
-                      fabkube flow chaincodes --chaincode assets --engine argo | kubectl apply -f \
-                      -"
+                      fabkube flow chaincodes --chaincode assets | kubectl apply -f -"
     )]
     Chaincodes {
         /// Only this chaincode; repeatable
@@ -33,10 +32,10 @@ pub enum Command {
 
 #[derive(Debug, clap::Args)]
 pub struct Options {
-    /// What runs the flow
-    #[arg(long, value_enum, default_value_t = Engine::Jobs)]
-    engine: Engine,
-    /// A suffix for the names of Jobs and Workflows (default: the current time)
+    /// Earlier versions had a choice
+    #[arg(long, hide = true, value_parser = ["argo"])]
+    engine: Option<String>,
+    /// A suffix for the names of Workflows (default: the current time)
     #[arg(long, value_name = "NAME", value_parser = mark)]
     run: Option<String>,
     /// Give up after this time; the next run continues
@@ -44,14 +43,6 @@ pub struct Options {
     timeout: Duration,
     #[command(flatten)]
     templates: TemplateArgs,
-}
-
-#[derive(Clone, Copy, Debug, ValueEnum)]
-enum Engine {
-    /// Kubernetes Jobs
-    Jobs,
-    /// Argo Workflows
-    Argo,
 }
 
 impl Command {
@@ -64,10 +55,6 @@ impl Command {
             }
         };
         let flow = Flow {
-            kind: match options.engine {
-                Engine::Jobs => Kind::Job,
-                Engine::Argo => Kind::Workflow,
-            },
             chaincodes,
             mark: options
                 .run
@@ -94,14 +81,10 @@ impl Command {
 fn log(object: &Object) -> Option<String> {
     let namespace = object.namespace.as_deref()?;
     let name = &object.name;
-    match object.kind.as_str() {
-        "Job" => Some(format!("`kubectl -n {namespace} logs -f job/{name}`")),
-        "Workflow" => Some(format!("`argo -n {namespace} logs -f {name}`")),
-        _ => None,
-    }
+    (object.kind == "Workflow").then(|| format!("`argo -n {namespace} logs -f {name}`"))
 }
 
-/// Checks a suffix for Job names.
+/// Checks a suffix for the names of Workflows.
 fn mark(text: &str) -> Result<String, String> {
     fabkube_model::network::names::check_dns_label(text)?;
     if text.len() > 32 {

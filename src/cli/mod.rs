@@ -94,10 +94,10 @@ enum Command {
     Destroy(live::Destroy),
     /// Print the network's manifests, offline
     ///
-    /// Generates missing keys and genesis blocks, and never changes existing ones. To change a
-    /// running network, use `fabkube apply` or the operator.
+    /// Generates missing keys and genesis blocks, and never changes existing ones. Jobs in the
+    /// manifests set up channels and chaincodes, and restart changed nodes.
     #[command(after_help = "Examples:\n  \
-                      fabkube render --populate | kubectl apply -f -\n  \
+                      fabkube render | kubectl apply -f -\n  \
                       fabkube render --output-dir manifests --secrets redact")]
     Render(render::Args),
     /// Check the project for problems without writing anything
@@ -214,7 +214,7 @@ enum Command {
     /// of a block. If it is interrupted, run it again.
     #[command(after_help = "Examples:\n  fabkube repair\n  fabkube repair org1-peer0")]
     Repair(live::Repair),
-    /// Print Jobs or Argo Workflows that apply your files from within the cluster
+    /// Print Argo Workflows that apply your files from within the cluster
     ///
     /// They run `fabkube apply --skip-manifests`, and need an image of fabkube. Their logs show the
     /// result.

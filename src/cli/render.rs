@@ -12,7 +12,8 @@ use fabkube_generate::render::{self, Object, Secrets, Templates};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::Dir;
 use fabkube_model::lock::{LockFile, LockPolicy};
-use fabkube_model::network::{AdminSecrets, Beginning, Network, Stage, Workload};
+use fabkube_model::network::agent::Jobs;
+use fabkube_model::network::{Network, Stage, Workload};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Policy};
 use glob::Pattern;
@@ -41,8 +42,8 @@ pub struct Args {
     /// Start a new network with a new fabkube.lock, and generate missing keys and blocks
     #[arg(long, conflicts_with = "frozen")]
     new_network: bool,
-    /// Add Jobs that set up new channels and chaincodes, unless the operator does that
-    #[arg(long, conflicts_with = "show_only")]
+    /// The earlier way to say `jobs.enabled: true`
+    #[arg(long, hide = true)]
     populate: bool,
     #[command(flatten)]
     templates: TemplateArgs,
@@ -200,7 +201,8 @@ impl Args {
         templates: &Templates,
         problems: &mut Problems,
     ) -> Result<Generated, Stop> {
-        let network = pipeline::network(project, Stage::Deployment, problems)?;
+        let mut network = pipeline::network(project, Stage::Deployment, problems)?;
+        self.decide_on_jobs(&mut network)?;
         let secrets = Secrets::from(self.secrets);
         if templates.users().next().is_some()
             || !self.show_only.is_empty()
@@ -228,8 +230,21 @@ impl Args {
         Ok(generated)
     }
 
-    fn has_jobs(&self, network: &Network) -> bool {
-        self.populate && network.agents.operator.is_none()
+    /// Fails if the administrators' keys could reach a cluster by surprise.
+    fn decide_on_jobs(&self, network: &mut Network) -> Result<(), Stop> {
+        let agents = &mut network.agents;
+        if self.populate && agents.operator.is_none() {
+            agents.jobs = Jobs::On;
+        }
+        if agents.jobs != Jobs::Undecided {
+            return Ok(());
+        }
+        let message = "the manifests now include Jobs and the administrators' keys, but this \
+                       project has not chosen whether it wants them";
+        let help = "write `jobs: {enabled: true}` in values.yaml, so that `kubectl apply` is \
+                    enough; or `jobs: {enabled: false}` to keep these keys out of the cluster, if \
+                    you run `fabkube apply`";
+        Err(Problem::new(Code::FK1001, message).help(help).into())
     }
 
     /// The manifests and the next steps. `again` has the options that select this project.
@@ -244,24 +259,10 @@ impl Args {
         let templates = self.templates.load(problems)?;
         let mut generated = self.generate(project, &templates, problems)?;
         report::set_context(generated.network.kube_context.as_deref());
-        let mut next = self.steps_before_deploying(project, &generated, again);
-        next.extend(self.steps_after_deploying(&generated, again));
+        let next = self.next_steps(project, &generated, again);
 
         let secrets = Secrets::from(self.secrets);
-        let populates = self.has_jobs(&generated.network);
-        if populates {
-            generated.network.render_admin_secrets();
-        }
-        let mut objects = pipeline::objects(&generated, &templates, secrets, problems)?;
-        if populates && secrets != Secrets::Only {
-            let mut jobs = pipeline::populate(&generated, &templates, problems)?;
-            if self.output_dir.is_some() {
-                // Argo CD and Flux create deleted objects again, and delete those that are no
-                // longer in the folder.
-                jobs.iter_mut().for_each(Object::keep);
-            }
-            objects.extend(jobs);
-        }
+        let mut objects = pipeline::manifests(&mut generated, &templates, secrets, problems)?;
         self.choose(&mut objects, problems)?;
         if let Some(dir) = folder
             && !self.check
@@ -286,29 +287,11 @@ impl Args {
         })
     }
 
-    fn steps_before_deploying(
-        &self,
-        project: &Project,
-        generated: &Generated,
-        again: &str,
-    ) -> Vec<String> {
+    fn next_steps(&self, project: &Project, generated: &Generated, again: &str) -> Vec<String> {
         let network = &generated.network;
         let mut next = Vec::new();
         if network.kube_context.is_some() && self.output_dir.is_none() {
             next.push("apply this to the project's cluster: `kubectl apply -f -`".to_owned());
-        }
-        if self.has_jobs(network)
-            && matches!(self.secrets, SecretsArg::Omit | SecretsArg::External)
-            && network
-                .orgs
-                .iter()
-                .any(|org| org.admin_secrets != AdminSecrets::All)
-        {
-            next.push(
-                "the Jobs need the administrators' keys, so also use `--populate` when you render \
-                 the Secrets"
-                    .to_owned(),
-            );
         }
         if generated.lock == LockFile::Renewed {
             next.push(format!(
@@ -321,60 +304,35 @@ impl Args {
                 "build the chaincodes' images: `fabkube chaincode build{again}`"
             ));
         }
-        next
-    }
-
-    fn steps_after_deploying(&self, generated: &Generated, again: &str) -> Vec<String> {
-        let secrets = Secrets::from(self.secrets);
-        let mut next = Vec::new();
-        // fabkube cannot see whether nodes have joined a channel, but nobody has joined one whose
-        // block is new.
-        let is_created = generated
-            .network
-            .channels
-            .iter()
-            .any(|channel| channel.begins_with == Beginning::Transaction);
-        let grows = generated.network.has_grown(&generated.previous);
-        if let [first, others @ ..] = &generated.network.operators()[..] {
-            let Workload {
-                namespace, name, ..
-            } = &first.workload;
-            let others = if others.is_empty() {
-                ""
-            } else {
-                ", also in the other namespaces"
-            };
-            next.push(format!(
-                "after `kubectl apply`, wait for the network: `kubectl -n {namespace} rollout \
-                 status deployment/{name}`{others}"
-            ));
-        } else if !self.populate
-            && secrets == Secrets::Include
-            && (is_created || grows || !generated.artifacts.made().is_empty())
+        if self.secrets == SecretsArg::Include
+            && self.output_dir.is_none()
+            && self.show_only.is_empty()
         {
-            next.push(format!(
-                "join the channels: `fabkube render --populate{again} | kubectl apply -f -` \
-                 (`fabkube explain populate`)"
-            ));
-        }
-        if secrets != Secrets::Only && was_rendered_before(generated) {
-            let apply = deploy::command(again);
-            next.push(match generated.network.agents.operator {
-                Some(_) => format!("to remove anything, use {apply}"),
-                None => format!(
-                    "if the network is running, use {apply}: kubectl cannot restart nodes in \
-                     order, update channels or chaincodes, or remove anything"
-                ),
-            });
+            next.extend(step_after_deploying(network, again));
         }
         next
     }
 }
 
-/// Whether an earlier run recorded nodes of this deployment, which may now be running.
-fn was_rendered_before(generated: &Generated) -> bool {
-    let mut orgs = generated.previous.deployed.keys();
-    orgs.any(|key| generated.network.has_key(key))
+fn step_after_deploying(network: &Network, again: &str) -> Option<String> {
+    if let [first, others @ ..] = &network.operators()[..] {
+        let Workload {
+            namespace, name, ..
+        } = &first.workload;
+        let others = if others.is_empty() {
+            ""
+        } else {
+            ", also in the other namespaces"
+        };
+        return Some(format!(
+            "after `kubectl apply`, wait for the network: `kubectl -n {namespace} rollout status \
+             deployment/{name}`{others}"
+        ));
+    }
+    (network.agents.jobs == Jobs::Off).then(|| {
+        let apply = deploy::command(again);
+        format!("the manifests have no Jobs, so channels, chaincodes and restarts need {apply}")
+    })
 }
 
 /// Warns before private keys are written where `git add` would take them.

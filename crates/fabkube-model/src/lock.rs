@@ -28,6 +28,9 @@ pub enum LockFile {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Lock {
+    /// Whether the project began when `render` already printed Jobs unless told otherwise.
+    #[serde(rename = "jobsByDefault", skip_serializing_if = "std::ops::Not::not")]
+    pub jobs_by_default: bool,
     /// By folder in `crypto-config`: `peerOrganizations/org1.example.com`.
     pub orgs: BTreeMap<String, OrgLock>,
     /// The orgs whose running network still has a CA that the files have replaced.
@@ -216,6 +219,11 @@ const PROMISE: &str = "# The last line says that the file is whole.";
 const END: &str = "# The end.";
 
 impl Lock {
+    /// Whether its users may expect manifests without the administrators' keys.
+    pub fn predates_jobs(&self) -> bool {
+        !self.jobs_by_default && !self.orgs.is_empty()
+    }
+
     /// The first server of an org for one version of a chaincode, with its key. `org` is the org's
     /// folder. All these servers have the same package.
     pub fn server(

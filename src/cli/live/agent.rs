@@ -1,22 +1,28 @@
-//! `fabkube agent`: the command in the pods of the operator, of flows and of scheduled backups.
+//! `fabkube agent`: the command in the pods of the operator, Jobs, flows and scheduled backups.
 
 use super::live_args::{Access, interrupted};
 use super::user::Terminal;
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::{Exit, duration};
+use crate::cli::terminal::one_line;
+use crate::cli::{Exit, duration, report};
 use fabkube_generate::desired::Key;
 use fabkube_live::cluster::{Backoff, Cluster, EventKind};
 use fabkube_live::deploy;
 use fabkube_live::live::{self, Agent, Loaded};
 use fabkube_live::reconcile::progress::Ending;
+use fabkube_live::reconcile::status::Commands;
 use fabkube_model::network::agent::PORT;
 use fabkube_model::network::backup::Store;
+use fabkube_model::network::names;
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 use tokio::net::TcpListener;
 
 /// How long the bundle and the keys may take to arrive. The operator's liveness probe waits longer.
 const TIME_TO_ARRIVE: Duration = Duration::from_secs(45);
+
+/// After this exit code, a Job starts another pod.
+const TRY_AGAIN: u8 = 143;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -32,6 +38,8 @@ pub struct Args {
 #[derive(Debug, clap::Subcommand)]
 enum Task {
     Operator,
+    /// The variable `JOB` has its name
+    Job,
     Flow {
         #[arg(long, value_parser = duration::timeout)]
         timeout: Duration,
@@ -57,8 +65,12 @@ fn key(text: &str) -> Result<Key, &'static str> {
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         Access::default().run(project, async |cluster| {
+            if let Task::Job = self.task {
+                replace_jobs(&cluster, &self.bundle).await?;
+            }
             let loaded = self.load(&cluster).await?;
             match &self.task {
+                Task::Job => Box::pin(run_job(loaded.for_agent(&self.bundle, None), project)).await,
                 Task::Operator => {
                     let agent = Agent::operator(loaded.for_agent(&self.bundle, None));
                     Box::pin(operate(agent)).await
@@ -76,8 +88,8 @@ impl Args {
                     {
                         Some(Ending::Done) => Ok(()),
                         Some(ending) => Err(deploy::Error::Ended(ending.into(), *timeout).into()),
-                        // The Job starts another pod.
-                        None => Err(Exit(143).into()),
+                        // Argo starts another pod.
+                        None => Err(Exit(TRY_AGAIN).into()),
                     }
                 }
                 Task::Backup { keep, store } => {
@@ -106,6 +118,53 @@ impl Args {
             }
         }
     }
+}
+
+fn job_name() -> String {
+    std::env::var("JOB").unwrap_or_default()
+}
+
+async fn replace_jobs(cluster: &Cluster, bundle: &Key) -> anyhow::Result<()> {
+    let network = bundle
+        .name
+        .strip_suffix(&names::job_account(""))
+        .unwrap_or_default();
+    match cluster
+        .replace_jobs(network, &Key::new(&bundle.namespace, &job_name()))
+        .await
+    {
+        Ok(true) => Ok(()),
+        Ok(false) => Err(Exit(TRY_AGAIN).into()),
+        Err(error) => {
+            tracing::warn!("{error}");
+            Err(Exit(TRY_AGAIN).into())
+        }
+    }
+}
+
+/// If the Job fails, the last line says why, and what to run.
+async fn run_job(loaded: Loaded, project: &ProjectArgs) -> anyhow::Result<()> {
+    let desired = &loaded.live.desired;
+    // Enough to pull images, and to restart each node.
+    let timeout = Duration::from_secs(600 + 60 * desired.nodes.len() as u64);
+    let retry = format!("`kubectl -n {} delete job {}`", desired.home(), job_name());
+    let ending = match Agent::job(loaded).run_once(timeout, interrupted()).await {
+        Some(Ending::Done) => return Ok(()),
+        Some(ending) => ending,
+        None => return Err(Exit(TRY_AGAIN).into()),
+    };
+
+    let reason = one_line(&live::summary(&ending).1.unwrap_or_default());
+    let remedy = match ending {
+        Ending::Refused(_) | Ending::Others(_) => ": run `fabkube apply`".to_owned(),
+        _ => format!(
+            ". Correct your files and apply them, or retry with the same files after {retry}"
+        ),
+    };
+    let error = deploy::Error::Ended(ending.into(), timeout);
+    super::ending::explain(error, project, &Commands::default());
+    report::error(format!("stopped: {reason}{remedy}"));
+    Err(Exit(1).into())
 }
 
 async fn operate(agent: Agent) -> anyhow::Result<()> {

@@ -36,5 +36,6 @@ pub use update::edit::Edit;
 pub use update::proposal::{Review, Standing};
 pub use update::settings::{Comparison, Part, Setting, SettingHazard, SettingKey, Settings};
 pub use update::signing::Signable;
+pub use update::start::Start;
 pub use update::steps::ConsenterChange;
 pub use update::wanted::{Foreign, Wanted, wanted, without_foreign};

@@ -1,11 +1,12 @@
 //! Takes from the model what a running network must have.
 
 use super::{
-    Certificate, Chaincode, Channel, CouchDb, Desired, FormerCa, Key, Local, Node, Org, Port,
-    Scope, Security, Volume, Workload,
+    Certificate, Chaincode, Channel, CouchDb, Desired, Digests, FormerCa, Key, Local, Node, Org,
+    Port, Scope, Security, Volume, Workload,
 };
 use crate::crypto::{self, Usage, Wallet};
-use fabkube_model::network::populate::chaincodes::{Defined, defined};
+use fabkube_model::network::agent::Jobs;
+use fabkube_model::network::job::chaincodes::{Defined, defined};
 use fabkube_model::network::{
     self, Beginning, Consensus, Content, Lifecycle, Listener, Network, OrgId, ServicePort,
     StateDatabase, Storage, Tls, names,
@@ -57,6 +58,8 @@ impl Desired {
                 volumes,
                 certificates: certificates.collect(),
                 partner_namespaces: partner_namespaces(network),
+                job_secrets: job_secrets(network),
+                jobs_run_loop: network.agents.jobs != Jobs::Off && network.agents.image.is_some(),
             },
             scope: Scope::default(),
         }
@@ -151,6 +154,7 @@ fn channels(network: &Network) -> Vec<Channel> {
             .iter()
             .any(|consenter| consenter.node().is_none()),
         genesis: None,
+        digests: Digests::default(),
         others: channel
             .config
             .orgs()
@@ -192,6 +196,18 @@ fn other_namespaces(network: &Network) -> BTreeSet<String> {
     let builders = network.orgs.iter().filter_map(|org| org.k8s_builder());
     let of_jobs = builders.map(|builder| builder.namespace.as_str());
     of_applications.chain(of_jobs).map(str::to_owned).collect()
+}
+
+/// See [`Local::job_secrets`].
+fn job_secrets(network: &Network) -> BTreeSet<Key> {
+    let mut all = BTreeSet::new();
+    if network.agents.jobs != Jobs::Off {
+        for org in &network.orgs {
+            all.insert(Key::new(&org.namespace, &org.secrets.admin_msp));
+            all.insert(Key::new(&org.namespace, &org.secrets.admin_tls));
+        }
+    }
+    all
 }
 
 /// See [`Local::partner_namespaces`].

@@ -2,6 +2,7 @@
 //! secrets.
 
 use super::Desired;
+use super::Digests;
 use super::Genesis;
 use crate::channel::{Current, Wanted};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -42,9 +43,15 @@ struct Json {
 }
 
 impl Payload {
-    /// Gives each channel that begins with a block its [`Genesis`].
+    /// Gives each channel its [`Digests`], and its [`Genesis`] if it begins with a block.
     pub fn add_blocks(&self, desired: &mut Desired, problems: &mut Problems) -> Result<(), Stop> {
-        for channel in &mut desired.channels {
+        let digests: Vec<_> = desired
+            .channels
+            .iter()
+            .map(|channel| Digests::new(channel, desired, self))
+            .collect();
+        for (channel, digests) in desired.channels.iter_mut().zip(digests) {
+            channel.digests = digests;
             if channel.beginning == Beginning::Transaction {
                 continue;
             }

@@ -2,10 +2,12 @@
 
 mod build;
 mod bundle;
+mod digests;
 mod key;
 mod settings;
 
 pub use bundle::{Bundle, Payload};
+pub use digests::Digests;
 pub use settings::WorkloadSettings;
 
 pub use build::joins;
@@ -57,6 +59,10 @@ pub struct Local {
     pub certificates: Vec<Certificate>,
     /// Those of [`Desired::other_namespaces`] that are for redirections.
     pub partner_namespaces: BTreeSet<String>,
+    /// The administrators' Secrets, if `render` may print them for Jobs.
+    pub job_secrets: BTreeSet<Key>,
+    /// Whether Jobs run the loop, and so keep a record in each namespace.
+    pub jobs_run_loop: bool,
 }
 
 /// What one run may change, and by which means. By default: the whole network, without signatures.
@@ -278,6 +284,9 @@ pub struct Channel {
     /// `None` if a transaction creates the channel.
     #[serde(skip)]
     pub genesis: Option<Genesis>,
+    /// For a plan.
+    #[serde(skip)]
+    pub digests: Digests,
     /// The MSP IDs of other companies in it.
     pub others: BTreeSet<String>,
     /// The names of the orgs that have no anchor peers in the files.

@@ -8,7 +8,7 @@ use crate::crypto::{MspFolder, Trusted};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::lock;
 use fabkube_model::network::OrgKind;
-use fabkube_model::network::populate::elsewhere;
+use fabkube_model::network::job::elsewhere;
 use fabkube_model::yaml::Spanned;
 
 /// The MSP folders that this party has for an MSP ID: of its own orgs, of those in configtx.yaml,

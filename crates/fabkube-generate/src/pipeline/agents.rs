@@ -5,31 +5,9 @@ use crate::desired::digest;
 use crate::render::{self, Object, Secrets, Shown, Templates, View};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
 use fabkube_model::network::agent::{Agent, Flow, missing_image};
-use fabkube_model::network::{AdminSecrets, Network, Stage, names};
+use fabkube_model::network::{AdminSecrets, Network, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Policy};
-
-/// They stop Argo CD and Flux from deleting what a channel may still use. `fabkube apply` does
-/// that.
-const NO_PRUNING: [(&str, &str); 2] = [
-    ("argocd.argoproj.io/sync-options", "Prune=false"),
-    ("kustomize.toolkit.fluxcd.io/prune", "disabled"),
-];
-
-/// Adds the annotations that operators need, if the network has any.
-pub(super) fn annotate(network: &Network, objects: &mut [Object]) {
-    if network.operators().is_empty() {
-        return;
-    }
-    for object in objects {
-        if object.template.starts_with("orderer/") || object.template.starts_with("chaincode/") {
-            object.annotate(&NO_PRUNING);
-        }
-        if object.is_workload() {
-            object.annotate(&[(names::MANIFEST_CHECKSUM, &digest(object.text().as_bytes()))]);
-        }
-    }
-}
 
 /// Adds the operators and scheduled backups to the objects of a network, if it has any.
 pub(super) fn add(

@@ -68,6 +68,16 @@ fn add_keys(generated: &Generated, desired: &mut Desired) {
     }
 }
 
+pub(super) fn public_wallets(generated: &Generated) -> Vec<Wallet> {
+    generated
+        .material
+        .public()
+        .orgs
+        .iter()
+        .map(Wallet::public)
+        .collect()
+}
+
 /// The bundle of agents. It depends only on public files, so it is the same without private keys.
 pub(super) fn text(
     generated: &Generated,
@@ -76,7 +86,7 @@ pub(super) fn text(
 ) -> Result<String, Stop> {
     let network = &generated.network;
     let public = generated.material.public();
-    let wallets: Vec<_> = public.orgs.iter().map(Wallet::public).collect();
+    let wallets = public_wallets(generated);
     let mut bundle = bundle(generated, &wallets, problems)?;
     add_checksums(objects, &mut bundle.desired);
     for (org, wanted) in network.orgs.iter().zip(&mut bundle.desired.orgs) {
@@ -124,7 +134,7 @@ pub(super) fn configs(
     problems: &mut Problems,
 ) -> Result<BTreeMap<String, Wanted>, Stop> {
     let mut network = generated.network.clone();
-    network.add_anchor_peers();
+    network.channels = network.channels_with_anchor_peers();
     let foreign = channel::without_foreign(&mut network, None, problems)?;
     let encoding = Encoding {
         network: &network,

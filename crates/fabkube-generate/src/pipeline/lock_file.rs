@@ -139,6 +139,7 @@ pub(super) fn remember(
     if with_facts == *lock {
         return Ok(LockFile::Untouched);
     }
+    with_facts.jobs_by_default = !lock.predates_jobs();
     with_facts.save(&options.project.lock_file())?;
     Ok(LockFile::Renewed)
 }

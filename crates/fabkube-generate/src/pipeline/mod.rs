@@ -8,11 +8,11 @@ mod channels;
 mod connect;
 mod first_blocks;
 mod caller;
+mod jobs;
 mod load;
 mod lock_file;
 mod packages;
 mod parties;
-mod populate;
 mod rehearsal;
 mod transactions;
 
@@ -26,11 +26,11 @@ pub use certificates::{
 pub use channels::{ChannelUpdates, WantedOrg, channel_updates, organization, try_channel};
 pub use connect::{LocalUser, WantedUser};
 pub use first_blocks::{channel_keys, fresh_block, replace_block};
+pub use jobs::manifests;
 pub use load::network;
 pub use lock_file::save_stages;
 pub use packages::{OrgPackage, WantedPackages, packages};
 pub use parties::{Imported, export, import};
-pub use populate::populate;
 pub use rehearsal::{Checked, check, images, rehearse};
 pub use transactions::{
     anchors_transaction, channel_transaction, store_artifacts, store_channel_transactions,
@@ -290,7 +290,7 @@ fn provision<'a>(
     })
 }
 
-/// All objects of a network.
+/// The objects that `apply` creates: all [`manifests`] but the Jobs and their Secrets.
 pub fn objects(
     generated: &Generated,
     templates: &Templates,
@@ -306,7 +306,6 @@ pub fn objects(
         secrets,
     };
     let mut objects = render::render(&request, problems)?;
-    agents::annotate(&generated.network, &mut objects);
     if secrets != Secrets::Only {
         agents::add(generated, templates, &mut objects, problems)?;
     }

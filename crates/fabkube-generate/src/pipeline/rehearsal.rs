@@ -1,12 +1,13 @@
 //! Does everything that `render` does, but in memory. So all problems are found before anything is
 //! written.
 
-use super::{Founding, Generated, RunOptions, generate, note_unnamed, objects};
+use super::{Founding, Generated, RunOptions, generate, manifests, note_unnamed};
 use crate::chaincode;
 use crate::crypto;
 use crate::output;
 use crate::render::{Object, Secrets, Templates};
 use fabkube_model::diag::{Code, Problems, Stop};
+use fabkube_model::network::agent::Jobs;
 use fabkube_model::network::{Content, Network, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Keys, Policy, Store};
@@ -21,8 +22,8 @@ pub fn rehearse(
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
-    let generated = generate_in_memory(project, network, secrets.keys(), problems)?;
-    objects(&generated, templates, secrets, problems)
+    let mut generated = generate_in_memory(project, network, secrets.keys(), problems)?;
+    manifests(&mut generated, templates, secrets, problems)
 }
 
 /// The result of a check.
@@ -40,9 +41,9 @@ pub fn check(
     problems: &mut Problems,
 ) -> Result<Checked, Stop> {
     let network = super::network(project, Stage::Deployment, problems)?;
-    let generated = generate_in_memory(project, network, Keys::WhereAnyAre, problems)?;
+    let mut generated = generate_in_memory(project, network, Keys::WhereAnyAre, problems)?;
     problems.deny(Code::FK0438);
-    let objects = objects(&generated, templates, Secrets::Redact, problems)?;
+    let objects = manifests(&mut generated, templates, Secrets::Redact, problems)?;
     chaincode::check_sources(&generated.network, problems)?;
     note_unnamed(project, &generated.network, problems)?;
     let store = Store::open(&project.crypto_store(), Generate::Never)?;
@@ -80,8 +81,13 @@ pub fn images(
     problems: &mut Problems,
 ) -> Result<BTreeSet<String>, Stop> {
     let network = super::network(project, Stage::Deployment, problems)?;
-    let generated = generate_in_memory(project, network, Keys::NotNeeded, problems)?;
-    let mut images = output::images(&objects(&generated, templates, Secrets::Redact, problems)?);
+    let mut generated = generate_in_memory(project, network, Keys::NotNeeded, problems)?;
+    let mut images = output::images(&manifests(
+        &mut generated,
+        templates,
+        Secrets::Redact,
+        problems,
+    )?);
     let network = generated.network;
     // Peers start these themselves, so they are in no pod of the manifests.
     images.extend(
@@ -94,7 +100,9 @@ pub fn images(
             images.insert(format!("{image}@{digest}"));
         }
     }
-    images.insert(network.flow.image.reference);
+    if network.agents.jobs == Jobs::Undecided {
+        images.insert(network.flow.image.reference);
+    }
     images.extend(network.agents.image.map(|image| image.reference));
     Ok(images)
 }

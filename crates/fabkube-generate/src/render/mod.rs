@@ -11,7 +11,7 @@ mod overlay;
 mod scope;
 mod templates;
 
-pub use context::{Shown, View};
+pub use context::{ConfigMapData, Scripts, Shown, View};
 pub use external_secrets::entry;
 pub use object::{Object, digest};
 pub use scope::{Scope, ScopeKind};
@@ -125,7 +125,10 @@ fn render_showing(
     let view = View::new(request.network, request.material, shown);
     let rendered = view.map_scopes(request.artifacts, request.package_ids, |scope| {
         let mut found = Problems::new();
-        let objects = engine.render(&scope, &mut found);
+        let mut objects = engine.render(&scope, &mut found);
+        for object in objects.iter_mut().filter(|object| object.is_workload()) {
+            object.add_checksum();
+        }
         check_no_keys(&objects, shown, &mut found);
         (objects, found)
     });
@@ -206,7 +209,11 @@ fn check_sizes(objects: &[Object], problems: &mut Problems) {
         let fact = format!("the {kind} `{name}` has {} KiB", size / 1024);
         let problem = if size > LARGEST_SIZE {
             let message = format!("{fact}, but Kubernetes accepts at most 1024");
-            let help = "make it smaller, or split it into several objects";
+            let help = if object.template.starts_with("job/") {
+                "write `jobs: {enabled: false}` in values.yaml, and deploy with `fabkube apply`"
+            } else {
+                "make it smaller, or split it into several objects"
+            };
             Problem::new(Code::FK0507, message).help(help)
         } else {
             let message = format!("{fact}, so a plain `kubectl apply` may refuse it");

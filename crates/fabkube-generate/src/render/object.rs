@@ -1,8 +1,10 @@
 //! A Kubernetes object with its name and namespace. Its text is canonical YAML.
 
 use fabkube_model::diag::Place;
+use fabkube_model::network::names;
 use fabkube_model::yaml::{self, Mapping, Value};
 use sha2::{Digest, Sha256};
+use std::ops::Range;
 
 /// A rendered Kubernetes object.
 #[derive(Clone, Debug)]
@@ -15,14 +17,16 @@ pub struct Object {
     pub template: String,
     /// The same, for problems.
     pub place: Place,
+    /// For a workload: the value of its annotation [`names::MANIFEST_CHECKSUM`].
+    pub checksum: Option<String>,
     text: String,
 }
 
-/// Identifies rendered objects. It is the same for all `--secrets`, and with `--populate`.
+/// Identifies rendered objects. It is the same for all `--secrets`, with and without Jobs.
 pub fn digest(objects: &[Object]) -> String {
     let mut hash = Sha256::new();
     for object in objects {
-        if !object.kind.ends_with("Secret") && !object.template.starts_with("populate/") {
+        if !object.kind.ends_with("Secret") && !object.text.contains(names::JOB) {
             hash.update(object.text());
         }
     }
@@ -49,6 +53,7 @@ impl Object {
             namespace,
             template,
             place,
+            checksum: None,
             text: yaml::to_text(value),
         })
     }
@@ -63,28 +68,54 @@ impl Object {
         matches!(&*self.kind, "StatefulSet" | "Deployment")
     }
 
-    /// Keeps a Job when it is done. Otherwise, Kubernetes deletes it after a time.
-    pub fn keep(&mut self) {
-        self.edit("ttlSecondsAfterFinished", |value| {
-            if let Some(spec) = value.get_mut("spec").and_then(Value::as_mapping_mut) {
-                spec.remove("ttlSecondsAfterFinished");
-            }
-        });
+    /// Adds an annotation with the digest of its text.
+    pub(super) fn add_checksum(&mut self) {
+        let checksum = hex::encode(&Sha256::digest(&self.text)[..10]);
+        self.annotate(&[(names::MANIFEST_CHECKSUM, &checksum)]);
+        self.checksum = Some(checksum);
     }
 
-    /// Adds annotations to the object itself.
+    /// Adds annotations to the object itself. Only its `metadata` is parsed again, because parsing
+    /// is slow.
     pub fn annotate(&mut self, annotations: &[(&str, &str)]) {
-        self.edit("metadata", |value| {
-            let Value::Mapping(metadata) = &mut value["metadata"] else {
-                return;
-            };
-            let entry = metadata.entry("annotations".into());
-            if let Value::Mapping(all) = entry.or_insert(Mapping::new().into()) {
-                for &(key, text) in annotations {
-                    all.insert(key.into(), text.into());
-                }
+        let range = self.section("metadata:\n");
+        let mut documents = yaml::documents(&self.text[range.clone()]).unwrap_or_default();
+        let Some(value) = documents.first_mut() else {
+            return;
+        };
+        let Value::Mapping(metadata) = &mut value["metadata"] else {
+            return;
+        };
+        let entry = metadata.entry("annotations".into()).or_insert(Value::Null);
+        if entry.is_null() {
+            *entry = Mapping::new().into();
+        }
+        if let Value::Mapping(all) = entry {
+            for &(key, text) in annotations {
+                all.insert(key.into(), text.into());
             }
-        });
+        }
+        self.text = [
+            &self.text[..range.start],
+            &yaml::to_text(value),
+            &self.text[range.end..],
+        ]
+        .concat();
+    }
+
+    /// The place of a top-level map in the canonical text: this line, and those below it.
+    fn section(&self, first_line: &str) -> Range<usize> {
+        let mut lines = self.text.split_inclusive('\n');
+        let start: usize = lines
+            .by_ref()
+            .take_while(|line| *line != first_line)
+            .map(str::len)
+            .sum();
+        let below: usize = lines
+            .take_while(|line| line.starts_with([' ', '\n']))
+            .map(str::len)
+            .sum();
+        start..self.text.len().min(start + first_line.len() + below)
     }
 
     /// Changes the data of an object that contains `key`. Others are skipped, because parsing is

@@ -30,10 +30,10 @@ pub enum ScopeKind {
     Peer,
     ZooKeeper,
     Kafka,
-    /// For each pod that runs fabkube: the operator, a flow, or scheduled backups.
+    /// For each pod that acts on the network: the operator, a Job, a flow, or scheduled backups.
     Agent,
-    /// For `render --populate`.
-    Populate,
+    /// For each Job of the manifests, which is also an agent.
+    Job,
 }
 
 impl ScopeKind {
@@ -51,7 +51,7 @@ impl ScopeKind {
         ScopeKind::ZooKeeper,
         ScopeKind::Kafka,
         ScopeKind::Agent,
-        ScopeKind::Populate,
+        ScopeKind::Job,
     ];
 
     /// The folder of its templates. For parts of the network, also the name of the variable.
@@ -69,7 +69,7 @@ impl ScopeKind {
             ScopeKind::ZooKeeper => "zookeeper",
             ScopeKind::Kafka => "kafka",
             ScopeKind::Agent => "agent",
-            ScopeKind::Populate => "populate",
+            ScopeKind::Job => "job",
         }
     }
 

@@ -108,7 +108,7 @@ impl Cluster {
             if metadata["ownerReferences"].is_null()
                 && metadata["deletionTimestamp"].is_null()
                 && object.kind != EXTERNAL_SECRET
-                && !["flow", NOTE].contains(&&*component)
+                && component != NOTE
             {
                 let org = label(&found, "org").to_owned();
                 objects.insert(object, Object::Extra { org, component });

@@ -17,7 +17,7 @@ pub const PART_OF: &str = "app.kubernetes.io/part-of";
 pub const FORMER_OWNER: &str = "fabkube/network";
 
 /// The component of records and other notes. They are never rendered or pruned.
-pub const NOTE: &str = "record";
+pub const NOTE: &str = fabkube_model::network::names::RECORD;
 
 /// Selects everything that fabkube has created for a network.
 pub fn selector(network: &str) -> String {

@@ -6,7 +6,7 @@ use super::manifests::collection;
 use super::{Cluster, Error, objects, unexpected};
 use crate::reconcile::observed::Revision;
 use crate::reconcile::record::{Record, Signature};
-use fabkube_generate::desired::Key;
+use fabkube_generate::desired::{Digests, Key};
 use fabkube_model::network::{check_channel_name, names};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams};
 use serde::Serialize;
@@ -19,6 +19,7 @@ const FORMAT: &str = "1";
 
 const RECORD: &str = "record.json";
 const SIGNATURES: &str = "signatures.json";
+const DIGESTS: &str = "digests";
 const STOPPED: &str = "stopped.json";
 const RESTORE: &str = "restore";
 
@@ -37,6 +38,8 @@ pub struct Notes {
     pub networks: BTreeSet<String>,
     pub records: Vec<(String, Record)>,
     pub signatures: Vec<(String, Vec<Signature>)>,
+    /// By their ConfigMap.
+    pub digests: BTreeMap<Key, Digests>,
     /// See [`crate::reconcile::observed::Inventory::stopped`].
     pub stopped: BTreeMap<Key, Revision>,
 }
@@ -65,6 +68,9 @@ impl Cluster {
                 // If they cannot be read, their agent signs again.
                 let signatures = parse(&found, SIGNATURES).unwrap_or_default();
                 notes.signatures.push((network, signatures));
+            } else if let Some(text) = found.data.get(DIGESTS) {
+                let key = Key::new(namespace, &found.metadata.name);
+                notes.digests.insert(key, Digests::parse(text));
             } else if found.data.contains_key(STOPPED) {
                 // Without it, the nodes only stay stopped until `apply` starts them.
                 let stopped: BTreeMap<String, Revision> =
@@ -107,6 +113,17 @@ impl Cluster {
             .await
     }
 
+    /// Creates or replaces the digests of a channel, in the ConfigMap `key`.
+    pub async fn write_digests(
+        &self,
+        network: &str,
+        key: &Key,
+        digests: &Digests,
+    ) -> Result<(), Error> {
+        self.write_text(network, key, DIGESTS, &digests.to_string())
+            .await
+    }
+
     pub(super) async fn write_note(
         &self,
         network: &str,
@@ -114,11 +131,22 @@ impl Cluster {
         file: &str,
         content: &impl Serialize,
     ) -> Result<(), Error> {
+        let text = serde_json::to_string(content).map_err(unexpected)?;
+        self.write_text(network, key, file, &text).await
+    }
+
+    async fn write_text(
+        &self,
+        network: &str,
+        key: &Key,
+        file: &str,
+        text: &str,
+    ) -> Result<(), Error> {
         let manifest = json!({
             "apiVersion": "v1",
             "kind": "ConfigMap",
             "metadata": {"name": key.name, "labels": names::labels(network, "fabkube", NOTE, None)},
-            "data": {"format": FORMAT, file: serde_json::to_string(content).map_err(unexpected)?},
+            "data": {"format": FORMAT, file: text},
         });
         let options = PatchParams::apply(MANAGER).force();
         let maps = collection("v1", "ConfigMap", &key.namespace);
@@ -162,9 +190,16 @@ impl Cluster {
         self.write_note(network, &key, STOPPED, &all).await
     }
 
-    /// Deletes what a namespace has besides records: the history, and the markers.
+    /// Deletes what a namespace has besides records: the history, the digests and the markers.
     pub async fn delete_notes(&self, network: &str, namespace: &str) -> Result<(), Error> {
         let maps = collection("v1", "ConfigMap", namespace);
+        let own = format!("{network}-record-");
+        for key in self.notes(namespace).await?.digests.keys() {
+            if key.name.starts_with(&own) {
+                self.remove(&maps, &key.name, DeleteParams::default())
+                    .await?;
+            }
+        }
         for name in [names::history, names::stop_marker, names::restore_marker] {
             self.remove(&maps, &name(network), DeleteParams::default())
                 .await?;

@@ -73,7 +73,8 @@ pub struct Prepared {
     pub deployment: Deployment,
 }
 
-/// Reads the network of a project. A plan adds missing anchor peers, so they cause no warning.
+/// Reads the network of a project. Other companies add their anchor peers to a running channel
+/// themselves, so missing ones cause no warning.
 pub fn network(project: &Project, problems: &mut Problems) -> Result<Network, Stop> {
     let mut found = Problems::new();
     let network = pipeline::network(project, Stage::Deployment, &mut found);

@@ -2,6 +2,7 @@
 
 use super::target::Target;
 use super::{Error, Message, User};
+use crate::cluster::Outdated;
 use crate::live::{self, Engine, Journal, Run};
 use crate::reconcile::Plan;
 use crate::reconcile::history::{Command, Outcome};
@@ -90,7 +91,15 @@ impl State {
         let live = &target.live;
         if let Some(ended) = ended {
             let (outcome, reason) = self.summary;
+            // A Job can have ended during this run.
+            let outdated = match self.journal.count() {
+                0 => Outdated::Failed,
+                _ => Outdated::Finished,
+            };
             self.journal.end(live, outcome, reason).await;
+            if ended.is_ok() {
+                live.delete_jobs(outdated).await?;
+            }
             return ended;
         }
         live.cluster.release(&live.leases()).await;

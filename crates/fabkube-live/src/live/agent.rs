@@ -1,4 +1,4 @@
-//! The loop in a pod: the operator, which never ends, and flows.
+//! The loop in a pod: the operator, which never ends, Jobs and flows.
 
 use super::metrics::Metrics;
 use super::{Deployment, Engine, Event, Journal, Live, Route, Run, summary};
@@ -10,6 +10,7 @@ use crate::reconcile::progress::{Consent, Ending, Progress};
 use crate::reconcile::status::Commands;
 use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
 use fabkube_generate::desired::{Bundle, Key, Mode, Org, Scope, digest};
+use fabkube_model::diag::{Code, Problem};
 use fabkube_model::diag::{Problems, first};
 use fabkube_model::fs::Dir;
 use fabkube_model::network::agent::KEYS;
@@ -184,6 +185,10 @@ impl Agent {
         Self::new(loaded, Command::Operator)
     }
 
+    pub fn job(loaded: Loaded) -> Self {
+        Self::new(loaded, Command::Job)
+    }
+
     pub fn flow(loaded: Loaded) -> Self {
         Self::new(loaded, Command::Flow)
     }
@@ -250,10 +255,17 @@ impl Agent {
     /// Runs until the network equals the files, or cannot, or `limit` has passed. Returns `None`
     /// if `stop` ends first.
     pub async fn run_once(&self, limit: Duration, stop: impl Future) -> Option<Ending> {
-        let has_partners = self.live.desired.partners().next().is_some();
+        let desired = &self.live.desired;
+        if let Some(org) = desired.orgs.iter().find(|org| org.is_replacing_ca()) {
+            let message = format!("a CA of `{}` is being replaced", org.name);
+            return Some(Ending::Refused(Plan {
+                refusals: vec![Problem::new(Code::FK0928, message).help("run `fabkube apply`")],
+                ..Plan::default()
+            }));
+        }
         let run = self.run(limit, |ending| match ending {
             Ending::Refused(_) if !self.is_lasting() => Some(SHORT_PAUSE),
-            Ending::Others(_) if has_partners => Some(SHORT_PAUSE),
+            Ending::Others(plan) if self.awaits_partners(plan) => Some(SHORT_PAUSE),
             _ => None,
         });
         let ending = tokio::select! {
@@ -266,6 +278,15 @@ impl Agent {
             .map_or((Outcome::Interrupted, None), summary);
         self.journal.end(&self.live, outcome, reason).await;
         ending
+    }
+
+    /// Whether the agents of other namespaces may still do what a plan waits for.
+    fn awaits_partners(&self, plan: &Plan) -> bool {
+        let others: BTreeSet<_> = plan.steps.iter().flat_map(|step| &step.others).collect();
+        self.live
+            .desired
+            .partners()
+            .any(|org| others.contains(&org.msp_id))
     }
 
     /// One run of the loop. It continues after errors of the cluster, and after each ending for

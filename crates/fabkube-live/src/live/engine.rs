@@ -33,6 +33,9 @@ impl Outside for Engine<'_> {
             deployment: self.deployment,
             observed,
         };
+        if step.is_change() && self.journal.count() == 0 {
+            self.live.delete_jobs(cluster::Outdated::Finished).await?;
+        }
         executor.run(step).await?;
         self.journal.add_step(step);
         Ok(())

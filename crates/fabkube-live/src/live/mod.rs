@@ -171,10 +171,14 @@ impl Live {
             .await
     }
 
-    /// Each operator has its own record, and must know what this run has done.
+    /// The agent of each namespace has its own record, and must know what this run has done.
     async fn write_record(&self, record: &Record) -> std::result::Result<(), cluster::Error> {
         let desired = &self.desired;
-        let mut namespaces = &desired.operated_namespaces() & &desired.managed_namespaces();
+        let mut namespaces: BTreeSet<_> = desired
+            .managed_orgs()
+            .map(|org| &*org.secret.namespace)
+            .collect();
+        namespaces = &namespaces & &desired.managed_namespaces();
         namespaces.insert(desired.home());
         for namespace in namespaces {
             self.cluster
@@ -182,6 +186,17 @@ impl Live {
                 .await?;
         }
         Ok(())
+    }
+
+    /// Deletes Jobs in the namespaces that this run may change, so that kubectl runs them again.
+    pub async fn delete_jobs(
+        &self,
+        outdated: cluster::Outdated,
+    ) -> std::result::Result<(), cluster::Error> {
+        let namespaces = self.desired.managed_namespaces();
+        self.cluster
+            .delete_outdated_jobs(&self.desired.name, &namespaces, outdated)
+            .await
     }
 
     fn session<T>(&self, node: &Node, with: impl FnOnce(&mut Session) -> T) -> T {

@@ -3,7 +3,7 @@
 use super::hazard::Hazard;
 use super::record::Record;
 use fabkube_generate::channel::Edit;
-use fabkube_generate::desired::{Key, ObjectKey};
+use fabkube_generate::desired::{Digests, Key, ObjectKey};
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::Serialize;
 use std::time::Duration;
@@ -67,6 +67,11 @@ pub enum Action {
         endorsers: Vec<Key>,
     },
     Record(Record),
+    /// Writes the digests of a channel to the ConfigMap `key`.
+    Digests {
+        key: Key,
+        digests: Digests,
+    },
     /// Happens on this machine before the run: new keys, genesis blocks and images.
     Prepare,
     /// Changes nothing: something is not as it should be yet, or cannot be seen.
@@ -111,7 +116,7 @@ impl Action {
             Self::Chaincode { .. } => Kind::Definition,
             Self::Leave { .. } => Kind::Departure,
             Self::Delete(_) => Kind::Deletion,
-            Self::Record(_) | Self::Prepare | Self::Wait => Kind::Note,
+            Self::Record(_) | Self::Digests { .. } | Self::Prepare | Self::Wait => Kind::Note,
         }
     }
 
@@ -136,6 +141,7 @@ impl Action {
             | Self::Start { .. }
             | Self::Create { .. }
             | Self::Record(_)
+            | Self::Digests { .. }
             | Self::Prepare
             | Self::Wait => Vec::new(),
         }
@@ -268,6 +274,7 @@ pub enum StepId {
     Volume(Key),
     Start(Key),
     Restart(Key),
+    Digests(Key),
     Join {
         node: Key,
         channel: String,
@@ -506,6 +513,7 @@ impl Step {
             Action::Record(record) => StepId::Record {
                 channel: record.channel,
             },
+            Action::Digests { key, .. } => StepId::Digests(key),
             Action::Prepare | Action::Wait => StepId::None,
         }
     }

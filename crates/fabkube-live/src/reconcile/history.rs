@@ -27,6 +27,7 @@ pub struct Entry {
 pub enum Command {
     Apply,
     Operator,
+    Job,
     Flow,
     Restore,
     Repair,

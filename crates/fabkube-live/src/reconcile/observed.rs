@@ -77,6 +77,8 @@ pub struct Inventory {
     pub claims: BTreeMap<Key, Claim>,
     /// By channel.
     pub records: BTreeMap<String, Record>,
+    /// What was last carried out in each channel and namespace, by its ConfigMap.
+    pub digests: BTreeMap<Key, desired::Digests>,
     /// Those of networks with other names in the same namespaces.
     pub other_records: Vec<Record>,
     /// The namespaces in which the network has records or other notes.

@@ -238,6 +238,7 @@ impl Files {
     fn channel(&self, name: &str, genesis: &Config) -> desired::Channel {
         let consenters = self.config().consenters;
         desired::Channel {
+            digests: desired::Digests::default(),
             name: name.to_string(),
             consenters: consenters.iter().map(|name| key(name)).collect(),
             chaincodes: vec![self.chaincode(name)],

@@ -43,7 +43,8 @@ macro_rules! codes {
 // output, 07xx exposure and other workloads, 08xx chaincodes, 09xx several companies, and changes
 // of a running network. Retired, never use again: FK0116, FK0228, FK0229, FK0246, FK0262, FK0267,
 // FK0294, FK0298, FK0299, FK0339, FK0340, FK0361, FK0711, FK0712, FK0713, FK0714, FK0715, FK0717,
-// FK0724, FK0742, FK0743, FK0750, FK0751, FK0752, FK0753, FK0780, FK0807, FK0820, FK0821, FK0902.
+// FK0724, FK0742, FK0743, FK0750, FK0751, FK0752, FK0753, FK0780, FK0807, FK0820, FK0821, FK0825,
+// FK0902.
 // 02xx is full, so new rules about the network take the next free number from FK1001 on.
 codes! {
     FK0101 Error "invalid YAML"
@@ -163,7 +164,7 @@ codes! {
     FK0243 Warning "a policy that names an MSP outside the channel"
         "The policy requires the signature of an MSP that is not in the channel, so nobody can satisfy it.\nFabric does not report this. Correct the MSP ID."
     FK0244 Warning "an org without an anchor peer"
-        "Peers find the peers of other orgs through anchor peers, for service discovery and private data.\nWithout one, others cannot find the peers of this org. `fabkube apply` adds its first peer."
+        "Peers find the peers of other orgs through anchor peers, for service discovery and private data.\nWithout one, others cannot find the peers of this org. Each of your own orgs gets its first peer."
     FK0245 Warning "a policy that depends on missing policies"
         "For example, the rule `MAJORITY Endorsement` is satisfied if most organizations satisfy their own\npolicy `Endorsement`. If too few of them have this policy, nobody can satisfy the rule. Fabric does\nnot report this. Add the missing policies."
     FK0247 Error "invalid Kafka brokers"
@@ -423,7 +424,7 @@ codes! {
     FK0503 Error "a template that does not render a Kubernetes object"
         "Every object needs `apiVersion`, `kind` and `metadata.name`. A template can also render nothing."
     FK0504 Error "a template that would never be rendered"
-        "fabkube uses only templates in these folders: `network`, `namespace`, `org`, `ca`, `cli`,\n`chaincode`, `docker`, `orderer`, `peer`, `zookeeper`, `kafka`, `agent` and\n`populate`. Move the template to one of them. If other templates include it, begin its name with\n`_`."
+        "fabkube uses only templates in these folders: `network`, `namespace`, `org`, `ca`, `cli`,\n`chaincode`, `docker`, `orderer`, `peer`, `zookeeper`, `kafka`, `agent` and\n`job`. Move the template to one of them. If other templates include it, begin its name with\n`_`."
     FK0505 Error "templates that render the same object twice"
         "Two objects would have the same kind, namespace and name. If a template is rendered for several\nnodes or orgs, the name of its object must contain their names: `name: {{ peer.name }}`."
     FK0506 Note "a large object"
@@ -552,8 +553,6 @@ codes! {
         "A transaction is valid only if enough organizations endorse it, and only peers that run the\nchaincode can do so. Without a `policy`, the channel's policy `Endorsement` applies, usually a\nmajority of its organizations."
     FK0824 Warning "a channel that does not accept chaincode definitions"
         "From Fabric 2.0 on, organizations approve and commit chaincodes, but only in channels whose\nApplication section has the capability `V2_0` or `V2_5`."
-    FK0825 Warning "a chaincode definition that needs other organizations"
-        "A channel accepts a definition only if enough organizations (usually a majority) have approved it\nand their peers endorse the commit. The Jobs of `render --populate` can ask only the peers of this network, and the anchor\npeers of other organizations in configtx.yaml. Here, these are not enough."
     FK0826 Error "Docker on OpenShift"
         "Docker needs privileged pods or the Docker socket of the machine, and OpenShift refuses both. Run\nchaincodes as services, without Docker: peers support it from Fabric 2.4.1 on."
     FK0830 Warning "a collection with too few peers"
@@ -618,8 +617,12 @@ codes! {
         "Nodes refuse certificates that are not valid yet, and requests that are more than 15 minutes off.\nIf this machine and the cluster differ by more than 4 minutes, `plan` and `apply` stop, and other\ncommands warn."
     FK0934 Error "a network that Helm has installed"
         "`destroy` leaves the objects of a release to Helm. Afterwards, it deletes the Secrets, and with\n`--delete-volumes` the ledgers."
+    FK1001 Error "a project that has not chosen whether it wants Jobs"
+        "The manifests now include Jobs, which need the administrators' keys as Secrets. Earlier versions left\nboth out, so fabkube asks before these keys reach your cluster (`fabkube explain deploy`)."
     FK1006 Error "a restore without its namespace"
         "A restore marks each namespace before any node starts, so that no Job or operator sets up a new network.\nWith `--skip-manifests` or `namespaces: {create: false}`, it does not create the namespace."
+    FK1010 Note "a first block that differs from your files"
+        "A channel starts with the configuration in its first block, which fabkube writes once. Later edits\nneed an update of the running channel (`fabkube explain deploy`), or a new block if it never ran."
 }
 
 impl fmt::Display for Code {

@@ -19,6 +19,7 @@ mod fabric;
 mod fabric_ca;
 mod forward;
 mod host_port;
+pub mod job;
 mod kafka;
 mod kubernetes;
 pub mod monitoring;
@@ -30,7 +31,6 @@ mod org;
 mod overrides;
 mod period;
 pub mod pod;
-pub mod populate;
 mod resolve;
 mod roots;
 #[doc(hidden)]
@@ -129,7 +129,7 @@ pub struct Network {
     pub chaincodes: Vec<Chaincode>,
     /// Kafka, if channels use it and fabkube runs it.
     pub kafka: Option<Kafka>,
-    /// Settings for the Jobs of `render --populate`, flows and backups. Its image has curl.
+    /// Settings for the Jobs, flows and backups. Its image has curl.
     pub flow: PodTemplate,
     #[serde(skip)]
     pub agents: agent::Settings,
@@ -294,10 +294,11 @@ impl Network {
             .any(|identity| *identity == CertificateSource::NodeSigning(id))
     }
 
-    /// Makes the first peer of each org without anchor peers its anchor peer. Genesis blocks must
-    /// be created before, because they equal those of configtxgen.
-    pub fn add_anchor_peers(&mut self) {
-        for channel in &mut self.channels {
+    /// The channels, in which each org without anchor peers has its first peer as one. Genesis
+    /// blocks lack these, because they equal those of configtxgen.
+    pub fn channels_with_anchor_peers(&self) -> Vec<Channel> {
+        let mut channels = self.channels.clone();
+        for channel in &mut channels {
             let members = channel.config.application.iter_mut();
             for member in members.flat_map(|application| &mut application.orgs) {
                 let org = member.org().filter(|org| channel.members.contains(org));
@@ -307,6 +308,7 @@ impl Network {
                 }
             }
         }
+        channels
     }
 
     /// Renders the Secrets of all administrators, for Jobs that mount them.

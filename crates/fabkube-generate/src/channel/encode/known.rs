@@ -4,7 +4,7 @@ use super::input::Encoding;
 use crate::channel::config::policy::endorsement;
 use crate::channel::config::trial::{Identity, Kind, Known};
 use crate::crypto::IdentityPublic;
-use fabkube_model::network::populate::chaincodes::defined;
+use fabkube_model::network::job::chaincodes::defined;
 use fabkube_model::network::{Channel, Lifecycle, OrgKind, Role};
 use std::collections::BTreeMap;
 

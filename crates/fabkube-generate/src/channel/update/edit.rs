@@ -72,7 +72,11 @@ impl Current {
 }
 
 /// `current`, with some settings as in `target`.
-fn edited(current: &ConfigGroup, target: &ConfigGroup, keys: &[SettingKey]) -> ConfigGroup {
+pub(super) fn edited(
+    current: &ConfigGroup,
+    target: &ConfigGroup,
+    keys: &[SettingKey],
+) -> ConfigGroup {
     fn copy<T: Clone>(key: &str, from: &BTreeMap<String, T>, to: &mut BTreeMap<String, T>) {
         match from.get(key) {
             Some(element) => to.insert(key.to_owned(), element.clone()),

@@ -11,6 +11,7 @@ pub mod signing;
 pub mod wanted;
 mod checks;
 mod foreign;
+pub(super) mod start;
 pub(super) mod steps;
 
 #[cfg(test)]

@@ -5,6 +5,7 @@
 use super::current::{Current, Target};
 use super::foreign::{Elsewhere, key_in};
 use super::normalize;
+use super::settings::settings;
 use crate::channel::config::consensus::{consenters, orderer_type, replace_consenters};
 use crate::channel::config::orgs::{key_of, msp_id_of, msp_of, sections};
 use crate::channel::config::trial::{Known, Places};
@@ -16,6 +17,7 @@ use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::network::{Beginning, Channel, Network, Role};
 use fabric_proto::configtx::ConfigGroup;
 use prost::Message;
+use std::collections::BTreeMap;
 
 /// The first field of the file. A change of the format needs a new number.
 const KIND: &str = "fabkube channel 1";
@@ -145,6 +147,16 @@ impl Wanted {
 
     pub fn channel(&self) -> &str {
         &self.content.channel
+    }
+
+    /// The digest of each setting, by its name. Parts that the files only name share one.
+    pub fn digests(&self) -> BTreeMap<String, String> {
+        let elsewhere = hex::encode(self.content.elsewhere.encode_to_vec());
+        settings(&self.content.group)
+            .into_iter()
+            .map(|(key, setting)| (key.to_string(), setting.digest))
+            .chain([("the members of other companies".to_owned(), elsewhere)])
+            .collect()
     }
 
     /// The group `/Channel`.

@@ -1,16 +1,35 @@
-//! The variables of pods that act as administrators: agents, and the Jobs of `render --populate`.
+//! The variables of pods that act as administrators.
 
 use super::View;
 use crate::render::scope::variable;
 use crate::render::{Scope, ScopeKind};
-use fabkube_model::network::agent::{Agent, KEYS};
-use fabkube_model::network::populate::steps::{PublicFiles, Step};
+use fabkube_model::network::agent::{Agent, admin_folder};
 use fabkube_model::network::{OrgId, names};
+use serde::Serialize;
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 /// The most bytes of a bundle in one ConfigMap. `kubectl apply` copies it into an annotation.
 const PART_SIZE: usize = 100 * 1024;
+
+/// What the scripts of a Job read.
+#[derive(Debug, Default, Serialize)]
+pub struct Scripts {
+    /// By name. The Job mounts all of them in one folder.
+    pub config_maps: BTreeMap<String, ConfigMapData>,
+    /// Of that folder.
+    pub checksum: String,
+    /// The key of the certificate in each Secret of a node, by the name of the Secret.
+    pub certificates: BTreeMap<String, &'static str>,
+}
+
+/// The files of a ConfigMap, by name.
+#[derive(Debug, Default, Serialize)]
+pub struct ConfigMapData {
+    pub text: BTreeMap<String, String>,
+    /// In base64.
+    pub binary: BTreeMap<String, String>,
+}
 
 impl View<'_> {
     /// The scope of an agent, which gets the bundle with this text and checksum.
@@ -40,34 +59,18 @@ impl View<'_> {
         self.workload_scope(ScopeKind::Agent, &agent.workload, own)
     }
 
-    /// The scope of `render --populate`.
-    pub fn populate(&self, steps: &[Step], files: &[PublicFiles]) -> Scope {
-        let described = steps.iter().map(|step| {
-            let mut described = json!(step);
-            described["admin"] = self.mounted_admin(step.org);
-            described
-        });
-        let account = format!("{}-populate", self.network.name);
-        let namespaces: BTreeSet<_> = steps.iter().map(|step| &*step.namespace).collect();
-        let own = vec![
-            ("flow", variable(&self.network.flow)),
-            ("account", variable(&account)),
-            ("namespaces", variable(&namespaces)),
-            ("steps", variable(described.collect::<Vec<_>>())),
-            ("files", variable(files)),
-        ];
-        let namespace = namespaces.first().copied().unwrap_or_default();
-        self.scope(ScopeKind::Populate, &account, namespace, own)
+    /// The scope of a Job: that of its agent, with the files of its scripts.
+    pub fn job(&self, agent: &Agent, of_agent: &Scope, scripts: &Scripts) -> Scope {
+        let mut own: Vec<_> = of_agent.variables.clone().into_iter().collect();
+        own.extend([("agent", variable(agent)), ("scripts", variable(scripts))]);
+        self.workload_scope(ScopeKind::Job, &agent.workload, own)
     }
 
     fn mounted_admin(&self, org: OrgId) -> Value {
         let org = self.network.org(org);
         let mut admin = self.administrator(org);
         admin["secrets"] = json!(org.secrets);
-        admin["path"] = json!(format!(
-            "{KEYS}/{}",
-            org.admin().map_or("", |user| &user.common_name)
-        ));
+        admin["path"] = json!(admin_folder(org));
         admin
     }
 }

@@ -5,6 +5,8 @@ mod jobs;
 mod orgs;
 mod secrets;
 
+pub use jobs::{ConfigMapData, Scripts};
+
 use super::scope::{Variable, Variables, variable};
 use super::{Scope, ScopeKind, Secrets};
 use crate::chaincode::PackageIds;

@@ -78,6 +78,11 @@ impl Executor<'_> {
             }
             Action::Start { workload, pods } => self.start(workload, *pods).await?,
             Action::Record(record) => self.live.write_record(record).await?,
+            Action::Digests { key, digests } => {
+                cluster
+                    .write_digests(&self.live.desired.name, key, digests)
+                    .await?;
+            }
             Action::Prepare | Action::Wait => {}
             Action::Join { .. }
             | Action::Leave { .. }

@@ -3,9 +3,11 @@
 use crate::cluster::{self, concurrently};
 use crate::live::{Deployment, Live, Objects};
 use crate::reconcile::observed::Inventory;
+use crate::reconcile::observed::Object;
 use crate::reconcile::record::Record;
 use crate::reconcile::{Observed, other_network};
 use fabkube_generate::crypto::key_fingerprint;
+use fabkube_generate::desired::ObjectKey;
 use fabkube_generate::desired::{Desired, Key};
 use fabkube_model::diag::Problem;
 use fabkube_model::network::names;
@@ -74,9 +76,12 @@ impl Live {
             all: namespaces,
             of_nodes: desired.managed_namespaces(),
         };
-        self.cluster
+        let mut objects = self
+            .cluster
             .objects(&desired.name, &namespaces, &deployment.manifests)
-            .await
+            .await?;
+        objects.retain(|object, state| !is_for_jobs(desired, object, state));
+        Ok(objects)
     }
 
     /// Whether a namespace that only a record names can have objects of this project. Others may
@@ -145,6 +150,13 @@ impl Live {
             if notes.networks.contains(&desired.name) {
                 inventory.noted.insert(namespace.to_owned());
             }
+            let own = format!("{}-record-", desired.name);
+            inventory.digests.extend(
+                notes
+                    .digests
+                    .into_iter()
+                    .filter(|(key, _)| key.name.starts_with(&own)),
+            );
             inventory.stopped.extend(notes.stopped);
             for (network, record) in notes.records {
                 if network == desired.name {
@@ -186,11 +198,25 @@ impl Live {
     }
 }
 
+/// Whether an object without a manifest is one that `render` or `flow` prints for Jobs.
+fn is_for_jobs(desired: &Desired, object: &ObjectKey, state: &Object) -> bool {
+    let Object::Extra { component, .. } = state else {
+        return false;
+    };
+    let secrets = &desired.local.job_secrets;
+    if component == names::FLOW {
+        let of_flows = format!("{}-{}", desired.name, names::FLOW);
+        return !secrets.is_empty() || object.key.name.starts_with(&of_flows);
+    }
+    object.kind == "Secret" && secrets.contains(&object.key)
+}
+
 /// One record for each channel, out of those in all namespaces.
 fn newest_records(desired: &Desired, mut records: Vec<(&str, Record)>) -> BTreeMap<String, Record> {
     // Each agent counts the revisions of its own record.
     let is_agent = desired.agent().is_some();
-    let prefers_home = is_agent || !desired.operated_namespaces().is_empty();
+    let prefers_home =
+        is_agent || desired.local.jobs_run_loop || !desired.operated_namespaces().is_empty();
     let home = desired.home();
     records.sort_by_key(|(namespace, record)| {
         Reverse((prefers_home && *namespace == home, record.revision))

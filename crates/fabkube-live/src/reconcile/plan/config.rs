@@ -128,9 +128,10 @@ impl<'a> Planner<'a> {
             };
             let [old, new] =
                 [running, wanted].map(|setting| setting.map(|setting| &*setting.digest));
-            let Some(mut origin) = out.record.compare(recorded, key.to_string(), old, new) else {
+            let Some(origin) = out.record.compare(recorded, key.to_string(), old, new) else {
                 continue;
             };
+            let mut origin = view.origin(origin, &key.to_string(), old);
 
             // A partner removes its lost consenter, and adds it again.
             let is_added_again = running.is_none() && self.partner_consenter(view, key).is_some();

@@ -42,9 +42,10 @@ pub(super) fn check_definition(
     let is_older = committed.version != wanted.version
         && is_older(&wanted.version, &committed.version)
             .unwrap_or(versions.contains(&wanted.version));
-    let Some(mut origin) = origin else {
+    let Some(origin) = origin else {
         return Some(Vec::new());
     };
+    let mut origin = view.origin(origin, &record_key(chaincode), Some(&old));
 
     let next = committed.sequence.unwrap_or(0).saturating_add(1);
     let written = wanted.sequence.unsigned_abs();

@@ -30,7 +30,7 @@ impl<'a> Planner<'a> {
         if view.orderers.is_empty() {
             let message = format!("fabkube cannot reach the orderers that create `{name}`");
             let help =
-                "let Jobs in the cluster do this: `fabkube render --populate | kubectl apply -f -`";
+                "the Jobs can, without `fabkube.image`: `fabkube render | kubectl apply -f -`";
             let problem = Problem::new(Code::FK0927, message).at(&view.desired.place);
             return out.plan.obstacles.push(problem.help(help));
         }

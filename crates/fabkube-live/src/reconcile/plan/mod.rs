@@ -18,6 +18,7 @@ mod config;
 mod consenters;
 mod definitions;
 mod difference;
+mod digests;
 mod gateways;
 mod groups;
 mod guards;
@@ -84,6 +85,7 @@ pub fn plan(desired: &Desired, observed: &Observed) -> Plan {
     if desired.agent().is_some() {
         plan = planner.without_a_person(plan);
     }
+    plan = planner.with_digests(plan);
     plan.steps.sort_by_key(|step| step.action.kind().rank());
     plan
 }

@@ -4,9 +4,9 @@ use super::planner::{Planner, Presence};
 use crate::reconcile::action::Wait;
 use crate::reconcile::observed::{self, Ledger, PodState};
 use crate::reconcile::quorum::{Quorum, is_consenter};
-use crate::reconcile::record::Record;
+use crate::reconcile::record::{Origin, Record};
 use fabkube_generate::channel::{Comparison, Membership};
-use fabkube_generate::desired::{Channel, Node};
+use fabkube_generate::desired::{Channel, Digests, Node};
 use fabkube_model::network::{Beginning, Role};
 use std::collections::BTreeSet;
 
@@ -28,6 +28,8 @@ pub(super) struct View<'a> {
     pub comparison: Option<&'a Comparison>,
     /// The record in the cluster.
     pub recorded: Option<&'a Record>,
+    /// What was last carried out, also by scripts, which write no record.
+    pub digests: Vec<&'a Digests>,
     pub quorum: Quorum<'a>,
     /// Whether its orderers have lost their quorum or some blocks.
     pub is_damaged: bool,
@@ -73,6 +75,16 @@ impl<'a> View<'a> {
     pub fn has_recorded_orderer(&self, node: &Node) -> bool {
         self.recorded
             .is_some_and(|record| record.orderers.contains(&node.key.name))
+    }
+
+    /// Corrects the origin of a difference if the running value is that of earlier files.
+    pub fn origin(&self, origin: Origin, subject: &str, running: Option<&str>) -> Origin {
+        let is_ours =
+            running.is_some_and(|value| self.digests.iter().any(|all| all.has(subject, value)));
+        match origin {
+            Origin::Unknown | Origin::Both if is_ours => Origin::Files,
+            origin => origin,
+        }
     }
 
     pub fn is_raft(&self) -> bool {
@@ -168,6 +180,7 @@ impl<'a> Planner<'a> {
             is_new,
             comparison,
             recorded,
+            digests: self.found_digests(name),
             quorum: Quorum::new(self.desired, self.observed, desired, membership),
             is_damaged: self.damage.iter().any(|damage| damage.stops(name)),
             orderers,

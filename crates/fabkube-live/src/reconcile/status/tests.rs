@@ -91,6 +91,7 @@ fn desired() -> Desired {
             is_bft: false,
             has_other_consenters: false,
             genesis: None,
+            digests: fabkube_generate::desired::Digests::default(),
             others: BTreeSet::new(),
             without_anchors: Vec::new(),
             place: Place::default(),

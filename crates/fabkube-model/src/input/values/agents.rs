@@ -59,3 +59,9 @@ pod_section! {
 pub struct AdministratorSettings {
     pub secrets: bool,
 }
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct JobSettings {
+    pub enabled: Option<bool>,
+}

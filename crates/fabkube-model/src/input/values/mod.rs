@@ -15,7 +15,8 @@ mod operations;
 mod placement;
 
 pub use agents::{
-    AdministratorSettings, BackupSettings, FabkubeSettings, FlowSettings, OperatorSettings,
+    AdministratorSettings, BackupSettings, FabkubeSettings, FlowSettings, JobSettings,
+    OperatorSettings,
 };
 pub use ca::CaSettings;
 pub use chaincode::{ChaincodeSettings, DindSettings, DockerSocketSettings};
@@ -101,6 +102,7 @@ pub struct Settings {
     pub connection_profile: ConnectionProfileSettings,
     pub administrators: AdministratorSettings,
     pub fabkube: FabkubeSettings,
+    pub jobs: JobSettings,
     pub operator: OperatorSettings,
     pub backup: BackupSettings,
     pub flow: FlowSettings,

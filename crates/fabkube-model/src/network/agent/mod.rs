@@ -1,9 +1,11 @@
-//! Agents: pods that run fabkube itself. Each gets the files as a bundle in ConfigMaps.
+//! Agents: pods that act on the network. Those that run fabkube itself get the files as a bundle in
+//! ConfigMaps.
 
 mod rights;
 
 pub use rights::{Grant, Rule};
 
+use super::Lifecycle;
 use super::backup::{Backups, Store};
 use super::monitoring::ServiceMonitor;
 use super::{Image, Labels, Network, Org, OrgId, OrgKind, PodTemplate, Workload, names};
@@ -26,9 +28,20 @@ pub struct Settings {
     /// Of fabkube, if the user has built one.
     pub image: Option<Image>,
     pub operator: Option<Operator>,
+    pub jobs: Jobs,
     /// `operator.allow`.
     pub allowed: BTreeSet<String>,
     pub backups: Backups,
+}
+
+/// Whether the manifests have Jobs, and the administrators' keys for them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Jobs {
+    On,
+    /// By `jobs.enabled`, or because the operator replaces them.
+    Off,
+    /// The project is older than that setting, and does not have it.
+    Undecided,
 }
 
 /// What the operators of all namespaces have in common.
@@ -67,7 +80,15 @@ pub enum Kind {
         /// Those of its PrometheusRule, if it has one.
         rule_labels: Option<Labels>,
     },
+    /// A Job that runs the loop.
     Job,
+    /// A Job that runs scripts in published images.
+    Scripts {
+        /// The image with Fabric's command line, if the namespace has peers.
+        peer_image: Option<Image>,
+        /// Whether chaincodes have the lifecycle of Fabric 1.4.
+        instantiates: bool,
+    },
     /// Of Argo.
     Workflow,
     /// A CronJob.
@@ -82,8 +103,6 @@ pub enum Kind {
 /// One run of `fabkube flow`.
 #[derive(Clone, Debug)]
 pub struct Flow {
-    /// [`Kind::Job`] or [`Kind::Workflow`].
-    pub kind: Kind,
     /// The only chaincodes that it deploys, by name. `None`: all.
     pub chaincodes: Option<BTreeSet<String>>,
     /// The suffix of its name, different in each run.
@@ -102,6 +121,14 @@ pub fn missing_image(what: &str, instead: &str) -> Problem {
     Problem::new(Code::FK0772, format!("{what} needs an image of fabkube")).help(help)
 }
 
+/// The folder in which a pod mounts the `msp` and `tls` of an org's administrator.
+pub fn admin_folder(org: &Org) -> String {
+    format!(
+        "{KEYS}/{}",
+        org.admin().map_or("", |user| &user.common_name)
+    )
+}
+
 /// Whether scheduled backups need an org's administrator to see which orderer has all blocks.
 pub fn needs_admin_for_backups(org: &Org) -> bool {
     org.kind == OrgKind::Orderer && !org.has_public_metrics()
@@ -109,7 +136,7 @@ pub fn needs_admin_for_backups(org: &Org) -> bool {
 
 impl Network {
     /// The namespaces of orgs, in their order.
-    fn org_namespaces(&self) -> Vec<&str> {
+    pub(super) fn org_namespaces(&self) -> Vec<&str> {
         let all = self.namespaces.iter().map(|namespace| &*namespace.name);
         all.filter(|namespace| self.orgs_in(namespace).next().is_some())
             .collect()
@@ -145,6 +172,47 @@ impl Network {
         })
     }
 
+    /// One for each namespace with orgs, if the manifests have Jobs. Their names lack the digest.
+    pub fn jobs(&self) -> Vec<Agent> {
+        if self.agents.jobs != Jobs::On {
+            return Vec::new();
+        }
+        let scripts = Kind::Scripts {
+            peer_image: None,
+            instantiates: self
+                .installed_chaincodes()
+                .any(|chaincode| chaincode.lifecycle == Lifecycle::Instantiation),
+        };
+        let (kind, image) = match &self.agents.image {
+            Some(image) => (Kind::Job, image),
+            None => (scripts, &self.flow.image),
+        };
+        let account = names::job_account(&self.name);
+        let mut workload = self.job(account.clone(), names::FLOW, image);
+        workload
+            .template
+            .labels
+            .insert(names::JOB.to_owned(), self.name.clone());
+
+        let mut jobs = self.in_each_namespace(&Agent {
+            kind,
+            workload,
+            account,
+            arguments: vec!["job".to_owned()],
+            admins: Vec::new(),
+            grants: Vec::new(),
+        });
+        for job in &mut jobs {
+            if let Kind::Scripts { peer_image, .. } = &mut job.kind {
+                let org = self
+                    .orgs_in(&job.workload.namespace)
+                    .find(|org| org.has_peers());
+                *peer_image = org.map(|org| org.nodes[0].image.clone());
+            }
+        }
+        jobs
+    }
+
     /// The agents of a flow, one for each namespace with orgs.
     pub fn flows(&self, flow: &Flow, image: &Image) -> Vec<Agent> {
         let mut arguments = vec![
@@ -164,7 +232,7 @@ impl Network {
             ),
         }
         self.in_each_namespace(&Agent {
-            kind: flow.kind.clone(),
+            kind: Kind::Workflow,
             workload: self.job(names::job(&self.name, what, &flow.mark), names::FLOW, image),
             account: format!("{}-{}", self.name, names::FLOW),
             arguments,
@@ -179,7 +247,7 @@ impl Network {
             let mut agent = agent.clone();
             namespace.clone_into(&mut agent.workload.namespace);
             agent.admins = self.orgs_in(namespace).map(|org| org.id).collect();
-            agent.grants = rights::of_engine(self, &agent);
+            agent.grants = rights::of_agent(self, &agent);
             agents.push(agent);
         }
         agents

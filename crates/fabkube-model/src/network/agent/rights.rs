@@ -87,59 +87,101 @@ fn observe() -> Vec<Rule> {
     rules.into_iter().chain(lease()).collect()
 }
 
-/// For the operator or a flow, in its own namespace. The Secrets of Fabric CAs are not among its
-/// rights.
-pub(super) fn of_engine(network: &Network, agent: &Agent) -> Vec<Grant> {
+/// For the operator, a Job or a flow: its rights in its own namespace, and those of the other
+/// namespaces' agents there.
+pub(super) fn of_agent(network: &Network, agent: &Agent) -> Vec<Grant> {
     let name = &agent.account;
     let namespace = &*agent.workload.namespace;
+    let (mut rules, mut of_partners) = match agent.kind {
+        Kind::Scripts { .. } => (of_scripts(network), list_nodes()),
+        _ => (of_loop(network, namespace), vec![config_maps()]),
+    };
+    let nodes = network.orgs_in(namespace).flat_map(|org| &org.nodes);
+    rules.extend([
+        Rule::new("", "pods", "delete").only(nodes.map(|node| format!("{}-0", node.name))),
+        // The names of earlier Jobs are unknown, and a Role cannot select by label.
+        Rule::new("batch", "jobs", "list delete"),
+    ]);
+    let operator = names::operator(&network.name);
+    match agent.kind {
+        Kind::Operator { .. } => rules.extend([
+            Rule::new("", "events", "create"),
+            Rule::new("apps", "deployments", "get").only([operator]),
+        ]),
+        // Argo's own container reports the result.
+        Kind::Workflow => rules.push(Rule::new(
+            "argoproj.io",
+            "workflowtaskresults",
+            "create patch",
+        )),
+        Kind::Job | Kind::Scripts { .. } => rules.extend([
+            Rule::new("", "configmaps", "delete").only([names::bundle_part(&operator, 0)]),
+            Rule::new("apps", "deployments", "delete").only([operator]),
+        ]),
+        Kind::Backup { .. } => {}
+    }
+    let mut grants = vec![Grant::new(name, namespace, rules, &[namespace])];
+
+    let mut others = network.org_namespaces();
+    if others.first() == Some(&namespace) {
+        of_partners.extend(lease());
+    }
+    others.retain(|other| *other != namespace);
+    if !others.is_empty() {
+        let name = format!("{name}-partners");
+        grants.push(Grant::new(&name, namespace, of_partners, &others));
+    }
+    grants
+}
+
+fn list_nodes() -> Vec<Rule> {
+    vec![
+        Rule::new("", "pods", "list"),
+        Rule::new("apps", "statefulsets", "list"),
+    ]
+}
+
+/// The name of one kind of note for each channel.
+fn notes(network: &Network, name: fn(&str, &str) -> String) -> impl Iterator<Item = String> {
+    network
+        .channels
+        .iter()
+        .map(move |channel| name(&network.name, &channel.name))
+}
+
+fn of_scripts(network: &Network) -> Vec<Rule> {
+    let read = [
+        names::job_account(&network.name),
+        names::restore_marker(&network.name),
+    ];
+    let mut rules = list_nodes();
+    rules.extend(lease());
+    rules.extend([
+        Rule::new("", "configmaps", "get").only(notes(network, names::record).chain(read)),
+        Rule::new("", "configmaps", "get create patch").only(notes(network, names::digests)),
+    ]);
+    rules
+}
+
+/// The Secrets of Fabric CAs are not among these rights.
+fn of_loop(network: &Network, namespace: &str) -> Vec<Rule> {
     let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
     let of_nodes = nodes().flat_map(|node| [node.secrets.msp.clone(), node.secrets.tls.clone()]);
-    let records = network.channels.iter().flat_map(|channel| {
-        [names::record, names::signatures].map(|name| name(&network.name, &channel.name))
-    });
-
+    let records = notes(network, names::record)
+        .chain(notes(network, names::signatures))
+        .chain(notes(network, names::digests))
+        .chain([names::history(&network.name)]);
     let authorities = network.orgs_in(namespace).flat_map(|org| &org.fabric_ca);
     let stateful = (nodes().map(|node| &node.name)).chain(authorities.map(|ca| &ca.workload.name));
 
     let mut rules = observe();
     rules.extend([
         Rule::new("", "secrets", "get").only(roots(network.orgs_in(namespace)).chain(of_nodes)),
-        Rule::new("", "pods", "delete").only(nodes().map(|node| format!("{}-0", node.name))),
-        Rule::new("", "configmaps", "create patch")
-            .only(records.chain([names::history(&network.name)])),
+        Rule::new("", "configmaps", "create patch").only(records),
         // Restarts the nodes that an interrupted backup has stopped.
         Rule::new("apps", "statefulsets/scale", "patch").only(stateful.cloned()),
     ]);
-    match agent.kind {
-        Kind::Operator { .. } => rules.extend([
-            Rule::new("", "events", "create"),
-            Rule::new("apps", "deployments", "get").only([name.clone()]),
-        ]),
-        // Jobs and Workflows share the Role. Argo's own container reports the result.
-        _ => rules.push(Rule::new(
-            "argoproj.io",
-            "workflowtaskresults",
-            "create patch",
-        )),
-    }
-    let mut grants = vec![Grant::new(name, namespace, rules, &[namespace])];
-
-    let mut others = network.org_namespaces();
-    let is_first = others.first() == Some(&namespace);
-    others.retain(|other| *other != namespace);
-    if !others.is_empty() {
-        let mut rules = vec![config_maps()];
-        if is_first {
-            rules.extend(lease());
-        }
-        grants.push(Grant::new(
-            &format!("{name}-partners"),
-            namespace,
-            rules,
-            &others,
-        ));
-    }
-    grants
+    rules
 }
 
 /// For scheduled backups, in each namespace with workloads.

@@ -218,8 +218,20 @@ pub fn cli_roots(cli: &str) -> String {
 /// The label with the kind of an object's pods.
 pub const COMPONENT: &str = "app.kubernetes.io/component";
 
-/// The component of flows, and of the Jobs of `render --populate`.
+/// The component of flows, and of the Jobs in the manifests.
 pub const FLOW: &str = "flow";
+
+/// The label of those Jobs and of their objects, with the name of the network. Other tools replace
+/// the standard labels.
+pub const JOB: &str = "fabkube/job";
+
+/// The component of records and other notes. They are never rendered or pruned.
+pub const RECORD: &str = "record";
+
+/// The account and the bundle of the Jobs, and the ConfigMap that names the current one.
+pub fn job_account(network: &str) -> String {
+    format!("{network}-job")
+}
 
 /// The component of the operator.
 pub const OPERATOR: &str = "operator";
@@ -243,7 +255,7 @@ pub fn bundle_part(bundle: &str, number: usize) -> String {
 /// The annotation with the checksum of a bundle.
 pub const BUNDLE_CHECKSUM: &str = "checksum/files";
 
-/// The annotation by which the operator sees that a workload has its current manifest.
+/// The annotation by which Jobs and operators see that a workload has its current manifest.
 pub const MANIFEST_CHECKSUM: &str = "checksum/manifest";
 
 /// The Lease of a namespace's only writer.
@@ -278,7 +290,12 @@ pub fn signatures(network: &str, channel: &str) -> String {
     format!("{}-signatures", record(network, channel))
 }
 
-/// The Job or the Workflow of a flow. Its pods have the name in a label, so a long name is cut and
+/// The ConfigMap with the digests of the files that were last carried out in a channel.
+pub fn digests(network: &str, channel: &str) -> String {
+    format!("{}-digests", record(network, channel))
+}
+
+/// A Job, or the Workflow of a flow. Its pods have the name in a label, so a long name is cut and
 /// gets a hash. The mark, of at most 32 characters, differs in each run.
 pub fn job(network: &str, what: &str, mark: &str) -> String {
     const HASH: usize = 8;

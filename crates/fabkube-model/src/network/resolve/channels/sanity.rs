@@ -37,26 +37,20 @@ impl Reader<'_> {
 
     fn warn_of_missing_anchor_peers(&self, config: &ChannelConfig) {
         let members = config.application_orgs();
-        // Anchor peers are only needed between several orgs, and only by those with peers.
+        // Anchor peers are only needed between several orgs.
         if members.len() < 2 {
             return;
         }
-        // The operator adds anchor peers for the project's orgs.
-        let has_operator = self.cx.inputs.values.settings.operator.enabled.value;
         for org in members {
-            let needs_one = org
-                .org()
-                .is_none_or(|id| self.orgs[id.index()].has_peers() && !has_operator);
-            if !needs_one || !org.anchor_peers.is_empty() || org.foreign.is_some() {
+            // fabkube adds anchor peers for the project's orgs.
+            if org.org().is_some() || !org.anchor_peers.is_empty() || org.foreign.is_some() {
                 continue;
             }
             let message = "orgs without an anchor peer, whose peers other orgs cannot find";
-            let first = org.org().and_then(|id| self.orgs[id.index()].nodes.first());
-            let host = first.map_or("HOST", |peer| &peer.common_name);
             let problem = Problem::new(Code::FK0244, message)
                 .at(&org.place)
                 .help(format!(
-                    "add one to each, for example `AnchorPeers: [{{Host: {host}, Port: 7051}}]` \
+                    "add one to each, for example `AnchorPeers: [{{Host: HOST, Port: 7051}}]` \
                      under `{}`",
                     org.name
                 ));

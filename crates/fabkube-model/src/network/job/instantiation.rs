@@ -1,7 +1,7 @@
 //! Chaincodes of Fabric 1.4, which one org instantiates or upgrades in each channel.
 
 use super::chaincodes::{Defined, given_collections, initialization};
-use super::steps::with_peers;
+use super::variables::with_peers;
 use crate::network::{Content, Endorsement, Network, Org};
 
 /// A line of fields separated by `|`. `None` if the org's peers do not run the chaincode in the

@@ -1,3 +1,4 @@
+
 # Installs chaincodes on an org's peers of Fabric 1.4, and instantiates new ones.
 # INSTALLS: a line for each package and peer, `name:version file host:port`.
 # DEFINITIONS: see the loop at the end.
@@ -5,12 +6,12 @@
 installs() {
   by_peer "$address" chaincode list --installed || return 1
   listed="Name: $(echo "$id" | sed 's/:/, Version: /'), "
-  grep -qF "$listed" "$work/said" || by_peer "$address" chaincode install "$FILES/$package"
+  grep -qF "$listed" "$work/said" || by_peer "$address" chaincode install "$files/$package"
 }
 
 # Sends the transaction again after 60 seconds, because peers may have rejected it.
 runs() {
-  by_peer "$CORE_PEER_ADDRESS" chaincode list --instantiated -C "$channel" || return 1
+  by_peer "$PEER" chaincode list --instantiated -C "$channel" || return 1
   if grep -qF "Name: $name, Version: $version, " "$work/said"; then return 0; fi
   if grep -qF "Name: $name, " "$work/said"; then refuse "$channel: the channel has another version of $name"; fi
   why="the transaction is not in the channel yet"
@@ -19,23 +20,24 @@ runs() {
   [ -z "$policy" ] || set -- "$@" -P "$policy"
   [ -z "$endorsement" ] || set -- "$@" -E "$endorsement"
   [ -z "$validation" ] || set -- "$@" -V "$validation"
-  [ -z "$file" ] || set -- "$@" --collections-config "$FILES/$file"
+  [ -z "$file" ] || set -- "$@" --collections-config "$files/$file"
   by_orderer chaincode instantiate "$@" && sent=$(date +%s)
   return 1
 }
 
-while read -r id package address; do
-  [ -z "$id" ] || await "the peer at $address did not install the package $id" installs
-done <<END
+set_up_chaincodes() {
+  while read -r id package address; do
+    [ -z "$id" ] || await "the peer at $address did not install the package $id" installs
+  done <<END
 $INSTALLS
 END
 
-while IFS='|' read -r channel name version language arguments endorsement validation file role policy; do
-  [ -n "$channel" ] || continue
-  sent=0
-  await "$channel: $name $version was not instantiated" runs
-  say "$channel: $name $version is ready"
-done <<END
+  while IFS='|' read -r channel name version language arguments endorsement validation file role policy; do
+    [ -n "$channel" ] || continue
+    sent=0
+    await "$channel: $name $version was not instantiated" runs
+    say "$channel: $name $version is ready"
+  done <<END
 $DEFINITIONS
 END
-say "done"
+}

@@ -4,6 +4,7 @@
 by_peer() {
   at=$1
   shift
+  touch "$SHARED/peers.alive"
   CORE_PEER_ADDRESS=$at peer "$@" >"$work/said" 2>"$work/log" </dev/null && return 0
   why=$(grep '^Error' "$work/log" || grep . "$work/log" | tail -n 1)
   return 1
@@ -16,11 +17,11 @@ by_one_of() {
   shift
   while read -r orderer root; do
     tls=''
-    if [ "$CORE_PEER_TLS_ENABLED" = true ]; then
-      tls="--tls --cafile $FILES/$root --clientauth"
+    if [ "$TLS" = true ]; then
+      tls="--tls --cafile $files/$root --clientauth"
       tls="$tls --certfile $CORE_PEER_TLS_CLIENTCERT_FILE --keyfile $CORE_PEER_TLS_CLIENTKEY_FILE"
     fi
-    by_peer "$CORE_PEER_ADDRESS" "$@" -o "$orderer" $tls && return 0
+    by_peer "$PEER" "$@" -o "$orderer" $tls && return 0
   done <<END
 $candidates
 END

@@ -2,9 +2,8 @@
 //! commits each.
 
 use super::instantiation::instantiation;
-use super::steps::{Action, Step, with_peers};
+use super::variables::{Variables, with_peers};
 use super::{elsewhere, endorsers};
-use crate::diag::{Code, Problem, Problems};
 use crate::network::{
     Chaincode, ChaincodeChannel, Channel, Endorsement, Lifecycle, MemberOrg, Network, Node, Org,
     OrgId, addresses, names,
@@ -31,56 +30,29 @@ impl Packaged {
     }
 }
 
-/// The steps that install `packages`, and define their chaincodes.
-pub fn steps(network: &Network, packages: &[Packaged], problems: &mut Problems) -> Vec<Step> {
+/// The variables with which an org installs its `packages`, and defines their chaincodes.
+pub(super) fn variables(network: &Network, org: &Org, packages: &[Packaged]) -> Variables {
     let chosen: Vec<_> = network.installed_chaincodes().collect();
-    let defined = defined(&chosen, None);
-    let lifecycle = chosen
-        .first()
-        .map_or(Lifecycle::Definition, |chaincode| chaincode.lifecycle);
-    let collections = network
-        .chaincodes
+    let packages: Vec<&Packaged> = packages
         .iter()
-        .any(|one| !one.collections.is_empty())
-        .then(|| collections_of(network));
-    check_commits(network, &defined, problems);
-    let mut steps = Vec::new();
-    for org in network.orgs.iter().filter(|org| org.has_peers()) {
-        let packages: Vec<&Packaged> = packages
-            .iter()
-            .filter(|package| package.org == org.id)
-            .collect();
-        let installs: Vec<String> = packages
-            .iter()
-            .flat_map(|package| org.nodes.iter().map(move |node| install(package, node)))
-            .collect();
-        let definitions: Vec<String> = defined
-            .iter()
-            .filter_map(|defined| match lifecycle {
-                Lifecycle::Definition => definition(network, defined, org, &packages),
-                Lifecycle::Instantiation => instantiation(network, defined, org),
-            })
-            .collect();
-        if installs.is_empty() && definitions.is_empty() {
-            continue;
-        }
-        let own = vec![
-            ("INSTALLS", installs.join("\n")),
-            ("DEFINITIONS", definitions.join("\n")),
-            ("SERVERS", servers(network, org)),
-        ];
-        let action = match lifecycle {
-            Lifecycle::Definition => Action::DefineChaincodes,
-            Lifecycle::Instantiation => Action::InstantiateChaincodes,
-        };
-        let mut step = Step::new(network, org, action, &org.nodes[0].image)
-            .with_env(own)
-            .with_nodes(network, org);
-        let files = packages.iter().map(|package| files_of(network, package));
-        step.files.extend(files.chain(collections.clone()));
-        steps.push(step);
-    }
-    steps
+        .filter(|package| package.org == org.id)
+        .collect();
+    let installs: Vec<String> = packages
+        .iter()
+        .flat_map(|package| org.nodes.iter().map(move |node| install(package, node)))
+        .collect();
+    let definitions: Vec<String> = defined(&chosen, None)
+        .iter()
+        .filter_map(|defined| match defined.chaincode.lifecycle {
+            Lifecycle::Definition => definition(network, defined, org, &packages),
+            Lifecycle::Instantiation => instantiation(network, defined, org),
+        })
+        .collect();
+    vec![
+        ("INSTALLS", installs.join("\n")),
+        ("DEFINITIONS", definitions.join("\n")),
+        ("SERVERS", servers(network, org)),
+    ]
 }
 
 /// The ConfigMap with a package.
@@ -90,11 +62,6 @@ pub fn files_of(network: &Network, packaged: &Packaged) -> String {
         "{}-package",
         names::chaincode_server(org, &packaged.chaincode, &packaged.version)
     )
-}
-
-/// The ConfigMap with the collections of all chaincodes.
-pub fn collections_of(network: &Network) -> String {
-    format!("{}-flow-collections", network.name)
 }
 
 /// The file with a chaincode's collections, in Fabric's format.
@@ -143,9 +110,10 @@ fn definition(
     if !approving.iter().any(|member| member.id == org.id) {
         return None;
     }
-    // One org commits, and the others wait for it. If external orgs have to commit, all wait.
-    let commits = approving[0].id == org.id && can_commit(channel, &approving);
-    let endorsers = if commits {
+    // One org commits, and the others wait for it.
+    let endorsers = if !can_commit(channel, &approving) {
+        "others".to_owned()
+    } else if approving[0].id == org.id {
         application.endorsement_sum(&application.commit_endorsement())
     } else {
         String::new()
@@ -190,32 +158,6 @@ fn can_commit(channel: &Channel, approving: &[&Org]) -> bool {
     application.is_endorsed(&application.commit_endorsement(), &|member: &MemberOrg| {
         elsewhere::is_reached(member) || approving.iter().any(|org| member.org() == Some(org.id))
     })
-}
-
-/// Warns about definitions that the peers here cannot commit without others: the steps wait until
-/// these have committed.
-fn check_commits(network: &Network, defined: &[Defined<'_>], problems: &mut Problems) {
-    for Defined { chaincode, of } in defined
-        .iter()
-        .filter(|one| one.chaincode.lifecycle == Lifecycle::Definition)
-    {
-        let Some(channel) = network.channel(&of.name) else {
-            continue;
-        };
-        let approving: Vec<&Org> = with_peers(network, &channel.members).collect();
-        if !can_commit(channel, &approving) {
-            let name = &chaincode.name;
-            let channel = &channel.name;
-            let message = format!(
-                "the Jobs cannot commit the chaincode `{name}` alone: peers of other \
-                 organizations in `{channel}` must endorse the commit"
-            );
-            let help = "when these organizations have approved the chaincode, commit it with \
-                        `fabkube apply`";
-            let problem = Problem::new(Code::FK0825, message).at(&chaincode.place);
-            problems.push(problem.help(help));
-        }
-    }
 }
 
 /// A chaincode, and a channel that it is defined in.

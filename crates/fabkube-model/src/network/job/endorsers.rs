@@ -1,7 +1,7 @@
 //! Who endorses the first call of a chaincode.
 
 use super::elsewhere;
-use super::steps::with_peers;
+use super::variables::with_peers;
 use crate::network::{ChaincodeChannel, MemberOrg, Network};
 
 /// The orgs that endorse transactions: those here that run the chaincode, and external ones if

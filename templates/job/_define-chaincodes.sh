@@ -1,3 +1,4 @@
+
 # Installs chaincodes on an org's peers, approves new definitions, and commits those that this org
 # must commit.
 # INSTALLS: a line for each package and peer, `id file host:port`.
@@ -6,15 +7,15 @@
 # DEFINITIONS: a line for each definition, with the fields of the loop at the end. Among them:
 #   init: the orgs that endorse the first call, if there is one.
 #   endorsers: if this org commits, an expression that is 1 if enough orgs endorse. In it,
-#     `@MSP-ID ` stands for 1 or 0.
+#     `@MSP-ID ` stands for 1 or 0. It is `others` if the known peers are too few.
 
 installs() {
   by_peer "$address" lifecycle chaincode queryinstalled || return 1
-  grep -q "Package ID: $id," "$work/said" || by_peer "$address" lifecycle chaincode install "$FILES/$package"
+  grep -q "Package ID: $id," "$work/said" || by_peer "$address" lifecycle chaincode install "$files/$package"
 }
 
 # Runs a query, with its JSON in `found`: ask OPTION...
-ask() { by_peer "$CORE_PEER_ADDRESS" "$@" --output json && found=$(tr -d ' \t\n' <"$work/said"); }
+ask() { by_peer "$PEER" "$@" --output json && found=$(tr -d ' \t\n' <"$work/said"); }
 says() { case $found in *"$1"*) ;; *) return 1 ;; esac; }
 
 # Runs a command with the options of the definition: with ask|by_orderer COMMAND OPTION...
@@ -25,7 +26,7 @@ with() {
   [ -z "$init" ] || set -- "$@" --init-required
   [ -z "$endorsement" ] || set -- "$@" -E "$endorsement"
   [ -z "$validation" ] || set -- "$@" -V "$validation"
-  [ -z "$file" ] || set -- "$@" --collections-config "$FILES/$file"
+  [ -z "$file" ] || set -- "$@" --collections-config "$files/$file"
   "$how" lifecycle chaincode "$@" -C "$channel" -n "$name" -v "$version" --sequence "$next"
 }
 
@@ -49,7 +50,8 @@ is_served() {
   done
 }
 
-# Also approves a committed definition, because peers then compare all of it with the files.
+# Also approves a committed definition that has no digest in the record, because peers then compare
+# all of it with the files.
 approves() {
   look || return 1
   [ "$next" -ge "$committed" ] || return 0
@@ -58,6 +60,7 @@ approves() {
   elif ask lifecycle chaincode queryapproved -C "$channel" -n "$name" --sequence "$next"; then
     if [ -n "$package" ]; then expected=$package; else expected=Unavailable; fi
     says "\"$expected\"" || refuse "$what: the organization runs another package"
+    if grep -qs " chaincode $name\$" "$SHARED/$channel.applied"; then return 0; fi
     # The same approval writes nothing, so its transaction is invalid. Only the endorsement matters.
     waits=false
   else case $why in *"could not fetch approved"* | *"public hash"*) ;; *) return 1 ;; esac; fi
@@ -79,7 +82,7 @@ choose() {
     case " $1 " in *" $org "* | *"@$msp "*) ;; *) continue ;; esac
     for address in $addresses; do
       options="--peerAddresses $address"
-      if [ "$CORE_PEER_TLS_ENABLED" = true ]; then options="$options --tlsRootCertFiles $FILES/$root"; fi
+      if [ "$TLS" = true ]; then options="$options --tlsRootCertFiles $files/$root"; fi
       if "$2"; then endorsing="$endorsing $options" chosen="$chosen $msp" && break; fi
     done
   done <<END
@@ -91,11 +94,12 @@ has_definition() { ask lifecycle chaincode querycommitted -C "$channel" -n "$nam
 
 commits() {
   look || return 1
-  [ "$committed" = "$next" ] && says "\"$CORE_PEER_LOCALMSPID\":true" && return 0
+  [ "$committed" = "$next" ] && says "\"$MSP_ID\":true" && return 0
   # Another company may have committed something else meanwhile.
   [ "$committed" -lt "$next" ] || { next=$committed; approves; return; }
   why="no organization has committed it yet"
   [ -n "$endorsers" ] || return 1
+  [ "$endorsers" != others ] || refuse "$what: only other companies can commit it"
   choose "$endorsers" has_approval
   sum=$endorsers why="too few organizations have approved it:$chosen"
   [ -n "$chosen" ] || why="$why none"
@@ -110,29 +114,30 @@ initializes() {
     case $why in *"already initialized"*) ;; *) return 1 ;; esac
 }
 
-while read -r id package address; do
-  [ -z "$id" ] || await "the peer at $address did not install the package $id" installs
-done <<END
+set_up_chaincodes() {
+  while read -r id package address; do
+    [ -z "$id" ] || await "the peer at $address did not install the package $id" installs
+  done <<END
 $INSTALLS
 END
 
-while IFS='|' read -r channel name version sequence init arguments \
-  endorsement validation file package endorsers kind policy; do
-  [ -n "$channel" ] || continue
-  [ -n "$sequence" ] || sequence=0
-  what="$channel: $name $version"
-  await "$what: no peer returned the channel's definition" look
-  [ "$committed" != 0 ] || await "$what: did not start" is_served
-  # Sequences have no gaps, so a new definition with `sequence: 2` takes two commits.
-  next=$((committed > 0 ? committed - 1 : 0))
-  while next=$((next + 1)); do
-    await "$what: could not approve it" approves
-    await "$what: was not committed" commits
-    [ "$next" -lt "$sequence" ] || break
-  done
-  [ -z "$init" ] || [ -z "$endorsers" ] || await "$what: could not initialize it" initializes
-  say "$what is ready (sequence $next)"
-done <<END
+  while IFS='|' read -r channel name version sequence init arguments \
+    endorsement validation file package endorsers kind policy; do
+    [ -n "$channel" ] || continue
+    [ -n "$sequence" ] || sequence=0
+    what="$channel: $name $version"
+    await "$what: no peer returned the channel's definition" look
+    [ "$committed" != 0 ] || await "$what: did not start" is_served
+    # Sequences have no gaps, so a new definition with `sequence: 2` takes two commits.
+    next=$((committed > 0 ? committed - 1 : 0))
+    while next=$((next + 1)); do
+      await "$what: could not approve it" approves
+      await "$what: was not committed" commits
+      [ "$next" -lt "$sequence" ] || break
+    done
+    [ -z "$init" ] || [ -z "$endorsers" ] || await "$what: could not initialize it" initializes
+    say "$what is ready (sequence $next)"
+  done <<END
 $DEFINITIONS
 END
-say "done"
+}

@@ -1,4 +1,4 @@
-//! External orgs of channels: how steps reach them, according to configtx.yaml.
+//! External orgs of channels: how scripts reach them, according to configtx.yaml.
 
 use crate::network::{MemberOrg, MspSource, Network, OrgKind, OrgRoot, names};
 use std::path::Path;
@@ -27,7 +27,7 @@ pub fn root_file(member: &MemberOrg) -> String {
     format!("{}.elsewhere.pem", names::slug(&member.msp_id))
 }
 
-/// External orderers, in the format of [`super::steps::orderers`]: those of other orgs, and of our
+/// External orderers, in the format of `ORDERERS`: those of other orgs, and of our
 /// own while they run outside of the cluster.
 pub(super) fn orderers(network: &Network) -> Vec<String> {
     let mut found = Vec::new();
@@ -48,7 +48,7 @@ pub(super) fn orderers(network: &Network) -> Vec<String> {
     found
 }
 
-/// External peers, in the format of [`super::steps::peers`]. Only anchor peers are known.
+/// External peers, in the format of `PEERS`. Only anchor peers are known.
 pub(super) fn peers(network: &Network) -> Vec<String> {
     let mut lines = Vec::new();
     for (member, _) in orgs(network, OrgKind::Peer) {
@@ -71,12 +71,12 @@ pub(super) fn peers(network: &Network) -> Vec<String> {
     lines
 }
 
-/// Its name for steps, which no org of this network can have.
+/// Its name for scripts, which no org of this network can have.
 pub(super) fn name(member: &MemberOrg) -> String {
     format!("{}.elsewhere", names::slug(&member.msp_id))
 }
 
-/// Whether steps can ask its peers to endorse.
+/// Whether scripts can ask its peers to endorse.
 pub(super) fn is_reached(member: &MemberOrg) -> bool {
     matches!(member.msp, MspSource::Folder(_)) && !member.anchor_peers.is_empty()
 }

@@ -1,0 +1,106 @@
+//! Deletes the Jobs of earlier manifests. kubectl never runs a Job twice, so a finished one would
+//! make its manifests look carried out when they are applied again, as after an undo.
+
+use super::labels::{items, name_of};
+use super::manifests::collection;
+use super::{Backoff, Cluster, Error, objects};
+use fabkube_generate::desired::Key;
+use fabkube_model::network::names;
+use kube::api::{DeleteParams, ListParams};
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// Some tools create a Job before the ConfigMap that names it.
+const TIME_TO_BE_NAMED: Duration = Duration::from_secs(15);
+
+/// Which Jobs no longer tell the truth.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outdated {
+    /// The network changes.
+    Finished,
+    /// The network equals the files.
+    Failed,
+}
+
+impl Outdated {
+    fn includes(self, job: &Value) -> bool {
+        items(&job["status"]["conditions"]).any(|condition| match condition["type"].as_str() {
+            Some("Failed" | "FailureTarget") => true,
+            Some("Complete" | "SuccessCriteriaMet") => self == Self::Finished,
+            _ => false,
+        })
+    }
+}
+
+impl Cluster {
+    /// Deletes some of a network's Jobs in these namespaces.
+    pub async fn delete_outdated_jobs(
+        &self,
+        network: &str,
+        namespaces: &BTreeSet<&str>,
+        outdated: Outdated,
+    ) -> Result<(), Error> {
+        for namespace in namespaces {
+            let jobs = match self.list_jobs(network, namespace).await {
+                // Users who only run `apply` need no rights for Jobs.
+                Err(Error::Forbidden(_)) => continue,
+                jobs => jobs?,
+            };
+            for job in jobs.iter().filter(|job| outdated.includes(job)) {
+                self.delete_job(namespace, name_of(job)).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether a Job is that of the manifests that were applied last. If so, deletes all
+    /// others in its namespace, and an operator that kubectl has left behind. Otherwise, deletes it.
+    pub async fn replace_jobs(&self, network: &str, own: &Key) -> Result<bool, Error> {
+        let namespace = &own.namespace;
+        let maps = collection("v1", "ConfigMap", namespace);
+        let backoff = Backoff::new(TIME_TO_BE_NAMED);
+        // The list comes first: a newer Job is created only after the ConfigMap has its name.
+        let jobs = self.list_jobs(network, namespace).await?;
+        loop {
+            let found: Option<objects::Data> =
+                self.find(&maps, &names::job_account(network)).await?;
+            if found.is_some_and(|found| found.data.get("current") == Some(&own.name)) {
+                break;
+            }
+            if !backoff.pause().await {
+                self.delete_job(namespace, &own.name).await?;
+                return Ok(false);
+            }
+        }
+
+        for name in jobs.iter().map(name_of).filter(|name| *name != own.name) {
+            self.delete_job(namespace, name).await?;
+        }
+        let operator = names::operator(network);
+        let deployments = collection("apps/v1", "Deployment", namespace);
+        self.remove(&deployments, &operator, DeleteParams::background())
+            .await?;
+        self.remove(
+            &maps,
+            &names::bundle_part(&operator, 0),
+            DeleteParams::default(),
+        )
+        .await?;
+        Ok(true)
+    }
+
+    async fn list_jobs(&self, network: &str, namespace: &str) -> Result<Vec<Value>, Error> {
+        let selection = ListParams::default().labels(&format!("{}={network}", names::JOB));
+        self.list(
+            collection("batch/v1", "Job", namespace).url_path,
+            &selection,
+        )
+        .await
+    }
+
+    async fn delete_job(&self, namespace: &str, name: &str) -> Result<(), Error> {
+        let jobs = collection("batch/v1", "Job", namespace);
+        self.remove(&jobs, name, DeleteParams::background()).await
+    }
+}

@@ -1,0 +1,60 @@
+
+# Compares the digests of each channel, `CHANNEL.digests`, with those that were last carried out.
+# `desired/digests.rs` describes their lines.
+# CHANNELS: a line for each channel, `channel record-ConfigMap digests-ConfigMap`.
+# A file `CHANNEL.stale` says why a channel would not start with the configuration in the files.
+
+check_channel() {
+  api GET "$config_maps/$applied" || return 1
+  if [ "$status" = 404 ]; then
+    api GET "$config_maps/$record" || return 1
+    [ "$status" = 404 ] || refuse "$channel: no record says that your files were carried out"
+    [ ! -e "$files/$channel.stale" ] || stop "$channel: $(cat "$files/$channel.stale")"
+    return 0
+  fi
+
+  printf '%b' "$(field digests)" >"$SHARED/$channel.applied"
+  # Scripts can add a chaincode, and leave one that is no longer listed as it is.
+  edits=$(awk '
+    { subject = substr($0, length($1) + 2); sides[subject]++ }
+    FILENAME == ARGV[1] { old[subject] = $1; next }
+    { new[subject] = $1 }
+    END {
+      for (subject in sides)
+        if (old[subject] "" != new[subject] "" && (sides[subject] == 2 || subject !~ /^chaincode /)) print subject
+    }' "$SHARED/$channel.applied" "$files/$channel.digests" | sort)
+  [ -n "$edits" ] || return 0
+  [ "$edits" != unfinished ] || refuse "$channel: an earlier change of this channel is unfinished"
+  edits=$(printf '%s\n' "$edits" | grep -vx unfinished |
+    awk 'NR <= 4 { printf "%s%s", (NR > 1 ? ", " : ""), $0 } END { if (NR > 4) printf " and %d more", NR - 4 }')
+  refuse "$channel: your files change $edits, which this Job cannot do"
+}
+
+# Writes the digests of a channel that are on stdin.
+write_digests() {
+  {
+    printf 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: "%s", labels: %s}\n' \
+      "$applied" "$(printf '%s' "$RECORD_LABELS" | tr -d '\n')"
+    printf 'data:\n  format: "1"\n  digests: |\n'
+    sed 's/^/    /'
+  } >"$work/record"
+  renew_leases && api PATCH "$config_maps/$applied?fieldManager=fabkube&force=true" --max-time 5 \
+    --header 'Content-Type: application/apply-patch+yaml' --data-binary "@$work/record"
+}
+
+# Once a channel exists, its configuration is fixed, even if its chaincodes then fail.
+record_beginning() {
+  check_channel || return 1
+  [ ! -e "$SHARED/$channel.applied" ] || return 0
+  grep -v '^[^ ]* chaincode ' "$files/$channel.digests" >"$work/digests"
+  write_digests <"$work/digests"
+}
+record_end() { check_channel && write_digests <"$files/$channel.digests"; }
+
+for_channels() {
+  while read -r channel record applied; do
+    [ -z "$channel" ] || "$1" || return 1
+  done <<END
+$CHANNELS
+END
+}
