@@ -44,6 +44,8 @@ jobs:
           - {runner: macos-15, target: aarch64-apple-darwin}
     env:
       TARGET: ${{ matrix.target }}
+      # `fabkube init` writes it into values.yaml.
+      FABKUBE_RELEASE_IMAGE: ${{ needs.version.outputs.image }}:${{ needs.version.outputs.version }}
       # One of the names that `cargo binstall` looks for.
       ARCHIVE: fabkube-${{ matrix.target }}-v${{ needs.version.outputs.version }}.tar.gz
     steps:
@@ -55,6 +57,7 @@ jobs:
           echo TARGET_CC=musl-gcc >>"$GITHUB_ENV"
       - run: rustup target add "$TARGET"
       - run: cargo build --locked --release --target "$TARGET"
+      - run: target/"$TARGET"/release/fabkube init "$RUNNER_TEMP/new" && grep ghcr.io "$RUNNER_TEMP/new/values.yaml"
       - run: target/"$TARGET"/release/fabkube render -C samples >/dev/null
       - run: tar -czf "$ARCHIVE" LICENSE -C "target/$TARGET/release" fabkube
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
@@ -75,10 +78,11 @@ jobs:
       packages: write
     env:
       IMAGE: ${{ needs.version.outputs.image }}:${{ needs.version.outputs.version }}-${{ matrix.arch }}
+      FABKUBE_RELEASE_IMAGE: ${{ needs.version.outputs.image }}:${{ needs.version.outputs.version }}
     steps:
       - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
         with: {persist-credentials: false}
-      - run: docker build -t "$IMAGE" --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
+      - run: docker build -t "$IMAGE" --build-arg FABKUBE_RELEASE_IMAGE --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
       - run: docker run --rm "$IMAGE" --version
       - name: Push the image
         env:

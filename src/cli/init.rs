@@ -224,6 +224,8 @@ impl Args {
             domain: self.domain.clone(),
             namespace: project.namespace().map(str::to_owned),
             registry: self.registry.clone(),
+            // Only `init` may read this: manifests must not depend on how fabkube was built.
+            image: option_env!("FABKUBE_RELEASE_IMAGE"),
         })
     }
 }

@@ -33,6 +33,8 @@ pub struct Choices {
     pub namespace: Option<String>,
     /// See `chaincode.registry` in values.yaml.
     pub registry: Option<String>,
+    /// The published image of this fabkube, as `registry/repository:tag`.
+    pub image: Option<&'static str>,
 }
 
 /// How orderers agree; only the types that make sense for new networks.
@@ -224,7 +226,20 @@ namespaces: {{name: {}}}
     if let Some(registry) = &choices.registry {
         let _ = writeln!(text, "chaincode: {{registry: {}}}", json!(registry));
     }
+    text.extend(choices.image.and_then(image_setting));
     text
+}
+
+fn image_setting(image: &str) -> Option<String> {
+    let (name, tag) = image.rsplit_once(':')?;
+    let (registry, repository) = name.split_once('/')?;
+    Some(format!(
+        "# The image of the Jobs. Change its tag when you upgrade fabkube.\n\
+         fabkube: {{image: {{registry: {}, repository: {}, tag: {}}}}}\n",
+        json!(registry),
+        json!(repository),
+        json!(tag)
+    ))
 }
 
 fn network(choices: &Choices) -> String {
@@ -266,6 +281,13 @@ network:
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_released_image_becomes_a_setting() {
+        let text = image_setting("ghcr.io/acme/fabkube:1.2.0").unwrap();
+        let image = r#"{registry: "ghcr.io", repository: "acme/fabkube", tag: "1.2.0"}"#;
+        assert!(text.ends_with(&format!("\nfabkube: {{image: {image}}}\n")));
+    }
 
     #[test]
     fn every_folder_gives_a_valid_name() {
