@@ -42,6 +42,10 @@ pub struct Args {
     /// Start a new network with a new fabkube.lock, and generate missing keys and blocks
     #[arg(long, conflicts_with = "frozen")]
     new_network: bool,
+    /// Accept changes that kubectl cannot make, such as other volumes: the network has never run,
+    /// or you have changed it by hand
+    #[arg(long)]
+    accept_immutable: bool,
     /// The earlier way to say `jobs.enabled: true`
     #[arg(long, hide = true)]
     populate: bool,
@@ -203,6 +207,9 @@ impl Args {
     ) -> Result<Generated, Stop> {
         let mut network = pipeline::network(project, Stage::Deployment, problems)?;
         self.decide_on_jobs(&mut network)?;
+        if !self.accept_immutable {
+            pipeline::refuse_immutable(project, &network, problems)?;
+        }
         let secrets = Secrets::from(self.secrets);
         if templates.users().next().is_some()
             || !self.show_only.is_empty()
@@ -222,7 +229,12 @@ impl Args {
             founding: Founding::Own,
             progress: &Bar::new(),
         };
-        let generated = pipeline::generate(options, network, problems)?;
+        let mut generated = pipeline::generate(options, network, problems)?;
+        let accepted = generated.network.immutable_changes(&generated.previous);
+        if !accepted.is_empty() && options.policy.generate.writes() {
+            pipeline::accept_immutable(project, &accepted, problems)?;
+            generated.lock = LockFile::Renewed;
+        }
         generated.warn_of_pending_changes(problems);
         report::keys(&project.crypto_store(), generated.material.made());
         report::made(Path::new(""), generated.artifacts.made());
@@ -293,6 +305,7 @@ impl Args {
         if network.kube_context.is_some() && self.output_dir.is_none() {
             next.push("apply this to the project's cluster: `kubectl apply -f -`".to_owned());
         }
+        next.extend(network.shared_namespace_advice(&generated.previous));
         if generated.lock == LockFile::Renewed {
             next.push(format!(
                 "commit `{}` to git, and private keys only with `fabkube crypto seal`",

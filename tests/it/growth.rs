@@ -209,24 +209,3 @@ fn renaming_an_org_causes_a_warning() {
     assert_contains!(said, "warning[FK0903]");
     assert_contains!(said, "`orgs: {org2.example.com: {name: org2}}`");
 }
-
-/// Kubernetes rejects such changes, so fabkube warns in advance, once.
-#[test]
-fn volume_changes_of_deployed_nodes_are_reported() {
-    let project = Project::sample_with_stores();
-    project.append("values.yaml", "peer: {storage: {size: 90Gi}}\n");
-    let said = project.stdout("check --set peer.stateDatabase=leveldb");
-    assert_contains!(said, "`peer: {stateDatabase: couchdb}`");
-    for args in [&["check"][..], &["render"]] {
-        let ran = project.run(args).ok();
-        let said = ran.stdout + &ran.stderr;
-        assert_contains!(said, "warning[FK0905]");
-        assert_contains!(
-            said,
-            "from `data 10Gi, couchdb 10Gi` to `data 90Gi, couchdb 10Gi`"
-        );
-        assert_contains!(said, "to enlarge them, run `fabkube apply`");
-    }
-    let said = project.stdout("check");
-    assert_lacks!(said, "FK0905");
-}

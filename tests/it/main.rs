@@ -39,6 +39,7 @@ mod gateway;
 mod exposure;
 mod external_secrets;
 mod generated;
+mod gitops;
 mod graph;
 mod growth;
 mod hostile;

@@ -11,7 +11,7 @@ fn without_removals(changes: &str) -> String {
 /// One node's objects, as text.
 fn of_node(node: &str, values: &str) -> String {
     let project = Project::sample_with_stores().with_values(values);
-    let stream = project.stdout("render --frozen -f own.yaml");
+    let stream = project.stdout("render --frozen --accept-immutable -f own.yaml");
     let of_node = |(name, _): &(String, String)| name.contains(&format!("/{node}"));
     parsed(&stream)
         .into_iter()

@@ -49,12 +49,8 @@ pub fn sample() -> &'static Objects {
 }
 
 pub fn render(project: &Project, more: &[&str]) -> Objects {
-    parsed(
-        &project
-            .run(&[&["render", "--frozen", "--secrets", "omit"], more].concat())
-            .ok()
-            .stdout,
-    )
+    let command = ["render", "--frozen", "--accept-immutable", "--secrets=omit"];
+    parsed(&project.run(&[&command, more].concat()).ok().stdout)
 }
 
 /// The changed lines of each object. Objects with identical changes are grouped.

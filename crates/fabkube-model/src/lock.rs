@@ -41,6 +41,10 @@ pub struct Lock {
     /// Orgs with rendered nodes, by namespace and short name: `fabric/org1`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub deployed: DeployedOrgs,
+    /// What Kubernetes cannot change in objects that may be deployed:
+    /// `fabric/StatefulSet/org1-peer0: data 10Gi, couchdb 10Gi`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub immutable: BTreeMap<String, String>,
     /// Chaincode servers, by namespace and name: `fabric/org1-cc-basic-1-0`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub chaincodes: BTreeMap<String, ServerLock>,
@@ -155,9 +159,8 @@ pub struct DeployedOrg {
     pub bootstrap: String,
     /// The hostnames of its nodes, by common name.
     pub nodes: BTreeMap<String, String>,
-    /// The volumes of their StatefulSets, by the name of the StatefulSet: `data 10Gi, couchdb
-    /// 10Gi`.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    /// Only in older lock files. Loading moves them to [`Lock::immutable`].
+    #[serde(skip_serializing)]
     pub volumes: BTreeMap<String, String>,
 }
 
@@ -314,7 +317,19 @@ impl Lock {
         yaml::parse(file, text, problems)
             .map(|tree| tree.merged(Dialect::Strict, problems))
             .and_then(|tree| yaml::read(&tree, Rules::STRICT, problems))
+            .map(Self::upgraded)
             .unwrap_or_default()
+    }
+
+    fn upgraded(mut self) -> Self {
+        for (key, org) in &mut self.deployed {
+            let namespace = key.split('/').next().unwrap_or_default();
+            for (name, claims) in std::mem::take(&mut org.volumes) {
+                let key = format!("{namespace}/StatefulSet/{name}");
+                self.immutable.insert(key, claims);
+            }
+        }
+        self
     }
 
     /// Writes the lock file if it has changed.

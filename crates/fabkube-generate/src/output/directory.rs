@@ -102,7 +102,10 @@ pub(super) fn kustomization(
         resources.push_str(&format!("- {}\n", json!(path)));
     }
     Ok(Some(format!(
-        "{HEADER}apiVersion: kustomize.config.k8s.io/v1beta1
+        "{HEADER}\
+# An overlay must not change namespaces or names, because certificates and channels contain them.
+# Set `namespaces` and `orgs.*.name` in values.yaml instead.
+apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 # This label tells `fabkube plan` that the cluster has these manifests, whatever overlays add.
 labels:

@@ -6,7 +6,7 @@ use crate::channel::Hosts;
 use crate::crypto;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::lock::{Lock, LockFile, LockPolicy};
-use fabkube_model::network::{Addressing, Beginning, Network};
+use fabkube_model::network::{Addressing, Beginning, Immutable, Network};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Store};
 
@@ -26,6 +26,41 @@ pub fn save_stages(project: &Project, problems: &mut Problems) -> Result<(), Sto
         Some(_) => load(project, problems)?.save(&project.lock_file()),
         None => Ok(()),
     }
+}
+
+/// Fails if kubectl would apply the manifests by half.
+pub fn refuse_immutable(
+    project: &Project,
+    network: &Network,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let mut found = Problems::new();
+    network.check_immutable(&lock(project, &mut Problems::new())?, &mut found);
+    if found.is_empty() {
+        return Ok(());
+    }
+    found.deny(Code::FK0905);
+    problems.append(found);
+    Err(Stop::Reported)
+}
+
+/// The changes for which [`refuse_immutable`] fails.
+pub fn immutable_changes(project: &Project, network: &Network) -> Result<Vec<Immutable>, Stop> {
+    Ok(network.immutable_changes(&lock(project, &mut Problems::new())?))
+}
+
+/// Records that these changes are carried out.
+pub fn accept_immutable(
+    project: &Project,
+    changes: &[Immutable],
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let file = project.lock_file();
+    let mut lock = Lock::load(&file, LockPolicy::Use, problems)?;
+    for change in changes {
+        change.accept(&mut lock);
+    }
+    lock.save(&file)
 }
 
 /// Only `plan` and `apply` can see whether the cluster is in the same stage.

@@ -28,7 +28,7 @@ pub use connect::{LocalUser, WantedUser};
 pub use first_blocks::{channel_keys, fresh_block, replace_block};
 pub use jobs::manifests;
 pub use load::network;
-pub use lock_file::save_stages;
+pub use lock_file::{accept_immutable, immutable_changes, refuse_immutable, save_stages};
 pub use packages::{OrgPackage, WantedPackages, packages};
 pub use parties::{Imported, export, import};
 pub use rehearsal::{Checked, check, images, rehearse};
@@ -116,7 +116,6 @@ pub struct Generated {
 impl Generated {
     /// Warns of changes that `apply` can carry out, but kubectl cannot.
     pub fn warn_of_pending_changes(&self, problems: &mut Problems) {
-        self.network.check_volumes(&self.previous, problems);
         lock_file::warn_of_stages(&self.previous, problems);
     }
 }

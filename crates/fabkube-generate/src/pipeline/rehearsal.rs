@@ -42,6 +42,9 @@ pub fn check(
 ) -> Result<Checked, Stop> {
     let network = super::network(project, Stage::Deployment, problems)?;
     let mut generated = generate_in_memory(project, network, Keys::WhereAnyAre, problems)?;
+    generated
+        .network
+        .check_immutable(&generated.previous, problems);
     problems.deny(Code::FK0438);
     let objects = manifests(&mut generated, templates, Secrets::Redact, problems)?;
     chaincode::check_sources(&generated.network, problems)?;

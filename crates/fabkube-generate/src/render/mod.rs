@@ -5,6 +5,7 @@ mod context;
 mod engine;
 mod external_secrets;
 mod filters;
+mod gitops;
 mod object;
 mod openshift;
 mod overlay;

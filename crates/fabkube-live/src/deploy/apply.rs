@@ -1,6 +1,6 @@
 //! `plan` and `apply`: first the proposals of others, then a plan for each stage of the keys.
 
-use super::prepare::{prepare, save_block, unsaved_blocks};
+use super::prepare::{AppliedBy, prepare, save_block, unsaved_blocks};
 use super::proposals::{self, Waiting};
 use super::state::State;
 use super::target::Target;
@@ -11,6 +11,7 @@ use crate::reconcile::action::Action;
 use crate::reconcile::history::{Command, Outcome};
 use crate::reconcile::progress::{Consent, Ending};
 use fabkube_generate::channel::Signable;
+use fabkube_generate::desired::ObjectKey;
 use fabkube_generate::pipeline;
 use fabkube_model::diag::Stop;
 use fabkube_model::fs;
@@ -23,6 +24,7 @@ pub async fn plan(
     given: &[Signable],
     user: &impl User,
 ) -> Result<Plan, Error> {
+    refuse_immutable(target)?;
     target.follow_cluster().await?;
     for proposal in given {
         let observed = target.survey_own().await?;
@@ -52,8 +54,54 @@ pub async fn apply(
         waiting: Vec::new(),
         user,
     };
-    let ended = until(stop, Box::pin(apply.run(given))).await;
+    let work = async {
+        let result = apply.run(given).await;
+        // A run that fails or waits for others may still have changed volumes.
+        if result.is_ok() || apply.state.journal.count() > 0 {
+            return result.and(record_immutable(&apply.target, user).await);
+        }
+        result
+    };
+    let ended = until(stop, Box::pin(work)).await;
     apply.state.end(&apply.target, ended).await
+}
+
+/// Without the manifests, a plan would not show that the other tool cannot apply them.
+fn refuse_immutable(target: &Target) -> Result<(), Error> {
+    if matches!(target.options.applied_by, AppliedBy::Others) {
+        let project = &target.options.project;
+        quietly(|problems| pipeline::refuse_immutable(project, &target.network, problems))?;
+    }
+    Ok(())
+}
+
+/// Records the changes of volumes and other immutable fields that the cluster really has.
+async fn record_immutable(target: &Target, user: &impl User) -> Result<(), Error> {
+    if target.options.generate == Generate::Never {
+        return Ok(());
+    }
+    let project = &target.options.project;
+    let manifests = &target.deployment.manifests;
+    let cluster = &target.live.cluster;
+    let mut done = Vec::new();
+    for change in pipeline::immutable_changes(project, &target.network)? {
+        let object = ObjectKey::new(change.kind, &change.namespace, &change.name);
+        if cluster
+            .is_applied(&target.network.name, manifests, &object)
+            .await?
+        {
+            done.push(change);
+        }
+    }
+    if !done.is_empty() {
+        quietly(|problems| pipeline::accept_immutable(project, &done, problems))?;
+        let file = project.lock_file();
+        user.note(&format!(
+            "note: `{}` has changed: commit it",
+            file.display()
+        ));
+    }
+    Ok(())
 }
 
 struct Apply<'a, U> {
@@ -66,6 +114,7 @@ struct Apply<'a, U> {
 
 impl<U: User> Apply<'_, U> {
     async fn run(&mut self, given: Vec<Signable>) -> Result<(), Error> {
+        refuse_immutable(&self.target)?;
         self.target.follow_cluster().await?;
         self.target.suggest_context(self.user).await;
         for proposal in given {

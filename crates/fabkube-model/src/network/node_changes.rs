@@ -1,6 +1,6 @@
-//! Compares the network with the lock file: new nodes, renamed nodes, and changed volumes.
+//! Compares the network with the lock file: new nodes and renamed nodes.
 
-use super::{Network, Node, Org, Storage, names};
+use super::{Network, Node, Org, names};
 use crate::diag::{Code, Problem, Problems};
 use crate::lock::{self, DeployedOrg, Lock};
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,31 +33,6 @@ impl Org {
     pub fn deployed_key(&self) -> String {
         Lock::deployed_key(&self.namespace, &self.name)
     }
-
-    /// The volume claims of its StatefulSets, by name. Kubernetes does not allow changes to them.
-    fn volumes(&self) -> BTreeMap<String, String> {
-        let mut volumes = BTreeMap::new();
-        for node in &self.nodes {
-            let claims: Vec<String> = node
-                .claims
-                .iter()
-                .map(|claim| describe_claim(claim.name, &claim.storage))
-                .collect();
-            volumes.insert(node.name.clone(), claims.join(", "));
-        }
-        if let Some(ca) = &self.fabric_ca {
-            volumes.insert(ca.name.clone(), describe_claim("data", &ca.storage));
-        }
-        volumes
-    }
-}
-
-/// A volume claim as the lock file stores it.
-fn describe_claim(name: &str, Storage { size, class }: &Storage) -> String {
-    match class {
-        Some(class) => format!("{name} {size} {class}"),
-        None => format!("{name} {size}"),
-    }
 }
 
 impl Network {
@@ -74,6 +49,22 @@ impl Network {
             }
         }
         kept > 0 && kept < self.nodes().count()
+    }
+
+    /// What to mind before the first deployment to a namespace whose name suggests another purpose.
+    /// It may exist already, which only the cluster knows.
+    pub fn shared_namespace_advice(&self, lock: &Lock) -> Option<String> {
+        let name = self.common_namespace.as_ref()?;
+        let namespace = self.namespaces.iter().find(|known| known.name == *name)?;
+        let is_new = !lock.deployed.keys().any(|key| self.has_key(key));
+        let is_own = *name == self.name || name == "fabric";
+        (is_new && namespace.create && !is_own).then(|| {
+            format!(
+                "if other applications run in `{name}`, write `namespaces: {{create: false}}` in \
+                 values.yaml, or their pods get the Pod Security level `{}`, too",
+                namespace.pod_security.as_str()
+            )
+        })
     }
 
     /// Whether a namespace belongs to this deployment: with `-n`, one project may have several
@@ -147,46 +138,9 @@ impl Network {
         }
     }
 
-    /// Warns about StatefulSets that `kubectl apply` cannot update, because their volume claims
-    /// have changed.
-    pub fn check_volumes(&self, lock: &Lock, problems: &mut Problems) {
-        for org in &self.orgs {
-            let Some(known) = lock.deployed.get(&org.deployed_key()) else {
-                continue;
-            };
-            let mut changed: BTreeMap<(&String, String), Vec<String>> = BTreeMap::new();
-            for (name, claims) in org.volumes() {
-                if let Some(before) = known.volumes.get(&name).filter(|before| **before != claims) {
-                    changed.entry((before, claims)).or_default().push(name);
-                }
-            }
-            for ((before, claims), names) in changed {
-                let message = format!(
-                    "kubectl cannot change the volumes of `{}` from `{before}` to `{claims}`",
-                    names.join("`, `")
-                );
-                let had_couchdb = before.contains("couchdb ");
-                let help = if had_couchdb == claims.contains("couchdb ") {
-                    "to enlarge them, run `fabkube apply`; other changes need new volumes, and it \
-                     shows how to get them"
-                        .to_owned()
-                } else {
-                    format!(
-                        "a peer that has blocks must keep its state database: `peer: \
-                         {{stateDatabase: {}}}`",
-                        if had_couchdb { "couchdb" } else { "leveldb" }
-                    )
-                };
-                let problem = Problem::new(Code::FK0905, message)
-                    .at(&org.place)
-                    .at(&lock::place());
-                problems.push(problem.help(help));
-            }
-        }
-    }
-
     /// Replaces the nodes of this deployment in the lock file.
     pub fn remember_nodes(&self, lock: &mut Lock) {
+        self.remember_immutable(lock);
         lock.deployed.retain(|key, _| !self.has_key(key));
         for org in self.orgs.iter().filter(|org| !org.nodes.is_empty()) {
             let ca = Some(&org.ca.common_name)
@@ -206,7 +160,7 @@ impl Network {
                     .iter()
                     .map(|node| (node.common_name.clone(), node.hostname.clone()))
                     .collect(),
-                volumes: org.volumes(),
+                ..DeployedOrg::default()
             };
             lock.deployed.insert(org.deployed_key(), known);
         }

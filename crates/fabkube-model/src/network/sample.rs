@@ -24,6 +24,7 @@ pub const NO_LOCK: &Lock = &Lock {
     replacing: BTreeMap::new(),
     channels: BTreeMap::new(),
     deployed: BTreeMap::new(),
+    immutable: BTreeMap::new(),
     node_ports: BTreeMap::new(),
     chaincodes: BTreeMap::new(),
     external_nodes: BTreeMap::new(),

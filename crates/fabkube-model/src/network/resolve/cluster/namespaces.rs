@@ -119,7 +119,8 @@ fn of_chaincodes(cx: &Context<'_>, orgs: &[Org], known: &[Namespace]) -> Vec<Nam
     names
         .into_iter()
         .map(|name| Namespace {
-            limits: Some(limits.clone()),
+            // In `default`, they would also limit the pods of other applications.
+            limits: (!is_system_namespace(name)).then(|| limits.clone()),
             ..plain(cx, name, OF_JOBS)
         })
         .collect()

@@ -20,12 +20,13 @@ use crate::yaml::{Choice, Ordered, Spanned};
 
 /// The labels of a node's time series, and the labels of its Service from which they come.
 const LABELS: [(&str, &str); 4] = [
-    (INSTANCE, "network"),
+    (PART_OF, "network"),
     ("org", "org"),
     (names::NODE_LABEL, "node"),
     (COMPONENT, "role"),
 ];
-const INSTANCE: &str = "app.kubernetes.io/instance";
+/// Not `instance`, which Argo CD can replace on Services with the name of its application.
+const PART_OF: &str = "app.kubernetes.io/part-of";
 
 /// Grafana's limit for the uid of a dashboard.
 const UID_LIMIT: usize = 40;
@@ -193,7 +194,7 @@ fn service_monitor(
         scrape_timeout,
     } = &cx.inputs.values.settings.monitoring.service_monitor;
     let mut selector = base.clone();
-    selector.retain(|label, _| ["org", COMPONENT, INSTANCE].contains(&label.as_str()));
+    selector.retain(|label, _| ["org", COMPONENT, PART_OF].contains(&label.as_str()));
     enabled.then(|| ServiceMonitor {
         name,
         labels: labels(cx, base, own),

@@ -1,0 +1,52 @@
+//! Annotations that keep Argo CD, Flux and Helm from harming a network. They are added to the output
+//! of all templates, including the user's, before it becomes text.
+
+use fabkube_model::yaml::{Mapping, Value};
+
+const ARGO_CD: &str = "argocd.argoproj.io/sync-options";
+const FLUX_PRUNE: &str = "kustomize.toolkit.fluxcd.io/prune";
+
+/// Adds the annotations that an object of this template needs.
+pub(super) fn protect(object: &mut Value, template: &str) {
+    if matches!(
+        object["kind"].as_str(),
+        Some("Namespace" | "PersistentVolumeClaim")
+    ) {
+        // Deleting a namespace deletes its claims. Those of StatefulSets need no annotations: they
+        // have no owner, and only the labels of the selector.
+        annotate(object, ARGO_CD, "Prune=false,Delete=false");
+        annotate(object, "helm.sh/resource-policy", "keep");
+        annotate(object, FLUX_PRUNE, "disabled");
+    } else if template.starts_with("orderer/") {
+        // A consenter must leave its channels first, so `fabkube apply` deletes it.
+        annotate(object, ARGO_CD, "Prune=false");
+        annotate(object, FLUX_PRUNE, "disabled");
+    }
+    if has_variables(object) {
+        annotate(object, "kustomize.toolkit.fluxcd.io/substitute", "disabled");
+    }
+}
+
+/// Flux replaces `${name}`, and turns `$$` into `$`. It leaves `$name` and `$(name)`.
+fn has_variables(value: &Value) -> bool {
+    match value {
+        Value::String(text) => text.contains("${") || text.contains("$$"),
+        Value::Sequence(items) => items.iter().any(has_variables),
+        Value::Mapping(fields) => fields.values().any(has_variables),
+        _ => false,
+    }
+}
+
+/// A value that the user has written stays.
+fn annotate(object: &mut Value, key: &str, text: &str) {
+    let Some(Value::Mapping(metadata)) = object.get_mut("metadata") else {
+        return;
+    };
+    let annotations = metadata.entry("annotations".into()).or_insert(Value::Null);
+    if annotations.is_null() {
+        *annotations = Mapping::new().into();
+    }
+    if let Value::Mapping(all) = annotations {
+        all.entry(key.into()).or_insert(text.into());
+    }
+}
