@@ -133,7 +133,7 @@ pub(super) fn select<'a>(
     if found.is_empty() && name == "job" {
         found.extend(network.orgs.iter().map(|org| Pods {
             namespace: &org.namespace,
-            selector: [("fabkube/job".to_owned(), network.name.clone())].into(),
+            selector: [(names::JOB.to_owned(), network.name.clone())].into(),
         }));
     }
     if found.is_empty() {
