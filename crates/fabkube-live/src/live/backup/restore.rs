@@ -140,6 +140,8 @@ impl<'a> Run<'a> {
 
         if backup::goes_back(targets) {
             self.restore_records(index).await?;
+            // What they have carried out may be undone now.
+            self.live.delete_jobs(cluster::Outdated::Finished).await?;
         }
         cluster
             .mark_restore(&desired.name, &namespaces, None)

@@ -189,10 +189,10 @@ impl Network {
         };
         let account = names::job_account(&self.name);
         let mut workload = self.job(account.clone(), names::FLOW, image);
-        workload
-            .template
-            .labels
-            .insert(names::JOB.to_owned(), self.name.clone());
+        let template = &mut workload.template;
+        for labels in [&mut template.labels, &mut template.pod.labels] {
+            labels.insert(names::JOB.to_owned(), self.name.clone());
+        }
 
         let mut jobs = self.in_each_namespace(&Agent {
             kind,
