@@ -32,8 +32,8 @@ wait_for_jobs() {
     for _ in {1..450}; do
         jobs=$(kubectl get jobs -A -l "$selector" --no-headers -o custom-columns=:.status.conditions[*].type)
         case $jobs in
-        *Failed*) fail "a Job failed" ;;
         *none*) sleep 2 ;;
+        *Failed*) fail "a Job failed" ;;
         *) break ;;
         esac
     done
@@ -77,7 +77,7 @@ pods() {
 same_pods() {
     pods >"$work/after"
     local gone
-    gone=$(grep -vxFf "$work/after" "$work/before") || return 0
+    gone=$(grep -vxFf <(tr -s ' ' <"$work/after") <(tr -s ' ' <"$work/before")) || return 0
     fail "restarted: $gone"
 }
 

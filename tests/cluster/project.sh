@@ -3,6 +3,7 @@
 #     NAME            the name of the network and its namespace (default: test-apply)
 #     PER_ORG=yes     gives each organization its own namespace
 #     OPERATOR=yes    deploys with `render | kubectl apply -f -` and the operator; needs the image `fabkube:dev`
+#     PIPE=scripts    deploys with that pipe and its Jobs, and with `apply` only where they ask for it; PIPE=image needs that image
 #     BFT=yes         has four BFT orderers of Fabric 3.1; needs the image `hyperledger/fabric-tools:3.1.5`, which you must build
 #     MUTUAL_TLS=yes  sets `mutualTls`
 #     NODE_OUS=false  lists the administrators in each MSP
@@ -47,7 +48,7 @@ write() {
     cat >"$project/values.yaml" <<END
 network: {name: $network}
 namespaces: {$namespaces}
-fabkube: {image: {repository: fabkube, tag: dev}}
+$([ "${PIPE:-}" = scripts ] || echo 'fabkube: {image: {repository: fabkube, tag: dev}}')
 operator: {enabled: $([ -n "${OPERATOR:-}" ] && echo true || echo false), allow: [${allow:-}]}
 cli: {enabled: true, image: {repository: hyperledger/fabric-tools}}
 ${BFT:+fabric: {version: 3.1.5\}}
@@ -122,6 +123,7 @@ within() {
 }
 
 apply() {
+    if [ -n "${PIPE:-}" ]; then pipe_or_apply; return; fi
     if [ -z "${OPERATOR:-}" ]; then apply_by_hand; return; fi
     local name before
     before=$(operators)
@@ -131,6 +133,56 @@ apply() {
     done
     # After a change of the files, `rollout status` must tell the truth.
     if [ "$before" = "$(operators)" ]; then within 480 fabkube plan --check --skip-manifests; else exits 0 plan --check --skip-manifests; fi
+}
+
+# Runs the pipe, and sets $colour when its Jobs have ended.
+pipe() {
+    render
+    within 660 jobs_have_ended
+}
+
+# The last lines of failed Jobs are in $work/output.
+jobs_have_ended() {
+    local states
+    states=$(kubectl get jobs -A -l "fabkube/job=$network" -o json |
+        jq -r '.items[] | [.status.conditions[]?.type | select(. == "Complete" or . == "Failed")][0] // "Running"')
+    case $states in '' | *Running*) return 1 ;; *Failed*) colour=red ;; *) colour=green ;; esac
+    kubectl get pods -A -l "$selector,job-name" -o json |
+        jq -r '.items[].status.containerStatuses[]?.state.terminated.message // empty | rtrimstr("\n") | split("\n")[-1]' >"$work/output"
+    { echo "=== $(date +%T) the pipe is $colour"; cat "$work/output"; } >>"$work/log"
+}
+
+# Green means done: the plan only removes what kubectl leaves behind.
+is_green() {
+    [ "$colour" = green ] || fail "the pipe is red: $(cat "$work/output")"
+    kubectl wait deployment -A -l "$selector" --for=condition=Available --timeout=2m >/dev/null
+    exits 0 plan
+    says 'no changes|^0 to add, 0 to change'
+}
+
+is_red() {
+    is "$colour" red
+    says "$1"
+    echo "    red: $(head -n 1 "$work/output" | cut -c -220)"
+}
+
+node_pods() {
+    pods | grep -e -peer -e '-orderer[0-9]' || true
+}
+
+# Follows the advice of a failed Job. The arguments are for `apply`.
+pipe_or_apply() {
+    local before
+    before=$(node_pods)
+    pipe
+    if [ "$colour" = red ]; then
+        is_red 'run `fabkube apply`'
+        if [ "$PIPE" = scripts ]; then echo "$before" >"$work/before"; same_pods; fi
+        apply_by_hand "$@"
+        pipe
+    fi
+    is_green
+    fabkube status --wait >>"$work/log" 2>&1 || fail "$(tail "$work/log")"
 }
 
 apply_by_hand() {
@@ -174,7 +226,7 @@ refused() {
 }
 
 apply_destructive() {
-    refused FK0928
+    if [ -n "${PIPE:-}" ]; then pipe_or_apply --allow-destructive; else refused FK0928; fi
     apply_by_hand --allow-destructive
     apply
 }
@@ -186,6 +238,11 @@ objects() {
 
 # A second run changes nothing, and no pod restarts.
 settled() {
+    if [ -n "${PIPE:-}" ]; then
+        pipe
+        is "$colour" green
+        return
+    fi
     exits 0 plan --check ${OPERATOR:+--skip-manifests}
     # Pods of deleted workloads may still be stopping.
     pods | grep -vFf <(kubectl get pods -A -l "$selector" -o json | jq -r '.items[].metadata | select(.deletionTimestamp).uid') >"$work/before"
