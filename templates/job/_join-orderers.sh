@@ -42,7 +42,7 @@ END
     sed -n '/ [01]$/!s/^ledger_blockchain_height{channel="\(.*\)"}.*/\1/p' "$work/answer" >>"$work/used"
   done
   while read -r channel address; do
-    if grep -qxF "$channel" "$work/used"; then
+    if [ -e "$SHARED/$channel.applied" ] || grep -qxF "$channel" "$work/used"; then
       refuse "$channel: the channel is in use, but the orderer at $address lacks it"
     fi
   done <"$work/empty"

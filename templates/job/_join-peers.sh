@@ -41,10 +41,12 @@ exists() {
   by_orderer channel create -c "$channel" -f "$files/$channel.tx" --outputBlock "$work/$channel.block"
 }
 
-# In the block, the byte 16 follows each host.
+# In the block, a line feed and its length come before each host, and the byte 16 after it.
 has_anchors() {
   by_orderer channel fetch config "$work/block" -c "$channel" || return 1
-  for host in $(printf '%s' "$anchors" | tr , ' '); do grep -qF "$host$(printf '\020')" "$work/block" || return 1; done
+  for host in $(printf '%s' "$anchors" | tr , ' '); do
+    tr '\000' ' ' <"$work/block" | LC_ALL=C grep -qE "^.?$host$(printf '\020')" || return 1
+  done
 }
 
 # Orderers can drop an update that arrives together with that of another org.

@@ -47,7 +47,7 @@ trap 'exit 143' TERM
 await "the earlier Jobs were not replaced" replace_jobs
 await "the ConfigMaps did not get the right files" copy_files
 . "$files/network.sh"
-[ -z "$OBSTACLE" ] || refuse "$OBSTACLE"
+[ -z "$OBSTACLE" ] || stop "$OBSTACLE"
 await "the manifests were not applied" may_begin
 
 for_orgs orderers join_orderers >>"$SHARED/log" 2>&1 3>&- &

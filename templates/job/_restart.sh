@@ -107,6 +107,7 @@ roll_out() {
   elif find_node 'starting|failing' '.*' "$NAMESPACE"; then
     why="$name is $state"
   else
+    last_healthy=$(date +%s)
     return 0
   fi
   check_failures

@@ -18,6 +18,17 @@ pub fn bundle(
     wallets: &[Wallet],
     problems: &mut Problems,
 ) -> Result<Bundle, Stop> {
+    let mut bundle = without_packages(generated, wallets, problems)?;
+    bundle.payload.packages = packages(generated, &mut bundle.desired, problems)?;
+    Ok(bundle)
+}
+
+/// The part that needs no sources of chaincodes.
+pub(super) fn without_packages(
+    generated: &Generated,
+    wallets: &[Wallet],
+    problems: &mut Problems,
+) -> Result<Bundle, Stop> {
     let network = &generated.network;
     let mut desired = Desired::new(network, wallets);
     add_keys(generated, &mut desired);
@@ -34,7 +45,7 @@ pub fn bundle(
     let payload = Payload {
         configs: configs?,
         beginnings: beginnings(generated, problems)?,
-        packages: packages(generated, &mut desired, problems)?,
+        packages: BTreeMap::new(),
     };
     Ok(Bundle { desired, payload })
 }
@@ -176,7 +187,7 @@ fn beginnings(
 }
 
 /// Packs all chaincodes, and adds the IDs of the packages to `desired`.
-fn packages(
+pub(super) fn packages(
     generated: &Generated,
     desired: &mut Desired,
     problems: &mut Problems,

@@ -48,7 +48,14 @@ impl Cluster {
                 jobs => jobs?,
             };
             for job in jobs.iter().filter(|job| outdated.includes(job)) {
-                self.delete_job(namespace, name_of(job)).await?;
+                let name = name_of(job);
+                match self.delete_job(namespace, name).await {
+                    Err(Error::Forbidden(_)) => tracing::warn!(
+                        "an outdated Job stays, because you may not run `kubectl -n {namespace} \
+                         delete job {name}`"
+                    ),
+                    deleted => deleted?,
+                }
             }
         }
         Ok(())

@@ -2,7 +2,7 @@
 
 use super::metrics::Metrics;
 use super::{Deployment, Engine, Event, Journal, Live, Route, Run, summary};
-use crate::cluster::{Cluster, EventKind, Manifests};
+use crate::cluster::{Cluster, EventKind, Manifests, Outdated};
 use crate::reconcile::Plan;
 use crate::reconcile::action::{Step, Wait};
 use crate::reconcile::history::{Command, Outcome};
@@ -216,6 +216,11 @@ impl Agent {
     /// Holds the network to the files until `stop` ends.
     pub async fn operate(&self, stop: impl Future) {
         let runs = async {
+            // If the files go back to Jobs, one must run again, because it deletes the operator.
+            while let Err(error) = self.live.delete_jobs(Outdated::Finished).await {
+                self.explain_wait(Reason::Waiting, vec![error.to_string()]);
+                sleep(SHORT_PAUSE).await;
+            }
             loop {
                 let ending = self.run(Duration::MAX, |ending| match ending {
                     Ending::Refused(_) | Ending::Others(_) => Some(IDLE_PAUSE),

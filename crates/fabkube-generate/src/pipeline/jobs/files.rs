@@ -5,7 +5,7 @@ use crate::chaincode;
 use crate::channel::{self, AnchorsOf, Hosts, Start};
 use crate::crypto::MspFolder;
 use crate::desired::{Bundle, Digests, joins};
-use crate::pipeline::Generated;
+use crate::pipeline::{Generated, bundle};
 use crate::render::{ConfigMapData, Object, Scripts};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::diag::{Place, Problem, Problems, Stop, first};
@@ -31,7 +31,9 @@ pub(super) struct ScriptFiles<'a> {
     channels: Vec<ChannelFiles>,
     packages: Vec<Packaged>,
     /// The contents of the packages, by ID.
-    archives: &'a Files,
+    archives: Files,
+    /// Why the Jobs fail at once.
+    obstacle: Option<String>,
 }
 
 struct ChannelFiles {
@@ -47,11 +49,26 @@ impl<'a> ScriptFiles<'a> {
     /// `starts` are in the order of the network's channels.
     pub fn new(
         generated: &'a Generated,
-        bundle: &'a Bundle,
+        bundle: &mut Bundle,
         starts: &[Start],
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
         let network = &generated.network;
+        let replaced = generated.previous.replacing.keys().next();
+        let mut obstacle =
+            replaced.map(|org| format!("a CA of {org} is being replaced: run `fabkube apply`"));
+        // The nodes can be rendered without the sources of chaincodes, so these only cause warnings.
+        let archives = match bundle::packages(generated, &mut bundle.desired, &mut Problems::new())
+        {
+            Err(Stop::Reported) => {
+                chaincode::check_sources(network, problems)?;
+                obstacle =
+                    Some("a chaincode could not be packed: `fabkube check` says why".to_owned());
+                Files::new()
+            }
+            archives => archives?,
+        };
+
         let mut common = roots(generated)?;
         common.extend(collections(network));
         let mut channels = Vec::new();
@@ -80,8 +97,9 @@ impl<'a> ScriptFiles<'a> {
             generated,
             common,
             channels,
-            packages: packages(generated, problems)?,
-            archives: &bundle.payload.packages,
+            packages: packages(generated, &mut Problems::new())?,
+            archives,
+            obstacle,
         })
     }
 
@@ -125,13 +143,11 @@ impl<'a> ScriptFiles<'a> {
         }
 
         let (certificates, of_certificates) = self.certificates(namespace);
-        let replaced = self.generated.previous.replacing.keys().next();
-        let obstacle = replaced.map(|org| format!("a CA of {org} is being replaced"));
         let mut all = variables::of_network(network, namespace);
         all.extend([
             ("CHANNELS", lines.join("\n")),
             ("CERTIFICATES_CHECKSUM", of_certificates),
-            ("OBSTACLE", obstacle.unwrap_or_default()),
+            ("OBSTACLE", self.obstacle.clone().unwrap_or_default()),
         ]);
         let mut common = self.common.clone();
         common.insert("network.sh".to_owned(), variables::to_shell(&all).into());

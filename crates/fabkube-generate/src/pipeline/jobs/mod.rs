@@ -10,6 +10,7 @@ use fabkube_model::diag::{Code, Problem, Problems, Stop, first};
 use fabkube_model::network::agent::{Agent, Jobs};
 use fabkube_model::network::{Beginning, Channel, Network, names};
 use files::ScriptFiles;
+use sha2::{Digest, Sha256};
 
 /// Everything that `render` prints. If there are Jobs, the network gets its administrators'
 /// Secrets.
@@ -27,7 +28,8 @@ pub fn manifests(
     }
 
     let network = &generated.network;
-    let bundle = bundle::bundle(generated, &bundle::public_wallets(generated), problems)?;
+    let mut bundle =
+        bundle::without_packages(generated, &bundle::public_wallets(generated), problems)?;
     let starts = starts(network, &bundle.payload, problems)?;
     note_old_blocks(network, &starts, problems);
     let mut all = objects(generated, templates, secrets, problems)?;
@@ -40,19 +42,22 @@ pub fn manifests(
     if network.agents.image.is_some() {
         text = bundle::text(generated, &all, problems)?;
     } else {
-        files = Some(ScriptFiles::new(generated, &bundle, &starts, problems)?);
+        files = Some(ScriptFiles::new(generated, &mut bundle, &starts, problems)?);
     }
     let renderer = JobRenderer {
         view: View::new(network, &generated.material, Shown::Digests),
         network,
         templates,
+        objects: &all,
     };
     let checksum = digest(text.as_bytes());
+    let mut jobs = Vec::new();
     for job in network.jobs() {
         let scripts = files.as_ref().map(|files| files.of_job(&job, &all));
         let scope = renderer.view.agent(&job, &text, &checksum);
-        all.extend(renderer.render(job, &scope, &scripts.unwrap_or_default(), problems)?);
+        jobs.extend(renderer.render(job, &scope, &scripts.unwrap_or_default(), problems)?);
     }
+    all.extend(jobs);
     Ok(all)
 }
 
@@ -60,11 +65,13 @@ struct JobRenderer<'a> {
     view: View<'a>,
     network: &'a Network,
     templates: &'a Templates,
+    /// Those of the network.
+    objects: &'a [Object],
 }
 
 impl JobRenderer<'_> {
-    /// A Job cannot change, so its name ends with a digest of its objects: applying the same
-    /// manifests again does nothing, and changed ones run.
+    /// A Job cannot change, so its name ends with a digest of the manifests that it carries out:
+    /// applying the same ones again does nothing, and changed ones run.
     fn render(
         &self,
         mut job: Agent,
@@ -76,12 +83,22 @@ impl JobRenderer<'_> {
         // The second call reports the same problems.
         let draft = self.view.job(&job, of_agent, scripts);
         let draft = render::scopes([draft], self.templates, &mut Problems::new());
-        let text: String = objects
-            .iter()
-            .chain(draft.iter().flatten())
-            .map(Object::text)
-            .collect();
-        job.workload.name = names::job(&self.network.name, "job", &digest(text.as_bytes())[..10]);
+        let mut others = self.network.org_namespaces();
+        others.retain(|namespace| *namespace != job.workload.namespace);
+        let of_network = self.objects.iter().filter(|object| {
+            let namespace = object.namespace.as_deref().unwrap_or_default();
+            // The name must not depend on `--secrets`. Pods have checksums of their Secrets.
+            !others.contains(&namespace) && !object.kind.ends_with("Secret")
+        });
+        let mut hash = Sha256::new();
+        for object in of_network.chain(&objects).chain(draft.iter().flatten()) {
+            hash.update(object.text());
+        }
+        job.workload.name = names::job(
+            &self.network.name,
+            "job",
+            &hex::encode(&hash.finalize()[..5]),
+        );
 
         let scope = self.view.job(&job, of_agent, scripts);
         objects.extend(render::scopes([scope], self.templates, problems)?);

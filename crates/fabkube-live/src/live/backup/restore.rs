@@ -237,7 +237,14 @@ impl<'a> Run<'a> {
     async fn restore_records(&self, index: &Index) -> Result<(), Error> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
-        for channel in self.live.inventory().await?.records.keys() {
+        let inventory = self.live.inventory().await?;
+        // The channels may go back to earlier files.
+        for (key, digests) in &inventory.digests {
+            cluster
+                .write_digests(&desired.name, key, &digests.unfinished())
+                .await?;
+        }
+        for channel in inventory.records.keys() {
             for namespace in desired.namespaces() {
                 cluster
                     .delete_record(&desired.name, namespace, channel)

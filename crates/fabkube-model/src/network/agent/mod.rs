@@ -136,7 +136,7 @@ pub fn needs_admin_for_backups(org: &Org) -> bool {
 
 impl Network {
     /// The namespaces of orgs, in their order.
-    pub(super) fn org_namespaces(&self) -> Vec<&str> {
+    pub fn org_namespaces(&self) -> Vec<&str> {
         let all = self.namespaces.iter().map(|namespace| &*namespace.name);
         all.filter(|namespace| self.orgs_in(namespace).next().is_some())
             .collect()
