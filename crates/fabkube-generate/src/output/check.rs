@@ -1,6 +1,6 @@
 //! Compares a folder of manifests with what would be rendered now. Writes nothing.
 
-use super::directory::{KUSTOMIZATION, files, kustomization, read_text, stale};
+use super::directory::{KUSTOMIZATION, files, is_obsolete, kustomization, read_text, stale};
 use super::stream::document;
 use crate::render::{Object, REDACTED, Secrets};
 use fabkube_model::fs::{self, Dir};
@@ -31,10 +31,11 @@ pub fn compare(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Differ
             differences.add(&dir.path(path), &old, &new, content);
         }
     }
-    let stale = stale(dir, &wanted)?;
+    let mut stale = stale(dir, &wanted)?;
     for (path, old) in &stale {
         differences.add(&dir.path(path), old, "", Content::of(secrets, old, None));
     }
+    stale.retain(|_, text| !is_obsolete(text, secrets));
     differences.stale = stale.len();
     let stale: Vec<_> = stale.into_keys().collect();
     if let Some(new) = kustomization(objects, &stale, dir, secrets)? {

@@ -43,9 +43,14 @@ pub fn files(objects: &[Object]) -> BTreeMap<PathBuf, &Object> {
 /// them.
 fn path(object: &Object) -> PathBuf {
     let kind = object.kind.to_lowercase();
+    // Each Job replaces the one before, so its file lacks the digest at the end of its name.
+    let name = match object.name.rsplit_once('-') {
+        Some((name, _)) if object.template == "job/job.yaml.j2" => name,
+        _ => &object.name,
+    };
     match &object.namespace {
-        Some(namespace) => Path::new(namespace).join(format!("{}.{kind}.yaml", object.name)),
-        None => PathBuf::from(format!("00-{}.{kind}.yaml", object.name)),
+        Some(namespace) => Path::new(namespace).join(format!("{name}.{kind}.yaml")),
+        None => PathBuf::from(format!("00-{name}.{kind}.yaml")),
     }
 }
 
@@ -60,7 +65,14 @@ pub fn write(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Written,
         };
         dir.write(path, document(object).as_bytes(), mode)?;
     }
-    let left: Vec<_> = stale(dir, &files)?.into_keys().collect();
+    let mut left = Vec::new();
+    for (path, text) in stale(dir, &files)? {
+        if is_obsolete(&text, secrets) {
+            dir.remove(&path)?;
+        } else {
+            left.push(path);
+        }
+    }
     if let Some(text) = kustomization(objects, &left, dir, secrets)? {
         dir.write(KUSTOMIZATION.as_ref(), text.as_bytes(), Mode::Public)?;
     }
@@ -68,6 +80,14 @@ pub fn write(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Written,
         files: files.len(),
         left,
     })
+}
+
+/// Whether a manifest that is no longer rendered can go at once. Nodes may still be in use, but an
+/// old Job or operator would undo the work of the new one.
+pub(super) fn is_obsolete(text: &str, secrets: Secrets) -> bool {
+    let template = text.strip_prefix(MARK).unwrap_or_default();
+    let folder = template.split('/').next().unwrap_or_default();
+    secrets != Secrets::Only && ["agent", "job", "populate"].contains(&folder)
 }
 
 /// The text of [`KUSTOMIZATION`]; `None` for reviews, for only the Secrets, and if the folder has
