@@ -1,7 +1,7 @@
 //! `fabkube init`: the files of a new network.
 
 use super::project_args::ProjectArgs;
-use super::{deploy, report};
+use super::report;
 use clap::ValueEnum;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir, Mode};
@@ -131,6 +131,20 @@ fn listed(text: &str) -> Vec<String> {
     names
 }
 
+fn steps_to_deploy(choices: &Choices, again: &str) -> Vec<String> {
+    let mut steps = Vec::new();
+    if let Some(chaincode) = &choices.chaincode
+        && matches!(chaincode.origin, Origin::Folder(_))
+    {
+        steps.push(format!("build the chaincode: `fabkube chaincode build{again}`"));
+    }
+    steps.push(format!("deploy the network: `fabkube render{again} | kubectl apply -f -`"));
+    if cfg!(feature = "live") {
+        steps.push(format!("wait for it: `fabkube status --wait{again}`"));
+    }
+    steps
+}
+
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let dir = match (&self.folder, project.dir()) {
@@ -155,7 +169,7 @@ impl Args {
                 ),
             ]);
         } else {
-            report::next(&[format!("deploy the network: {}", deploy::command(&again))]);
+            report::next(&steps_to_deploy(&choices, &again));
         }
         if let Some(sample) = choices.sample {
             report::line(format!(

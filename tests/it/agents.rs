@@ -11,7 +11,7 @@ const OPERATOR: &[&str] = &["render", "--set", "operator.enabled=true"];
 const BACKUP: &[&str] = &[
     "render",
     "--set",
-    "backup.schedule=@daily,backup.claim=backups",
+    "backup.schedule=@daily,backup.claim=backups,jobs.enabled=false",
 ];
 
 fn stream(project: &Project, command: &[&str], options: &[&str]) -> String {
@@ -54,7 +54,6 @@ fn checksum(cluster: &Cluster) -> &str {
 fn manifests_match_golden_files_and_pods_are_restricted() {
     let monitoring = "monitoring.serviceMonitor.enabled=true,monitoring.prometheusRule.\
                       enabled=true,networkPolicies.enabled=true";
-    let job = ["flow", "channels", "--run", "1"];
     let pod = "/spec/template/spec";
     let workflow = [
         "flow",
@@ -63,8 +62,6 @@ fn manifests_match_golden_files_and_pods_are_restricted() {
         "audit",
         "--run",
         "1",
-        "--engine",
-        "argo",
     ];
     for (golden, sample, command, path) in [
         (
@@ -79,7 +76,7 @@ fn manifests_match_golden_files_and_pods_are_restricted() {
             BACKUP,
             "/spec/jobTemplate/spec/template/spec",
         ),
-        ("job", "chaincode", &job, pod),
+        ("job", "chaincode", &["render"], pod),
         ("workflow", "chaincode", &workflow, "/spec/templates/0"),
     ] {
         let project = Project::other_sample_with_stores(sample);
@@ -97,7 +94,11 @@ fn manifests_match_golden_files_and_pods_are_restricted() {
             .collect::<Vec<_>>()
             .join("---\n");
         // The checksum changes whenever any manifest of the network does.
-        let own = own.replace(checksum(&Cluster::read(&stream)), "CHECKSUM");
+        let cluster = Cluster::read(&stream);
+        let mut own = own.replace(checksum(&cluster), "CHECKSUM");
+        for job in cluster.of_kind("Job") {
+            own = own.replace(name(job), "job-with-digest");
+        }
         compare_with_file(
             &root().join(format!("tests/golden/agents/{golden}.yaml")),
             &own,
@@ -231,15 +232,15 @@ fn admin_keys_are_rendered_only_when_needed() {
             .map(String::from)
             .collect()
     };
-    assert_eq!(admins(&["render"]), BTreeSet::new());
+    assert_eq!(admins(&["render", "--set", "jobs.enabled=false"]), BTreeSet::new());
     assert_eq!(admins(BACKUP), BTreeSet::new());
 
     let all = ["orderer", "org1", "org2"]
         .map(|org| ["msp", "tls"].map(|folder| format!("{org}-admin-{folder}")));
     for command in [
-        &["render", "--populate"][..],
-        &["render", "--set", "cli.enabled=true"],
-        &["render", "--set", "administrators.secrets=true"],
+        &["render"][..],
+        &["render", "--set", "jobs.enabled=false,cli.enabled=true"],
+        &["render", "--set", "jobs.enabled=false,administrators.secrets=true"],
         &["flow", "channels"],
         OPERATOR,
     ] {
@@ -252,8 +253,8 @@ fn admin_keys_are_rendered_only_when_needed() {
 }
 
 #[test]
-fn operator_replaces_populate_jobs() {
-    let cluster = printed(&Project::sample_with_stores(), OPERATOR, &["--populate"]);
+fn operator_replaces_the_jobs() {
+    let cluster = printed(&Project::sample_with_stores(), OPERATOR, &["--set", "jobs.enabled=true"]);
     assert_eq!(
         ["Job", "Deployment"].map(|kind| cluster.of_kind(kind).count()),
         [0, 1]

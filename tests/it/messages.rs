@@ -62,8 +62,8 @@ fn problems_are_printed_in_machine_readable_formats() {
 #[test]
 fn completions_and_help_cover_commands() {
     let project = Project::empty();
-    assert_contains!(project.stdout("completions bash"), "populate");
-    assert_contains!(project.stdout("help render"), "--populate");
+    assert_contains!(project.stdout("completions bash"), "new-network");
+    assert_contains!(project.stdout("help render"), "--new-network");
 }
 
 #[test]

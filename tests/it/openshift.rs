@@ -17,9 +17,9 @@ fn manifests(sample: &str, settings: &str) -> String {
         project.run(&[args, &set, OWN_IMAGE].concat()).ok().stdout
     };
     [
-        printed(&["render", "--frozen", "--populate"]),
+        printed(&["render", "--frozen"]),
         printed(&["render", "--frozen", "--set", "operator.enabled=true"]),
-        printed(&["flow", "channels", "--engine", "argo"]),
+        printed(&["flow", "channels"]),
     ]
     .concat()
 }

@@ -502,7 +502,7 @@ fn other_parties_endorse_when_the_policy_requires_it() {
              [{{name: trade{policy}}}]}}]\n"
         );
         harbor.write("network.yaml", &(network.clone() + &chaincode));
-        let job = harbor.stdout("render --populate");
+        let job = harbor.stdout("render");
         assert!(job.contains(&format!("|{asked}|")), "{policy}: {job}");
     }
 }

@@ -148,7 +148,7 @@ fn a_name_or_nothing_stands_for_the_only_channel() {
             "network.yaml",
             &format!("network: {{channels: [mychannel], chaincodes: [{chaincode}]}}"),
         );
-        project.stdout("render --populate")
+        project.stdout("render")
     };
     let long = render("channels: [{name: mychannel}]");
     assert!(render("channels: [mychannel]") == long && render("") == long);

@@ -241,7 +241,7 @@ fn mutual_tls_reaches_nodes_jobs_and_profiles() {
                orderer: {config: {General: {TLS: {ClientAuthRequired: true}}}}";
     for values in [own, "mutualTls: true"] {
         project.write("values.yaml", values);
-        let all = project.stdout("render --populate --deny-warnings");
+        let all = project.stdout("render --deny-warnings");
         for text in [
             "CORE_PEER_TLS_CLIENTROOTCAS_FILES",
             "ORDERER_GENERAL_TLS_CLIENTROOTCAS",

@@ -29,7 +29,7 @@ fn env(object: &Value) -> BTreeMap<&str, String> {
 }
 
 fn rendered(project: &Project) -> Cluster {
-    Cluster::read(&project.stdout("render --populate -f own.yaml"))
+    Cluster::read(&project.stdout("render -f own.yaml"))
 }
 
 #[test]

@@ -22,7 +22,7 @@ const CANARY: &str = "canary-a7c41e9b52d0f836: canary-a7c41e9b52d0f836\n";
 
 const COMMANDS: [&str; 22] = [
     "check --templates templates",
-    "render --populate --templates templates -f more.yaml",
+    "render --templates templates -f more.yaml",
     "render --output-dir manifests --secrets redact --check",
     "render --output-dir manifests --secrets omit --set orderer.rollout=rolling",
     "export --same-cluster",

@@ -112,7 +112,7 @@ fn a_chaincode_can_contain_test_keys_but_no_keys_of_the_network() {
     project.replace("network.yaml", "version: '1'", remedy.unwrap());
     project.ok("check");
     let packed = "render --secrets redact --set chaincode.runtime=dind";
-    for option in ["--populate", "--set operator.enabled=true"] {
+    for option in ["--set jobs.enabled=true", "--set operator.enabled=true"] {
         project
             .run(&[&words(&format!("{packed} {option}")), OWN_IMAGE].concat())
             .ok();
@@ -164,8 +164,8 @@ fn a_key_in_a_stored_block_does_not_reach_the_jobs() {
     prost::encoding::string::encode(15, &key, &mut block);
     std::fs::write(path, block).unwrap();
     project.remove("fabkube.lock");
-    project.ok("render");
-    refused(&project, "render --populate --secrets redact", "FK0606");
+    project.ok("render --set jobs.enabled=false");
+    refused(&project, "render --secrets redact", "FK0606");
 }
 
 #[test]

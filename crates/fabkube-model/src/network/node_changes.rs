@@ -36,21 +36,6 @@ impl Org {
 }
 
 impl Network {
-    /// Whether it has new nodes beside some that were rendered before.
-    pub fn has_grown(&self, lock: &Lock) -> bool {
-        let mut kept = 0;
-        for org in &self.orgs {
-            if let Some(known) = lock.deployed.get(&org.deployed_key()) {
-                kept += org
-                    .nodes
-                    .iter()
-                    .filter(|node| known.nodes.contains_key(&node.common_name))
-                    .count();
-            }
-        }
-        kept > 0 && kept < self.nodes().count()
-    }
-
     /// What to mind before the first deployment to a namespace whose name suggests another purpose.
     /// It may exist already, which only the cluster knows.
     pub fn shared_namespace_advice(&self, lock: &Lock) -> Option<String> {

@@ -169,8 +169,7 @@ impl Signable {
                     "the update requires roles in certificates, but `{common_name}` has none"
                 );
                 problems.push(Problem::new(Code::FK0335, message).at(&self.place).help(
-                    "first deploy the renewed certificates: `fabkube render --populate | kubectl \
-                     apply -f -`",
+                    "first deploy the renewed certificates: `fabkube render | kubectl apply -f -`",
                 ));
             }
         }

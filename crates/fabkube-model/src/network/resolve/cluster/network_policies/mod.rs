@@ -219,8 +219,7 @@ impl<'a> Policies<'a> {
         }
     }
 
-    /// For an org's chaincode servers: its peers dial them, and the Jobs of `render --populate`
-    /// check whether they run.
+    /// For an org's chaincode servers: its peers dial them, and the Jobs check whether they run.
     fn of_chaincodes(&self, org: &Org) -> NetworkPolicy {
         let selector = self.own(names::org_selector(&org.name, names::CHAINCODE));
         let ports: BTreeSet<u16> = org.chaincodes.iter().map(|server| server.port).collect();
