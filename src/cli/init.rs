@@ -136,9 +136,13 @@ fn steps_to_deploy(choices: &Choices, again: &str) -> Vec<String> {
     if let Some(chaincode) = &choices.chaincode
         && matches!(chaincode.origin, Origin::Folder(_))
     {
-        steps.push(format!("build the chaincode: `fabkube chaincode build{again}`"));
+        steps.push(format!(
+            "build the chaincode: `fabkube chaincode build{again}`"
+        ));
     }
-    steps.push(format!("deploy the network: `fabkube render{again} | kubectl apply -f -`"));
+    steps.push(format!(
+        "deploy the network: `fabkube render{again} | kubectl apply -f -`"
+    ));
     if cfg!(feature = "live") {
         steps.push(format!("wait for it: `fabkube status --wait{again}`"));
     }

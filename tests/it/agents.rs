@@ -55,14 +55,7 @@ fn manifests_match_golden_files_and_pods_are_restricted() {
     let monitoring = "monitoring.serviceMonitor.enabled=true,monitoring.prometheusRule.\
                       enabled=true,networkPolicies.enabled=true";
     let pod = "/spec/template/spec";
-    let workflow = [
-        "flow",
-        "chaincodes",
-        "--chaincode",
-        "audit",
-        "--run",
-        "1",
-    ];
+    let workflow = ["flow", "chaincodes", "--chaincode", "audit", "--run", "1"];
     for (golden, sample, command, path) in [
         (
             "operator",
@@ -232,7 +225,10 @@ fn admin_keys_are_rendered_only_when_needed() {
             .map(String::from)
             .collect()
     };
-    assert_eq!(admins(&["render", "--set", "jobs.enabled=false"]), BTreeSet::new());
+    assert_eq!(
+        admins(&["render", "--set", "jobs.enabled=false"]),
+        BTreeSet::new()
+    );
     assert_eq!(admins(BACKUP), BTreeSet::new());
 
     let all = ["orderer", "org1", "org2"]
@@ -240,7 +236,11 @@ fn admin_keys_are_rendered_only_when_needed() {
     for command in [
         &["render"][..],
         &["render", "--set", "jobs.enabled=false,cli.enabled=true"],
-        &["render", "--set", "jobs.enabled=false,administrators.secrets=true"],
+        &[
+            "render",
+            "--set",
+            "jobs.enabled=false,administrators.secrets=true",
+        ],
         &["flow", "channels"],
         OPERATOR,
     ] {
@@ -254,7 +254,11 @@ fn admin_keys_are_rendered_only_when_needed() {
 
 #[test]
 fn operator_replaces_the_jobs() {
-    let cluster = printed(&Project::sample_with_stores(), OPERATOR, &["--set", "jobs.enabled=true"]);
+    let cluster = printed(
+        &Project::sample_with_stores(),
+        OPERATOR,
+        &["--set", "jobs.enabled=true"],
+    );
     assert_eq!(
         ["Job", "Deployment"].map(|kind| cluster.of_kind(kind).count()),
         [0, 1]

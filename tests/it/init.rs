@@ -74,7 +74,13 @@ fn render_in_an_empty_folder_suggests_init() {
 #[test]
 fn next_step_names_the_folder() {
     let said = Project::empty().stderr("init net -n trade --chaincode basic=a/basic:1");
-    assert_contains!(said, "next: deploy the network: `fabkube render -C net | kubectl apply -f -`");
+    assert_contains!(
+        said,
+        "next: deploy the network: `fabkube render -C net | kubectl apply -f -`"
+    );
     let said = Project::empty().stderr("init net --sample go");
-    assert_contains!(said, "next: build the chaincode: `fabkube chaincode build -C net`; deploy");
+    assert_contains!(
+        said,
+        "next: build the chaincode: `fabkube chaincode build -C net`; deploy"
+    );
 }

@@ -2,6 +2,7 @@
 
 use crate::support::{Project, root};
 use fabkube_generate::render::{Template, Templates};
+use std::collections::BTreeMap;
 use std::process::Command;
 
 fn scripts() -> Vec<Template> {
@@ -15,26 +16,42 @@ fn scripts() -> Vec<Template> {
     scripts
 }
 
-fn text(name: &str) -> String {
+pub fn text(name: &str) -> String {
     std::fs::read_to_string(root().join("templates").join(name)).unwrap()
 }
 
 #[test]
 #[ignore = "needs shellcheck"]
 fn scripts_are_clean_with_shellcheck() {
-    // These are checked as the beginning of each Job's script.
-    let shared = ["populate/_begin.sh", "populate/_peer.sh"];
+    let mut all = BTreeMap::new();
+    for script in scripts() {
+        if !script.name.starts_with("job/") {
+            all.insert(script.name, script.text);
+        }
+    }
+    // The scripts of the Jobs are checked as their containers get them, but with their comments.
+    for (name, parts) in [
+        (
+            "main",
+            "common kubernetes digests restart join-orderers main",
+        ),
+        ("peers", "common peer join-peers define-chaincodes peers"),
+        (
+            "peers-1.4",
+            "common peer join-peers instantiate-chaincodes peers",
+        ),
+    ] {
+        let parts = parts
+            .split(' ')
+            .map(|part| text(&format!("job/_{part}.sh")));
+        all.insert(name.to_owned(), parts.collect());
+    }
+
     let folder = Project::empty();
     let mut shellcheck = Command::new("shellcheck");
-    for mut script in scripts() {
-        if shared.contains(&script.name.as_str()) {
-            continue;
-        }
-        if script.name.starts_with("populate/") {
-            script.text.insert_str(0, &shared.map(text).concat());
-        }
-        folder.write(&script.name, &script.text);
-        shellcheck.arg(script.name);
+    for (name, text) in all {
+        folder.write(&name, &text);
+        shellcheck.arg(name);
     }
     folder.write(".shellcheckrc", "shell=sh\n");
 

@@ -1,15 +1,17 @@
-//! Runs the Jobs of `render --populate` against real nodes, configured only from their manifests.
+//! Runs the set-up functions of the Jobs against real nodes, configured only from their manifests.
+//! The rest of their scripts needs Kubernetes.
 
 use super::cluster::Cluster;
 use super::manifests::{Manifests, name_of};
 use super::net;
 use super::pod::Pod;
-use super::process::{Access, Invocation, PATIENCE, PAUSE, Process};
+use super::process::{Access, PATIENCE, PAUSE, Process};
 use crate::support::{Project, read, write_program};
+use fabkube_model::network::agent::KEYS;
 use std::path::PathBuf;
 use std::time::Instant;
 
-/// Kinds of Jobs, by the word in their names.
+/// Parts of a Job, each of which runs as its own process here.
 pub const ALL: &[&str] = &["orderers", "peers", "chaincodes"];
 pub const CHANNELS: &[&str] = &["orderers", "peers"];
 pub const CHAINCODES: &[&str] = &["chaincodes"];
@@ -46,8 +48,21 @@ echo "Error: the answer was lost" >&2
 exit 1
 "#;
 
-/// Options of `peer` for the first orderer, and for one peer of each org.
+/// Replaces the work of the main container before and after the set-up.
+const BEGINNING: &str = r#"
+mkdir "$files" && cp "$FILES"/* "$files" && chmod u+w "$files"/*
+for org in "$FILES"/*.*.sh; do echo 'ADMIN=$SHARED$ADMIN' >>"$files/${org##*/}"; done
+. "$files/network.sh"
+trap 'wait; [ ! -e "$SHARED/failed" ] || head -n 1 "$SHARED/failed"' EXIT
+"#;
+
+/// Acts as the last org, with options of `peer` for the first orderer, and for one peer of each org.
 const OPTIONS: &str = r#"
+for org in "$files"/*.peers.sh; do . "$org"; done
+JOINS= CREATED= ANCHORS= INSTALLS= DEFINITIONS=
+set_up
+set +eu
+export CORE_PEER_ADDRESS=$PEER
 set -- $ORDERERS
 orderer="-o $1 --tls --cafile $FILES/$2"
 peers=$(echo "$PEERS" | while read -r _ _ root at _; do echo "--peerAddresses $at --tlsRootCertFiles $FILES/$root"; done)
@@ -79,9 +94,18 @@ impl<'a> Jobs<'a> {
         assert_count!(said, &line, count);
     }
 
-    /// Starts all Jobs at once, as Kubernetes does.
+    /// Starts these parts at once.
     pub fn start(&self, kinds: &[&str]) -> Running<'a> {
-        let start = |pod: Pod| {
+        let start = |kind: &&str| {
+            let pod = match *kind {
+                "orderers" => self.pod("main", "for_orgs orderers join_orderers"),
+                // A partner's peers can join before their org is a member, and get no blocks then.
+                "peers" => self.pod(
+                    "peers",
+                    "set_up_chaincodes() { :; }; await_blocks() { :; }; for_orgs peers set_up",
+                ),
+                _ => self.pod("peers", "join_peers() { :; }; for_orgs peers set_up"),
+            };
             let invocation = pod.invocation();
             let log = invocation.working_dir.with_file_name("log");
             let sandbox = &self.cluster.sandbox;
@@ -89,52 +113,70 @@ impl<'a> Jobs<'a> {
         };
         Running {
             cluster: self.cluster,
-            jobs: self.pods(kinds).into_iter().map(start).collect(),
+            jobs: kinds.iter().map(start).collect(),
         }
     }
 
-    /// Runs a command in the project's folder, as the administrator of the last Job. It can use the
+    /// Runs a command in the project's folder, as the administrator of the last org. It can use the
     /// variables of [`OPTIONS`].
     pub fn shell(&self, command: &str) -> Result<String, String> {
         let answers = Answers::Come;
-        let pod = Self { answers, ..*self }.pods(ALL).pop().unwrap();
-        let mut invocation = pod.invocation();
         let folder = self.project.path();
+        let mut pod = Self { answers, ..*self }.pod("peers", "eval \"$COMMANDS\"");
+        // In the script, the path of the folder would count as one in the container.
+        let commands = format!("{OPTIONS}cd {}\n{command}", folder.display());
+        pod.env.insert("COMMANDS".into(), commands);
+        let mut invocation = pod.invocation();
         invocation.folders.push((folder.into(), Access::ReadWrite));
-        let script = format!("{OPTIONS}cd {}\n{command}", folder.display());
-        let invocation = Invocation {
-            command: &["sh".to_owned(), "-c".to_owned(), script],
-            ..invocation
-        };
         let sandbox = &self.cluster.sandbox;
         sandbox.run(&invocation, invocation.working_dir)
     }
 
-    fn pods(&self, kinds: &[&str]) -> Vec<Pod> {
-        let render = [&["render", "--frozen", "--populate"], self.set].concat();
+    /// The Job's pod, which runs `commands` with the functions of one container.
+    fn pod(&self, container: &str, commands: &str) -> Pod {
+        let render = [&["render", "--frozen"], self.set].concat();
         let manifests = Manifests::read(&self.project.run(&render).ok().stdout);
-        let config = self.cluster.nodes("peer")[0].variable("FABRIC_CFG_PATH");
+        let mut job = manifests.jobs[0].clone();
+        let spec = job.spec.as_mut().unwrap().template.spec.as_mut().unwrap();
+        let own = spec.containers.iter().find(|own| own.name == container);
+        let whole = &own.unwrap().command.as_ref().unwrap()[2];
+        let ends = ["\nmkfifo ", "\ntrap "]
+            .iter()
+            .filter_map(|end| whole.find(end));
+        let mut script = vec![whole[..ends.min().unwrap()].to_owned()];
 
-        let mut pods = Vec::new();
-        for job in &manifests.jobs {
-            if !kinds.contains(&name_of(job).rsplit('-').nth(1).unwrap()) {
-                continue;
+        // The main container has all mounts and variables.
+        spec.containers.truncate(1);
+        let main = &mut spec.containers[0];
+        main.env
+            .as_mut()
+            .unwrap()
+            .retain(|variable| variable.name != "JOB");
+        for mount in main.volume_mounts.iter().flatten() {
+            let path = &mount.mount_path;
+            if path.starts_with(KEYS) {
+                script.push(format!(
+                    "mkdir -p $SHARED{path} && cp -R {path}/. $SHARED{path}"
+                ));
             }
-            let ip = net::loopback();
-            let folder = self.cluster.folder(&format!("{}-{ip}", name_of(job)));
-            let mut pod = Pod::lay_out(job, &manifests, ip, &folder);
-            // The image has a core.yaml there.
-            pod.env.insert("FABRIC_CFG_PATH".into(), config.into());
-            pod.env.insert("PAUSE".into(), "0.2".into());
-            pod.env
-                .insert("TIMEOUT".into(), PATIENCE.as_secs().to_string());
-            if self.answers == Answers::AreLost {
-                pod.env.insert("PATH".into(), self.losing_path());
-            }
-            pods.push(pod);
         }
-        assert!(!pods.is_empty(), "no Jobs of {kinds:?}");
-        pods
+        script.extend([BEGINNING, commands].map(String::from));
+        main.command.as_mut().unwrap()[2] = script.join("\n");
+
+        let ip = net::loopback();
+        let folder = self.cluster.folder(&format!("{}-{ip}", name_of(&job)));
+        let mut pod = Pod::lay_out(&job, &manifests, ip, &folder);
+        // The image has a core.yaml there.
+        let config = self.cluster.nodes("peer")[0].variable("FABRIC_CFG_PATH");
+        pod.env.insert("FABRIC_CFG_PATH".into(), config.into());
+        pod.env.insert("JOB".into(), name_of(&job).into());
+        pod.env.insert("PAUSE".into(), "0.2".into());
+        pod.env
+            .insert("TIMEOUT".into(), PATIENCE.as_secs().to_string());
+        if self.answers == Answers::AreLost {
+            pod.env.insert("PATH".into(), self.losing_path());
+        }
+        pod
     }
 
     /// A `PATH` whose programs lose requests and answers.

@@ -32,7 +32,7 @@ mod network;
 mod operations;
 mod parties;
 mod pod;
-mod populate;
+mod set_up;
 mod process;
 mod programs;
 mod sources;

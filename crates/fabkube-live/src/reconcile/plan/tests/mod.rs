@@ -2,6 +2,7 @@
 
 mod agents;
 mod consenters;
+mod digests;
 mod keys;
 mod lessons;
 mod ownership;

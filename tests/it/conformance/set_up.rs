@@ -1,4 +1,4 @@
-//! The Jobs of `render --populate` set up real networks, and refuse to change running ones.
+//! The scripts of the Jobs set up real networks, and refuse to change running ones.
 
 use super::cluster::{Cluster, Peers};
 use super::jobs::{ALL, Answers, CHAINCODES, CHANNELS, Jobs};
@@ -31,7 +31,7 @@ fn jobs_set_up_a_network_and_refuse_to_change_it() {
     project.append("network.yaml", &audit);
 
     let (mut cluster, program) = lifecycle::lay_out(&project, &bin, Peers::All);
-    leave_couchdb_out(&mut cluster, "populate");
+    leave_couchdb_out(&mut cluster, "jobs");
     lifecycle::serve(&mut cluster, &program, &builder);
     for component in ["orderer", "peer", "chaincode"] {
         cluster.start(component);
