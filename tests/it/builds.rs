@@ -1,6 +1,6 @@
 //! Chaincodes that fabkube builds from source. Scripts stand in for Docker and kind.
 
-use crate::support::{Project, write_program};
+use crate::support::{Project, without_lines, write_program};
 use std::process::Command;
 
 fn project() -> Project {
@@ -74,7 +74,10 @@ fn tag_depends_only_on_the_sources() {
 #[test]
 fn changed_code_keeps_its_package_and_its_server() {
     let project = project();
-    let render = || project.stdout("render").replace(&image(&project), "IMAGE");
+    let render = || {
+        let stream = project.stdout("render --set jobs.enabled=false");
+        without_lines(&stream, "checksum/manifest").replace(&image(&project), "IMAGE")
+    };
     let before = render();
     project.write("code/main.go", "package main\n");
     assert!(before.contains("image: IMAGE") || before.contains("image: \"IMAGE\""));

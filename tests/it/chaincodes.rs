@@ -70,9 +70,7 @@ fn removed_version_is_left_to_apply() {
     assert_contains!(said, "commit `fabkube.lock`");
 
     project.replace("network.yaml", BASIC, NEXT);
-    let (names, said) = render();
-    assert_eq!(names, "org1-cc-basic-2-0 org2-cc-basic-2-0");
-    assert_contains!(said, "use `fabkube apply`");
+    assert_eq!(render().0, "org1-cc-basic-2-0 org2-cc-basic-2-0");
 }
 
 /// The ID of the package that Org1 installs.

@@ -111,7 +111,7 @@ fn closed_pipe_is_not_an_error() {
 fn manifests_go_to_stdout_and_messages_to_stderr() {
     let project = Project::sample();
     let ran = project.ok("render");
-    for document in ran.stdout.split("---\n").skip(1) {
+    for document in ran.stdout.split("\n---\n") {
         let value: serde_yaml::Value = serde_yaml::from_str(document).unwrap();
         assert!(value["kind"].is_string() && value["metadata"]["name"].is_string());
     }
@@ -124,18 +124,16 @@ fn manifests_go_to_stdout_and_messages_to_stderr() {
 }
 
 #[test]
-fn render_points_to_apply_after_the_first_run() {
+fn render_points_to_apply_only_without_jobs() {
     let project = Project::sample();
-    let stderr = |args: &[&str]| project.run(args).ok().stderr;
-    let first = stderr(&["render"]);
-    assert_lacks!(first, "kubectl cannot");
+    assert_lacks!(project.stderr("render"), "fabkube apply");
+    assert_eq!(project.stderr("render"), "");
 
-    let hint = "next: if the network is running, use `fabkube apply`: kubectl cannot restart \
-                nodes in order, update channels or chaincodes, or remove anything\n";
-    assert_eq!(stderr(&["render"]), hint);
-    assert_eq!(stderr(&["render", "--frozen"]), hint);
-    assert_eq!(stderr(&["render", "--quiet"]), "");
-    assert_eq!(stderr(&["render", "--secrets", "only"]), "");
+    let without =
+        |option: &str| project.stderr(&format!("render --set jobs.enabled=false {option}"));
+    assert_contains!(without("--frozen"), "restarts need `fabkube apply`");
+    assert_eq!(without("--quiet"), "");
+    assert_eq!(without("--secrets only"), "");
 }
 
 #[test]
@@ -173,7 +171,8 @@ fn render_check_compares_the_output_folder() {
         ran.stdout,
         "\n-              cpu: 250m\n+              cpu: 300m\n"
     );
-    assert_contains!(ran.stderr, "2 files differ");
+    // Two peers, the Job, and the ConfigMaps with its name and with its list of nodes.
+    assert_contains!(ran.stderr, "5 files differ");
     project.ok("render --output-dir out");
 
     project.replace(

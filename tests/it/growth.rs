@@ -160,8 +160,7 @@ fn removed_nodes_are_no_longer_rendered() {
     );
     project.replace("network.yaml", "[Org1, Org2]", "[Org1]");
 
-    let (after, said) = rendered();
-    assert_contains!(said, "use `fabkube apply`");
+    let after = rendered().0;
     expect(
         &changes(&before, &after),
         "
@@ -175,15 +174,6 @@ fn removed_nodes_are_no_longer_rendered() {
     );
     let again = rendered().0;
     assert_eq!((again, project.tree("crypto-config")), (after, keys));
-
-    // A node that is added back counts as new.
-    project.replace(
-        "crypto-config.yaml",
-        "Count: 1\n    Users",
-        "Count: 2\n    Users",
-    );
-    let said = project.stderr("render");
-    assert_contains!(said, "join the channels");
 }
 
 #[test]
@@ -196,7 +186,7 @@ fn removed_orderers_are_left_to_apply() {
         .unwrap();
     project.write("crypto-config.yaml", &format!("PeerOrgs:{peers}"));
     let said = project.stderr("render --secrets omit");
-    assert_contains!(said, "use `fabkube apply`");
+    assert_contains!(said, "note[FK1010]");
 }
 
 /// The user has to delete the old nodes and their volumes.

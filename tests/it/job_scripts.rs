@@ -1,7 +1,9 @@
 //! The decisions of a Job's main script, with files in place of the API server.
 
+use crate::cluster::{Cluster, environment};
 use crate::scripts::text;
 use crate::support::Project;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use std::process::Command;
 
 /// A GET returns the file in `api/` that has the last part of its path as name. Other requests are
@@ -139,4 +141,28 @@ fn a_job_waits_for_the_lease_and_fails_during_a_restore() {
         "\"resourceVersion\": \"1\",\n\"holderIdentity\": \"Ada\"\n",
     );
     assert_eq!(run(&folder, commands), "Ada is changing the network");
+}
+
+/// The scripts execute some of these files, with the administrators' keys.
+#[test]
+fn a_job_refuses_edited_config_maps() {
+    let project = Project::sample_with_stores();
+    let cluster = Cluster::read(&project.stdout("render -s Job/* -s ConfigMap/sample-job-*"));
+    std::fs::create_dir(project.join("maps")).unwrap();
+    for map in cluster.of_kind("ConfigMap") {
+        for (name, text) in map["data"].as_object().into_iter().flatten() {
+            project.write(&format!("maps/{name}"), text.as_str().unwrap());
+        }
+        for (name, text) in map["binaryData"].as_object().into_iter().flatten() {
+            let bytes = BASE64_STANDARD.decode(text.as_str().unwrap()).unwrap();
+            std::fs::write(project.join("maps").join(name), bytes).unwrap();
+        }
+    }
+    let checksum = environment(cluster.of_kind("Job").next().unwrap())["CHECKSUM"];
+    let main = text("job/_main.sh");
+    let (functions, _) = main.split_once("\nmkfifo").unwrap();
+    let copy = format!("{functions}\nFILES=maps CHECKSUM={checksum}; copy_files || echo refused");
+    assert_eq!(run(&project, &copy), "");
+    project.append("maps/network.sh", "cat /etc/fabkube/*/tls/*\n");
+    assert_eq!(run(&project, &copy), "refused");
 }

@@ -65,7 +65,7 @@ operator: {enabled: true}\nbackup: {schedule: '@daily', claim: backups}";
     };
     let stream = [
         run(&["render", "--secrets", "omit"]),
-        run(&["flow", "channels"]),
+        run(&["render", "--set=operator.enabled=false", "-s", "Job/*"]),
     ]
     .join("---\n");
     let objects = crate::cluster::Cluster::read(&stream).objects;

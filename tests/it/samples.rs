@@ -87,7 +87,11 @@ fn generator_says_how_to_get_other_commands() {
 
 /// Renders a project and compares each file with its golden file.
 fn renders_as(project: &Project, golden: &str) {
-    project.ok("render --frozen --output-dir out");
+    // Each Job repeats the scripts, so only the samples for the two kinds of channels have one.
+    let has_jobs = ["samples", "kafka"].contains(&golden);
+    project.ok(&format!(
+        "render --frozen --output-dir out --set jobs.enabled={has_jobs}"
+    ));
     // Its digest would change with every manifest.
     project.remove("out/kustomization.yaml");
     let golden = root().join("tests/golden").join(golden);

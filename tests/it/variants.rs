@@ -10,6 +10,7 @@ use std::sync::OnceLock;
 /// The objects of a YAML stream, in order: `Kind/name` and text.
 pub type Objects = Vec<(String, String)>;
 
+/// Leaves out the Jobs and the checksums of manifests, which change with everything else.
 pub fn parsed(stream: &str) -> Objects {
     let name = |text: &str| {
         let value: serde_yaml::Value = serde_yaml::from_str(text).unwrap();
@@ -23,8 +24,8 @@ pub fn parsed(stream: &str) -> Objects {
     let stream = format!("\n{}", stream.trim_end());
     stream
         .split("\n---\n")
-        .filter(|text| !text.is_empty())
-        .map(|text| (name(text), format!("{text}\n")))
+        .filter(|text| !text.is_empty() && !text.contains("\n    fabkube/job: "))
+        .map(|text| (name(text), without_lines(text, "checksum/manifest")))
         .collect()
 }
 

@@ -9,7 +9,8 @@ use serde_json::json;
 #[test]
 fn no_script_comes_from_a_config_map() {
     let project = Project::sample_with_stores();
-    let command = "render --set addressing=domain,cli.enabled=true";
+    // The Jobs check their files, as `job_scripts` shows.
+    let command = "render --set jobs.enabled=false,addressing=domain,cli.enabled=true";
     let manifests = project.stdout(command);
     for map in crate::cluster::Cluster::read(&manifests).of_kind("ConfigMap") {
         for (name, _) in map["data"].as_object().into_iter().flatten() {
