@@ -13,7 +13,13 @@ fn with(values: &str) -> Project {
 fn render(project: &Project, more: &[&str]) -> Objects {
     parsed(
         &project
-            .run(&[&["render", "-f", "own.yaml"], more].concat())
+            .run(
+                &[
+                    &["render", "-f", "own.yaml", "--set=jobs.enabled=false"],
+                    more,
+                ]
+                .concat(),
+            )
             .ok()
             .stdout,
     )
