@@ -135,6 +135,7 @@ const LIVE: &[&str] = &[
     "fabkube status",
     "fabkube logs",
     "fabkube connect",
+    "fabkube chaincode build",
     "fabkube chaincode invoke",
     "fabkube chaincode query",
     "fabkube chaincode events",

@@ -2,7 +2,7 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: contracts-flow
+  name: contracts-job
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -10,13 +10,14 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
+    fabkube/job: contracts
 automountServiceAccountToken: false
 ---
 # Source: agent/role.yaml.j2
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: contracts-flow
+  name: contracts-job
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -24,6 +25,7 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
+    fabkube/job: contracts
 rules:
   - apiGroups:
       - ""
@@ -90,21 +92,11 @@ rules:
   - apiGroups:
       - ""
     resources:
-      - pods
-    resourceNames:
-      - orderer-orderer0-0
-      - org1-peer0-0
-      - org1-peer1-0
-      - org2-peer0-0
-    verbs:
-      - delete
-  - apiGroups:
-      - ""
-    resources:
       - configmaps
     resourceNames:
       - contracts-record-6c1a493db1
       - contracts-record-6c1a493db1-signatures
+      - contracts-record-6c1a493db1-digests
       - contracts-history
     verbs:
       - create
@@ -121,18 +113,45 @@ rules:
     verbs:
       - patch
   - apiGroups:
-      - argoproj.io
+      - ""
     resources:
-      - workflowtaskresults
+      - pods
+    resourceNames:
+      - orderer-orderer0-0
+      - org1-peer0-0
+      - org1-peer1-0
+      - org2-peer0-0
     verbs:
-      - create
-      - patch
+      - delete
+  - apiGroups:
+      - batch
+    resources:
+      - jobs
+    verbs:
+      - list
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - contracts-operator-files-0
+    verbs:
+      - delete
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    resourceNames:
+      - contracts-operator
+    verbs:
+      - delete
 ---
 # Source: agent/role.yaml.j2
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: contracts-flow
+  name: contracts-job
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -140,20 +159,21 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
+    fabkube/job: contracts
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: contracts-flow
+  name: contracts-job
 subjects:
   - kind: ServiceAccount
-    name: contracts-flow
+    name: contracts-job
     namespace: fabric
 ---
-# Source: agent/job.yaml.j2
+# Source: job/job.yaml.j2
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-channels-1
+  name: job-with-digest
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -161,8 +181,9 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
+    fabkube/job: contracts
 spec:
-  backoffLimit: 3
+  backoffLimit: 6
   podFailurePolicy:
     rules:
       - action: Ignore
@@ -176,7 +197,6 @@ spec:
             - 1
             - 2
             - 3
-  ttlSecondsAfterFinished: 86400
   template:
     metadata:
       labels:
@@ -187,7 +207,7 @@ spec:
         app.kubernetes.io/part-of: contracts
     spec:
       restartPolicy: Never
-      serviceAccountName: contracts-flow
+      serviceAccountName: contracts-job
       automountServiceAccountToken: true
       enableServiceLinks: false
       securityContext:
@@ -206,11 +226,15 @@ spec:
             - fabkube
             - agent
           args:
-            - --bundle=fabric/contracts-flow
+            - --bundle=fabric/contracts-job
             - --checksum=CHECKSUM
-            - flow
-            - --timeout=600s
-            - --no-chaincodes
+            - job
+          env:
+            - name: JOB
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.labels['job-name']
           resources:
             requests:
               cpu: 50m

@@ -159,20 +159,11 @@ rules:
   - apiGroups:
       - ""
     resources:
-      - pods
-    resourceNames:
-      - orderer-orderer0-0
-      - orderer-orderer1-0
-      - orderer-orderer2-0
-    verbs:
-      - delete
-  - apiGroups:
-      - ""
-    resources:
       - configmaps
     resourceNames:
       - apart-record-6c1a493db1
       - apart-record-6c1a493db1-signatures
+      - apart-record-6c1a493db1-digests
       - apart-history
     verbs:
       - create
@@ -187,6 +178,23 @@ rules:
       - orderer-orderer2
     verbs:
       - patch
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+    resourceNames:
+      - orderer-orderer0-0
+      - orderer-orderer1-0
+      - orderer-orderer2-0
+    verbs:
+      - delete
+  - apiGroups:
+      - batch
+    resources:
+      - jobs
+    verbs:
+      - list
+      - delete
   - apiGroups:
       - ""
     resources:
@@ -313,19 +321,11 @@ rules:
   - apiGroups:
       - ""
     resources:
-      - pods
-    resourceNames:
-      - org1-peer0-0
-      - org1-peer1-0
-    verbs:
-      - delete
-  - apiGroups:
-      - ""
-    resources:
       - configmaps
     resourceNames:
       - apart-record-6c1a493db1
       - apart-record-6c1a493db1-signatures
+      - apart-record-6c1a493db1-digests
       - apart-history
     verbs:
       - create
@@ -339,6 +339,22 @@ rules:
       - org1-peer1
     verbs:
       - patch
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+    resourceNames:
+      - org1-peer0-0
+      - org1-peer1-0
+    verbs:
+      - delete
+  - apiGroups:
+      - batch
+    resources:
+      - jobs
+    verbs:
+      - list
+      - delete
   - apiGroups:
       - ""
     resources:
@@ -809,7 +825,7 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/component: operator
-      app.kubernetes.io/instance: apart
+      app.kubernetes.io/part-of: apart
     matchExpressions:
       - key: app
         operator: Exists
@@ -819,7 +835,7 @@ spec:
       scheme: http
       relabelings:
         - sourceLabels:
-            - __meta_kubernetes_service_label_app_kubernetes_io_instance
+            - __meta_kubernetes_service_label_app_kubernetes_io_part_of
           targetLabel: network
         - sourceLabels:
             - __meta_kubernetes_service_label_org
@@ -906,7 +922,7 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/component: operator
-      app.kubernetes.io/instance: apart
+      app.kubernetes.io/part-of: apart
     matchExpressions:
       - key: app
         operator: Exists
@@ -916,7 +932,7 @@ spec:
       scheme: http
       relabelings:
         - sourceLabels:
-            - __meta_kubernetes_service_label_app_kubernetes_io_instance
+            - __meta_kubernetes_service_label_app_kubernetes_io_part_of
           targetLabel: network
         - sourceLabels:
             - __meta_kubernetes_service_label_org

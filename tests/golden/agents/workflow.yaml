@@ -90,21 +90,11 @@ rules:
   - apiGroups:
       - ""
     resources:
-      - pods
-    resourceNames:
-      - orderer-orderer0-0
-      - org1-peer0-0
-      - org1-peer1-0
-      - org2-peer0-0
-    verbs:
-      - delete
-  - apiGroups:
-      - ""
-    resources:
       - configmaps
     resourceNames:
       - contracts-record-6c1a493db1
       - contracts-record-6c1a493db1-signatures
+      - contracts-record-6c1a493db1-digests
       - contracts-history
     verbs:
       - create
@@ -120,6 +110,24 @@ rules:
       - org2-peer0
     verbs:
       - patch
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+    resourceNames:
+      - orderer-orderer0-0
+      - org1-peer0-0
+      - org1-peer1-0
+      - org2-peer0-0
+    verbs:
+      - delete
+  - apiGroups:
+      - batch
+    resources:
+      - jobs
+    verbs:
+      - list
+      - delete
   - apiGroups:
       - argoproj.io
     resources:

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: compass
     org: blue
+  annotations:
+    checksum/manifest: "d606940bfcb3fedd5ade"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: compass
     org: red
+  annotations:
+    checksum/manifest: "7e24371fd0bcdde3f135"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: compass
     org: red
+  annotations:
+    checksum/manifest: "95574971cae9289c2765"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,10 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: compass
     org: west
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: "069ec955531b760fbc97"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,10 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: contracts
     org: orderer
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: "51868607264ec36bba90"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

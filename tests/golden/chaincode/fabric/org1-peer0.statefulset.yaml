@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: contracts
     org: org1
+  annotations:
+    checksum/manifest: "db4fdae2c6ae44952072"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

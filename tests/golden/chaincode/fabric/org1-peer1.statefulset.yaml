@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: contracts
     org: org1
+  annotations:
+    checksum/manifest: "125f664068d9fd37373d"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: contracts
     org: org2
+  annotations:
+    checksum/manifest: "0555ad8cd09fc70e924e"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: workshop
     org: orderer
+  annotations:
+    checksum/manifest: "7561181e91f9063fe51c"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: workshop
     org: org1
+  annotations:
+    checksum/manifest: "f7cd6fce64bbf2b9c911"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: docker
     app.kubernetes.io/part-of: workshop
     org: org2
+  annotations:
+    checksum/manifest: "04c02f82830eb0c32630"
 spec:
   replicas: 1
   strategy:

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: workshop
     org: org2
+  annotations:
+    checksum/manifest: "56028a84993e602b3be2"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: workshop
     org: org3
+  annotations:
+    checksum/manifest: "a9a1d30a94165391d304"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

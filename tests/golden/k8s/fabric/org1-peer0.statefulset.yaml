@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: jobs
     org: org1
+  annotations:
+    checksum/manifest: "e6198f2cab2c0150e516"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: zookeeper
     app.kubernetes.io/part-of: ordered-by-kafka
+  annotations:
+    checksum/manifest: "dc0807ab0c35468c47d2"
 spec:
   replicas: 3
   serviceName: kafka-zookeeper-headless

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: kafka
     app.kubernetes.io/part-of: ordered-by-kafka
+  annotations:
+    checksum/manifest: "c56644777ad1f17e4974"
 spec:
   replicas: 3
   serviceName: kafka-headless

@@ -13,4 +13,7 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: ordered-by-kafka
     org: orderer
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
 automountServiceAccountToken: false

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: ordered-by-kafka
     org: org1
+  annotations:
+    checksum/manifest: "ce4ffc22b67a09257710"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,10 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: apart
     org: orderer
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: "e8a7c37ffc72c099b9c1"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

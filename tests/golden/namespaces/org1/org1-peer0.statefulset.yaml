@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: apart
     org: org1
+  annotations:
+    checksum/manifest: "6483c6427e8b09deabf1"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-cli
     app.kubernetes.io/part-of: trade
     org: orderer
+  annotations:
+    checksum/manifest: "246194b5c389a996a113"
 spec:
   replicas: 1
   selector:

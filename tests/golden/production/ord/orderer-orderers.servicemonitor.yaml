@@ -18,7 +18,7 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/component: orderer
-      app.kubernetes.io/instance: trade
+      app.kubernetes.io/part-of: trade
       org: orderer
     matchExpressions:
       - key: app
@@ -43,7 +43,7 @@ spec:
           key: tls.key
       relabelings:
         - sourceLabels:
-            - __meta_kubernetes_service_label_app_kubernetes_io_instance
+            - __meta_kubernetes_service_label_app_kubernetes_io_part_of
           targetLabel: network
         - sourceLabels:
             - __meta_kubernetes_service_label_org

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: trade
     grafana_dashboard: "1"
+  annotations:
+    kustomize.toolkit.fluxcd.io/substitute: disabled
 data:
   trade-dashboard.json: |
     {

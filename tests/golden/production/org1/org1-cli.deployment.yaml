@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-cli
     app.kubernetes.io/part-of: trade
     org: org1
+  annotations:
+    checksum/manifest: "df101b4a380a461cb4b7"
 spec:
   replicas: 1
   selector:

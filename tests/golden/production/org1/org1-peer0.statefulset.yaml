@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org1
+  annotations:
+    checksum/manifest: "8dfd4d4f574bce88fd7f"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org1
+  annotations:
+    checksum/manifest: "da45481fa2f6feb8f3a5"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

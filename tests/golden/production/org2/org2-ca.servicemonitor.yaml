@@ -18,7 +18,7 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/component: ca
-      app.kubernetes.io/instance: trade
+      app.kubernetes.io/part-of: trade
       org: org2
     matchExpressions:
       - key: app
@@ -30,7 +30,7 @@ spec:
       interval: 30s
       relabelings:
         - sourceLabels:
-            - __meta_kubernetes_service_label_app_kubernetes_io_instance
+            - __meta_kubernetes_service_label_app_kubernetes_io_part_of
           targetLabel: network
         - sourceLabels:
             - __meta_kubernetes_service_label_org

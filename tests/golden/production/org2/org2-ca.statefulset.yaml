@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-ca
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: "da021a455594ea2a8808"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

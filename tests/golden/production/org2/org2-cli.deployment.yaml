@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-cli
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: "ec4363d28edf394d478d"
 spec:
   replicas: 1
   selector:

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: "ddb6d64e020ba7bebf04"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: "dcd7a58986f450d9d809"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

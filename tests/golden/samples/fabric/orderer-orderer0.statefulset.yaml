@@ -13,6 +13,10 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: sample
     org: orderer
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: "f44b947ca35c56fa520c"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,10 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: sample
     org: orderer
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: "80698eb14498d5ba537b"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

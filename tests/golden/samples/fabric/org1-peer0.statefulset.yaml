@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
     org: org1
+  annotations:
+    checksum/manifest: "bfda2c8b4fb9c5369d00"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

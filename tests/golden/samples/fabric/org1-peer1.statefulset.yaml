@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
     org: org1
+  annotations:
+    checksum/manifest: "546beb31a319a010c164"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
     org: org2
+  annotations:
+    checksum/manifest: "a0520ef5cf7aa3b0a37d"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

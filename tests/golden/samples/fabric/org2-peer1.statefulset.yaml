@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
     org: org2
+  annotations:
+    checksum/manifest: "575edfd8bbfd34d00f93"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: solo
     org: org1
+  annotations:
+    checksum/manifest: "5879d57b99483fb44572"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: solo
     org: org2
+  annotations:
+    checksum/manifest: "c338c3dd93b539c3fd97"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

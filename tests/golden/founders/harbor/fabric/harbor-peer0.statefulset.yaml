@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: harbor
     org: harbor
+  annotations:
+    checksum/manifest: "8f1ffd0df1386231d5b6"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: harbor
     org: harbor
+  annotations:
+    checksum/manifest: "2cbce502a4e69a14ad5e"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: mill
     org: mill
+  annotations:
+    checksum/manifest: "a5b99a578043978fbf12"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

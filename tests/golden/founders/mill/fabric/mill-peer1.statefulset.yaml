@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: mill
     org: mill
+  annotations:
+    checksum/manifest: "38aa424c54defebc1caa"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

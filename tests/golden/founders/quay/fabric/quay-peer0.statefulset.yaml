@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: quay
     org: quay
+  annotations:
+    checksum/manifest: "074eebfeb2c8de213e30"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: quay
     org: quay
+  annotations:
+    checksum/manifest: "1d6658e7f9e817876c6f"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: harbor
     org: harbor
+  annotations:
+    checksum/manifest: "18fa079c8822aae81713"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: harbor
     org: harbor
+  annotations:
+    checksum/manifest: "ecf7ca2da9c373f871e1"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

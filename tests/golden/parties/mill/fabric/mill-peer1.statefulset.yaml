@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: mill
     org: mill
+  annotations:
+    checksum/manifest: "c54864611078a2b25e8a"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -1,0 +1,26 @@
+---
+# Source: job/configmap.yaml.j2
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: sample-job-org-org1
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: sample
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: sample
+    fabkube/job: sample
+data:
+  org1.peers.sh: |
+    ADMIN='/etc/fabkube/Admin@org1.example.com'
+    MSP_ID='Org1MSP'
+    PEER='org1-peer0.fabric.svc.cluster.local:7051'
+    JOINS='mychannel org1-peer0.fabric.svc.cluster.local:7051
+    mychannel org1-peer1.fabric.svc.cluster.local:7051'
+    CREATED=''
+    INSTALLS=''
+    DEFINITIONS=''
+    SERVERS=''
+    ANCHORS=''

@@ -1,0 +1,100 @@
+---
+# Source: agent/role.yaml.j2
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: sample-job
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: sample
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: sample
+    fabkube/job: sample
+rules:
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+    verbs:
+      - list
+  - apiGroups:
+      - apps
+    resources:
+      - statefulsets
+    verbs:
+      - list
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    verbs:
+      - create
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    resourceNames:
+      - fabkube
+    verbs:
+      - get
+      - update
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - sample-record-6c1a493db1
+      - sample-job
+      - sample-restore
+    verbs:
+      - get
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - sample-record-6c1a493db1-digests
+    verbs:
+      - get
+      - create
+      - patch
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+    resourceNames:
+      - orderer-orderer0-0
+      - orderer-orderer1-0
+      - orderer-orderer2-0
+      - org1-peer0-0
+      - org1-peer1-0
+      - org2-peer0-0
+      - org2-peer1-0
+    verbs:
+      - delete
+  - apiGroups:
+      - batch
+    resources:
+      - jobs
+    verbs:
+      - list
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - sample-operator-files-0
+    verbs:
+      - delete
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    resourceNames:
+      - sample-operator
+    verbs:
+      - delete
