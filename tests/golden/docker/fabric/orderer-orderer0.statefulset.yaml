@@ -14,7 +14,9 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: orderer
   annotations:
-    checksum/manifest: "7561181e91f9063fe51c"
+    argocd.argoproj.io/sync-options: Prune=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: "a16e2e630afb4fb755e3"
 spec:
   replicas: 1
   podManagementPolicy: Parallel

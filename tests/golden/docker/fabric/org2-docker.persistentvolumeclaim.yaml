@@ -13,6 +13,10 @@ metadata:
     app.kubernetes.io/name: docker
     app.kubernetes.io/part-of: workshop
     org: org2
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   accessModes:
     - ReadWriteOnce
