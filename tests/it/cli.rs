@@ -131,7 +131,7 @@ fn render_points_to_apply_only_without_jobs() {
 
     let without =
         |option: &str| project.stderr(&format!("render --set jobs.enabled=false {option}"));
-    assert_contains!(without("--frozen"), "restarts need `fabkube apply`");
+    assert_contains!(without("--frozen"), "restarts need `fabkube apply ");
     assert_eq!(without("--quiet"), "");
     assert_eq!(without("--secrets only"), "");
 }
@@ -493,7 +493,8 @@ fn ejected_templates_match_built_in_ones_until_edited() {
     let lines = usual
         .lines()
         .zip(other.lines())
-        .filter(|(usual, other)| usual != other);
+        // The name of the Job has a digest of all manifests.
+        .filter(|(usual, other)| usual != other && !usual.contains("sample-job-"));
     assert_eq!(
         lines.collect::<BTreeSet<_>>(),
         [(

@@ -311,6 +311,7 @@ const CHANNEL: &[&str] = &[
     "update::signing",
     "update::proposal",
     "update::edit",
+    "update::start",
     "stored::genesis",
     "stored::brokers",
     "stored::history",

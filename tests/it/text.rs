@@ -43,10 +43,12 @@ fn chaincode_arguments_are_preserved() {
     project.append("network.yaml", &chaincode);
     project.write("own.yaml", "{}");
     let cluster = rendered(&project);
-    let line = cluster
-        .of_kind("Job")
-        .find_map(|job| env(job).remove("DEFINITIONS"))
+    let variables = cluster
+        .of_kind("ConfigMap")
+        .find_map(|map| map["data"]["org1.peers.sh"].as_str())
         .unwrap();
+    let script = format!("{variables}printf %s \"$DEFINITIONS\"");
+    let line = crate::support::stdout_of(std::process::Command::new("sh").args(["-c", &script]));
     assert_lacks!(line, '\n');
     let passed: Value = serde_json::from_str(line.split('|').nth(5).unwrap()).unwrap();
     assert_eq!(passed, json!({"Args": [TEXT]}));

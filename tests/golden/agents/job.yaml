@@ -205,6 +205,7 @@ spec:
         app.kubernetes.io/managed-by: fabkube
         app.kubernetes.io/name: fabric-flow
         app.kubernetes.io/part-of: contracts
+        fabkube/job: contracts
     spec:
       restartPolicy: Never
       serviceAccountName: contracts-job

@@ -141,7 +141,7 @@ fn note_old_blocks(network: &Network, starts: &[Start], problems: &mut Problems)
     for (channel, start) in network.channels.iter().zip(starts) {
         if channel.begins_with != Beginning::Transaction && !start.differences.is_empty() {
             facts.push(format!(
-                "`{}` ({})",
+                "`{}` ({:.200})",
                 channel.name,
                 first(2, start.differences.iter())
             ));

@@ -3,15 +3,15 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-caca77fc2a
-  namespace: fabric
+  name: ordered-by-kafka-job-b27004ca5d
+  namespace: ord
   labels:
     app.kubernetes.io/component: flow
-    app.kubernetes.io/instance: sample
+    app.kubernetes.io/instance: ordered-by-kafka
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
-    app.kubernetes.io/part-of: sample
-    fabkube/job: sample
+    app.kubernetes.io/part-of: ordered-by-kafka
+    fabkube/job: ordered-by-kafka
 spec:
   backoffLimit: 6
   podFailurePolicy:
@@ -31,15 +31,16 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/component: flow
-        app.kubernetes.io/instance: sample
+        app.kubernetes.io/instance: ordered-by-kafka
         app.kubernetes.io/managed-by: fabkube
         app.kubernetes.io/name: fabric-flow
-        app.kubernetes.io/part-of: sample
+        app.kubernetes.io/part-of: ordered-by-kafka
+        fabkube/job: ordered-by-kafka
       annotations:
         kubectl.kubernetes.io/default-container: main
     spec:
       restartPolicy: Never
-      serviceAccountName: sample-job
+      serviceAccountName: ordered-by-kafka-job
       automountServiceAccountToken: true
       enableServiceLinks: false
       securityContext:
@@ -332,6 +333,7 @@ spec:
                 elif find_node 'starting|failing' '.*' "$NAMESPACE"; then
                   why="$name is $state"
                 else
+                  last_healthy=$(date +%s)
                   return 0
                 fi
                 check_failures
@@ -375,7 +377,7 @@ spec:
                   sed -n '/ [01]$/!s/^ledger_blockchain_height{channel="\(.*\)"}.*/\1/p' "$work/answer" >>"$work/used"
                 done
                 while read -r channel address; do
-                  if grep -qxF "$channel" "$work/used"; then
+                  if [ -e "$SHARED/$channel.applied" ] || grep -qxF "$channel" "$work/used"; then
                     refuse "$channel: the channel is in use, but the orderer at $address lacks it"
                   fi
                 done <"$work/empty"
@@ -428,7 +430,7 @@ spec:
               await "the earlier Jobs were not replaced" replace_jobs
               await "the ConfigMaps did not get the right files" copy_files
               . "$files/network.sh"
-              [ -z "$OBSTACLE" ] || refuse "$OBSTACLE"
+              [ -z "$OBSTACLE" ] || stop "$OBSTACLE"
               await "the manifests were not applied" may_begin
 
               for_orgs orderers join_orderers >>"$SHARED/log" 2>&1 3>&- &
@@ -442,7 +444,7 @@ spec:
             - name: SHARED
               value: /tmp
             - name: NAMESPACE
-              value: fabric
+              value: ord
             - name: JOB
               valueFrom:
                 fieldRef:
@@ -453,7 +455,7 @@ spec:
             - name: PAUSE
               value: "1"
             - name: NETWORK
-              value: sample
+              value: ordered-by-kafka
             - name: SETTLE
               value: "6"
             - name: ACCOUNT
@@ -465,7 +467,7 @@ spec:
             - name: FILES
               value: /files
             - name: CHECKSUM
-              value: "0219e56a27414fbdc4770c45df6b819198522f6a63855ee4ac6e5981207a0eaa"
+              value: "cfe1e451fd035141e4989f6cc8fc5e87a170c97139f3823fa5013dcc23c04df0"
           resources:
             requests:
               cpu: 50m
@@ -486,382 +488,11 @@ spec:
             - name: tls-1
               mountPath: /etc/fabkube/Admin@example.com/tls
               readOnly: true
-            - name: msp-2
-              mountPath: /etc/fabkube/Admin@org1.example.com/msp
-              readOnly: true
-            - name: tls-2
-              mountPath: /etc/fabkube/Admin@org1.example.com/tls
-              readOnly: true
-            - name: msp-3
-              mountPath: /etc/fabkube/Admin@org2.example.com/msp
-              readOnly: true
-            - name: tls-3
-              mountPath: /etc/fabkube/Admin@org2.example.com/tls
-              readOnly: true
             - name: files
               mountPath: /files
               readOnly: true
             - name: certificates
               mountPath: /certificates
-              readOnly: true
-        - name: peers
-          image: docker.io/hyperledger/fabric-peer:2.5.16
-          imagePullPolicy: IfNotPresent
-          command:
-            - sh
-            - -c
-            - |
-              set -eu
-              work=$(mktemp -d) files=$SHARED/files why='' reported=''
-              say() { printf '%s %s\n' "$(date -u +%H:%M:%S)" "$*"; }
-
-              stop() {
-                printf '%s\n' "$(printf '%s' "$1" | tr '\n' ' ')" >>"$SHARED/failed"
-                exit 3
-              }
-              refuse() { stop "$1: run \`fabkube apply\`"; }
-              give_up() {
-                stop "$1. Correct your files and apply them, or retry with the same files after \
-              \`kubectl -n $NAMESPACE delete job $JOB\`"
-              }
-
-              await() {
-                problem=$1 first_try=$(date +%s)
-                shift
-                progress
-                until "$@"; do
-                  [ "$(date +%s)" -lt "$deadline" ] || give_up "$problem within $TIMEOUT seconds: $why"
-                  if [ "$(since "$first_try")" -ge 10 ] && [ "$why" != "$reported" ]; then
-                    reported=$why
-                    say "waiting: $why"
-                  fi
-                  sleep "$PAUSE"
-                done
-              }
-              progress() { deadline=$(($(date +%s) + TIMEOUT)); }
-              since() { echo $(($(date +%s) - $1)); }
-
-              for_orgs() {
-                workers=''
-                for variables in "$files"/*."$1".sh; do
-                  [ -e "$variables" ] || continue
-                  (
-                    work=$(mktemp -d)
-                    . "$variables"
-                    "$2"
-                  ) &
-                  workers="$workers $!"
-                done
-                for worker in $workers; do wait "$worker" || give_up "the script for the $1 has failed"; done
-                touch "$SHARED/$1.done"
-              }
-
-              by_peer() {
-                at=$1
-                shift
-                touch "$SHARED/peers.alive"
-                CORE_PEER_ADDRESS=$at peer "$@" >"$work/said" 2>"$work/log" </dev/null && return 0
-                why=$(grep '^Error' "$work/log" || grep . "$work/log" | tail -n 1)
-                return 1
-              }
-
-              by_one_of() {
-                candidates=$1
-                shift
-                while read -r orderer root; do
-                  tls=''
-                  if [ "$TLS" = true ]; then
-                    tls="--tls --cafile $files/$root --clientauth"
-                    tls="$tls --certfile $CORE_PEER_TLS_CLIENTCERT_FILE --keyfile $CORE_PEER_TLS_CLIENTKEY_FILE"
-                  fi
-                  by_peer "$PEER" "$@" -o "$orderer" $tls && return 0
-                done <<END
-              $candidates
-              END
-                return 1
-              }
-              by_orderer() { by_one_of "$ORDERERS" "$@"; }
-
-
-              is_founded() {
-                if by_orderer channel fetch newest "$work/block" -c "$channel" && ! grep -q 'block: 0$' "$work/log"; then
-                  return 0
-                fi
-                case $why in *FORBIDDEN*) refuse "$channel: the organization is not a member of the running channel" ;; esac
-                while read -r of consenter; do
-                  [ "$of" != "$channel" ] || by_one_of "$consenter" channel fetch 0 "$work/block" -c "$channel" || return 1
-                done <<END
-              $CONSENTERS
-              END
-              }
-
-              joins() {
-                by_peer "$address" channel list || return 1
-                if ! grep -qxF "$channel" "$work/said"; then
-                  if printf '%s\n' "$CONSENTERS" | grep -q "^$channel "; then is_founded || return 1; fi
-                  by_peer "$address" channel join -b "$block"
-                elif by_peer "$address" channel fetch 0 "$work/block" -c "$channel"; then
-                  [ "$(head -c 36 "$work/block" | sha256sum)" = "$(head -c 36 "$block" | sha256sum)" ] && return 0
-                  why="the peer at $address has joined another channel with the same name"
-                  stop "$channel: $why: see \`fabkube explain FK0915\`"
-                else
-                  case $why in *"can't read the block"*) ;; *) return 1 ;; esac
-                fi
-              }
-
-              exists() {
-                by_orderer channel fetch 0 "$work/$channel.block" -c "$channel" && return 0
-                [ "$role" = makes ] || return 1
-                by_orderer channel create -c "$channel" -f "$files/$channel.tx" --outputBlock "$work/$channel.block"
-              }
-
-              has_anchors() {
-                by_orderer channel fetch config "$work/block" -c "$channel" || return 1
-                for host in $(printf '%s' "$anchors" | tr , ' '); do grep -qF "$host$(printf '\020')" "$work/block" || return 1; done
-              }
-
-              sets_anchors() {
-                has_anchors && return 0
-                by_orderer channel update -c "$channel" -f "$files/$MSP_ID.$channel.anchors.tx" || return 1
-                why="the update is not in the channel yet"
-                has_anchors
-              }
-
-              for_lines() {
-                while read -r channel value; do [ -z "$channel" ] || "$2" "$value"; done <<END
-              $1
-              END
-              }
-
-              create_channel() {
-                role=$1
-                await "$channel: the channel was not created" exists
-              }
-              join_peer() {
-                address=$1 block=$files/$channel.block
-                [ -f "$block" ] || block=$work/$channel.block
-                await "$channel: the peer at $address did not join" joins
-                say "$channel: the peer at $address is in the channel"
-              }
-              set_anchors() {
-                anchors=$1
-                await "$channel: could not set the anchor peers" sets_anchors
-              }
-
-              join_peers() {
-                for_lines "$CREATED" create_channel
-                for_lines "$JOINS" join_peer
-                for_lines "$ANCHORS" set_anchors
-              }
-
-              has_newest_block() {
-                by_orderer channel fetch newest "$work/block" -c "$channel" &&
-                  newest=$(sed -n 's/.*block: \([0-9]*\)$/\1/p' "$work/log" | head -n 1)
-              }
-              has_blocks() {
-                by_peer "$1" channel getinfo -c "$channel" || return 1
-                before=$height height=$(sed -n 's/.*"height":\([0-9]*\).*/\1/p' "$work/said")
-                [ "$height" = "$before" ] || progress
-                why="the peer at $1 is fetching blocks"
-                [ "$height" -gt "$newest" ]
-              }
-              await_peer() {
-                [ "$channel" = "$asked" ] || await "$channel: no orderer returned its newest block" has_newest_block
-                asked=$channel height=''
-                await "$channel: a peer got no block" has_blocks "$1"
-              }
-
-              await_blocks() {
-                asked=''
-                for_lines "$JOINS" await_peer
-              }
-
-
-              installs() {
-                by_peer "$address" lifecycle chaincode queryinstalled || return 1
-                grep -q "Package ID: $id," "$work/said" || by_peer "$address" lifecycle chaincode install "$files/$package"
-              }
-
-              ask() { by_peer "$PEER" "$@" --output json && found=$(tr -d ' \t\n' <"$work/said"); }
-              says() { case $found in *"$1"*) ;; *) return 1 ;; esac; }
-
-              with() {
-                how=$1
-                shift
-                [ -z "$kind" ] || set -- "$@" "$kind" "$policy"
-                [ -z "$init" ] || set -- "$@" --init-required
-                [ -z "$endorsement" ] || set -- "$@" -E "$endorsement"
-                [ -z "$validation" ] || set -- "$@" -V "$validation"
-                [ -z "$file" ] || set -- "$@" --collections-config "$files/$file"
-                "$how" lifecycle chaincode "$@" -C "$channel" -n "$name" -v "$version" --sequence "$next"
-              }
-
-              look() {
-                committed=0
-                if ask lifecycle chaincode querycommitted -C "$channel" -n "$name"; then
-                  committed=$(printf '%s' "$found" | sed 's/.*"sequence":\([0-9]*\).*/\1/')
-                  says "\"version\":\"$version\"" || refuse "$what: the channel has another version"
-                else case $why in *"is not defined"*) ;; *) return 1 ;; esac; fi
-              }
-
-              is_served() {
-                for address in $(printf '%s\n' "$SERVERS" | grep -F "$name $version " | grep "^$name " | cut -d ' ' -f 3); do
-                  why="no chaincode server accepts connections at $address yet"
-                  host=$(echo "$address" | sed 's/:[^:]*$//') port=$(echo "$address" | sed 's/.*://')
-                  timeout 5 bash -c ': <"/dev/tcp/$0/$1"' "$host" "$port" 2>"$work/log" ||
-                    nc -z -w 5 "$host" "$port" 2>"$work/log" || return 1
-                done
-              }
-
-              approves() {
-                look || return 1
-                [ "$next" -ge "$committed" ] || return 0
-                waits=true
-                if [ "$next" != "$committed" ]; then :
-                elif ask lifecycle chaincode queryapproved -C "$channel" -n "$name" --sequence "$next"; then
-                  if [ -n "$package" ]; then expected=$package; else expected=Unavailable; fi
-                  says "\"$expected\"" || refuse "$what: the organization runs another package"
-                  if grep -qs " chaincode $name\$" "$SHARED/$channel.applied"; then return 0; fi
-                  waits=false
-                else case $why in *"could not fetch approved"* | *"public hash"*) ;; *) return 1 ;; esac; fi
-                set -- --waitForEvent=$waits
-                [ -z "$package" ] || set -- "$@" --package-id "$package"
-                with by_orderer approveformyorg "$@" && return 0
-                case $why in
-                  *"different parameters"* | *"existing collection"*) refuse "$what: the channel has another definition" ;;
-                  *"unchanged content"* | *"redefine the current committed sequence"*) ;;
-                  *) return 1 ;;
-                esac
-              }
-
-              choose() {
-                endorsing='' chosen=''
-                while read -r org msp root addresses; do
-                  case " $1 " in *" $org "* | *"@$msp "*) ;; *) continue ;; esac
-                  for address in $addresses; do
-                    options="--peerAddresses $address"
-                    if [ "$TLS" = true ]; then options="$options --tlsRootCertFiles $files/$root"; fi
-                    if "$2"; then endorsing="$endorsing $options" chosen="$chosen $msp" && break; fi
-                  done
-                done <<END
-              $PEERS
-              END
-              }
-              has_approval() { with ask checkcommitreadiness $options && says "\"$msp\":true"; }
-              has_definition() { ask lifecycle chaincode querycommitted -C "$channel" -n "$name" $options; }
-
-              commits() {
-                look || return 1
-                [ "$committed" = "$next" ] && says "\"$MSP_ID\":true" && return 0
-                [ "$committed" -lt "$next" ] || { next=$committed; approves; return; }
-                why="no organization has committed it yet"
-                [ -n "$endorsers" ] || return 1
-                [ "$endorsers" != others ] || refuse "$what: only other companies can commit it"
-                choose "$endorsers" has_approval
-                sum=$endorsers why="too few organizations have approved it:$chosen"
-                [ -n "$chosen" ] || why="$why none"
-                for msp in $chosen; do sum=$(printf '%s' "$sum" | sed "s/@$msp /1/g"); done
-                [ $(($(printf '%s' "$sum" | sed 's/@[^ ]* /0/g'))) = 1 ] && with by_orderer commit $endorsing
-              }
-
-              initializes() {
-                choose "$init" has_definition
-                by_orderer chaincode invoke -C "$channel" -n "$name" --isInit -c "$arguments" --waitForEvent $endorsing ||
-                  case $why in *"already initialized"*) ;; *) return 1 ;; esac
-              }
-
-              set_up_chaincodes() {
-                while read -r id package address; do
-                  [ -z "$id" ] || await "the peer at $address did not install the package $id" installs
-                done <<END
-              $INSTALLS
-              END
-
-                while IFS='|' read -r channel name version sequence init arguments \
-                  endorsement validation file package endorsers kind policy; do
-                  [ -n "$channel" ] || continue
-                  [ -n "$sequence" ] || sequence=0
-                  what="$channel: $name $version"
-                  await "$what: no peer returned the channel's definition" look
-                  [ "$committed" != 0 ] || await "$what: did not start" is_served
-                  next=$((committed > 0 ? committed - 1 : 0))
-                  while next=$((next + 1)); do
-                    await "$what: could not approve it" approves
-                    await "$what: was not committed" commits
-                    [ "$next" -lt "$sequence" ] || break
-                  done
-                  [ -z "$init" ] || [ -z "$endorsers" ] || await "$what: could not initialize it" initializes
-                  say "$what is ready (sequence $next)"
-                done <<END
-              $DEFINITIONS
-              END
-              }
-
-
-              set_up() {
-                export CORE_PEER_LOCALMSPID="$MSP_ID" CORE_PEER_MSPCONFIGPATH="$ADMIN/msp"
-                export CORE_PEER_TLS_ENABLED="$TLS" CORE_PEER_TLS_CLIENTAUTHREQUIRED="$TLS"
-                export CORE_PEER_TLS_ROOTCERT_FILE="$ADMIN/tls/ca.crt"
-                export CORE_PEER_TLS_CLIENTCERT_FILE="$ADMIN/tls/tls.crt" CORE_PEER_TLS_CLIENTKEY_FILE="$ADMIN/tls/tls.key"
-                join_peers
-                set_up_chaincodes
-                await_blocks
-              }
-
-              trap 'exit 143' TERM
-              until [ -p "$SHARED/pipe" ]; do sleep 0.2; done
-              exec 4<>"$SHARED/pipe" 3<"$SHARED/pipe" 4>&-
-              read -r _ <&3 || exit 0
-              . "$files/network.sh"
-              for_orgs peers set_up >>"$SHARED/log" 2>&1 &
-              read -r _ <&3 || true
-          workingDir: /tmp
-          env:
-            - name: HOME
-              value: /tmp
-            - name: SHARED
-              value: /tmp
-            - name: NAMESPACE
-              value: fabric
-            - name: JOB
-              valueFrom:
-                fieldRef:
-                  apiVersion: v1
-                  fieldPath: metadata.labels['job-name']
-            - name: TIMEOUT
-              value: "600"
-            - name: PAUSE
-              value: "1"
-          resources:
-            requests:
-              cpu: 50m
-              memory: 64Mi
-          securityContext:
-            allowPrivilegeEscalation: false
-            capabilities:
-              drop:
-                - ALL
-            readOnlyRootFilesystem: true
-          volumeMounts:
-            - name: tmp
-              mountPath: /tmp
-            - name: msp-1
-              mountPath: /etc/fabkube/Admin@example.com/msp
-              readOnly: true
-            - name: tls-1
-              mountPath: /etc/fabkube/Admin@example.com/tls
-              readOnly: true
-            - name: msp-2
-              mountPath: /etc/fabkube/Admin@org1.example.com/msp
-              readOnly: true
-            - name: tls-2
-              mountPath: /etc/fabkube/Admin@org1.example.com/tls
-              readOnly: true
-            - name: msp-3
-              mountPath: /etc/fabkube/Admin@org2.example.com/msp
-              readOnly: true
-            - name: tls-3
-              mountPath: /etc/fabkube/Admin@org2.example.com/tls
               readOnly: true
       volumes:
         - name: tmp
@@ -885,57 +516,17 @@ spec:
           secret:
             secretName: orderer-admin-tls
             defaultMode: 288
-        - name: msp-2
-          secret:
-            secretName: org1-admin-msp
-            defaultMode: 288
-            items:
-              - key: cacert.pem
-                path: cacerts/ca.org1.example.com-cert.pem
-              - key: tlscacert.pem
-                path: tlscacerts/tlsca.org1.example.com-cert.pem
-              - key: cert.pem
-                path: signcerts/Admin@org1.example.com-cert.pem
-              - key: config.yaml
-                path: config.yaml
-              - key: key.pem
-                path: keystore/key.pem
-        - name: tls-2
-          secret:
-            secretName: org1-admin-tls
-            defaultMode: 288
-        - name: msp-3
-          secret:
-            secretName: org2-admin-msp
-            defaultMode: 288
-            items:
-              - key: cacert.pem
-                path: cacerts/ca.org2.example.com-cert.pem
-              - key: tlscacert.pem
-                path: tlscacerts/tlsca.org2.example.com-cert.pem
-              - key: cert.pem
-                path: signcerts/Admin@org2.example.com-cert.pem
-              - key: config.yaml
-                path: config.yaml
-              - key: key.pem
-                path: keystore/key.pem
-        - name: tls-3
-          secret:
-            secretName: org2-admin-tls
-            defaultMode: 288
         - name: files
           projected:
             sources:
               - configMap:
-                  name: sample-job-channel-mychannel
+                  name: ordered-by-kafka-job-channel-mychannel
               - configMap:
-                  name: sample-job-network
+                  name: ordered-by-kafka-job-channel-testchainid
               - configMap:
-                  name: sample-job-org-orderer
+                  name: ordered-by-kafka-job-network
               - configMap:
-                  name: sample-job-org-org1
-              - configMap:
-                  name: sample-job-org-org2
+                  name: ordered-by-kafka-job-org-orderer
         - name: certificates
           projected:
             sources:
@@ -959,53 +550,3 @@ spec:
                   items:
                     - key: tls.crt
                       path: orderer-orderer1-tls
-              - secret:
-                  name: orderer-orderer2-msp
-                  items:
-                    - key: cert.pem
-                      path: orderer-orderer2-msp
-              - secret:
-                  name: orderer-orderer2-tls
-                  items:
-                    - key: tls.crt
-                      path: orderer-orderer2-tls
-              - secret:
-                  name: org1-peer0-msp
-                  items:
-                    - key: cert.pem
-                      path: org1-peer0-msp
-              - secret:
-                  name: org1-peer0-tls
-                  items:
-                    - key: tls.crt
-                      path: org1-peer0-tls
-              - secret:
-                  name: org1-peer1-msp
-                  items:
-                    - key: cert.pem
-                      path: org1-peer1-msp
-              - secret:
-                  name: org1-peer1-tls
-                  items:
-                    - key: tls.crt
-                      path: org1-peer1-tls
-              - secret:
-                  name: org2-peer0-msp
-                  items:
-                    - key: cert.pem
-                      path: org2-peer0-msp
-              - secret:
-                  name: org2-peer0-tls
-                  items:
-                    - key: tls.crt
-                      path: org2-peer0-tls
-              - secret:
-                  name: org2-peer1-msp
-                  items:
-                    - key: cert.pem
-                      path: org2-peer1-msp
-              - secret:
-                  name: org2-peer1-tls
-                  items:
-                    - key: tls.crt
-                      path: org2-peer1-tls

@@ -3,15 +3,15 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-6fb128c53a
-  namespace: org1
+  name: sample-job-be2d536f53
+  namespace: fabric
   labels:
     app.kubernetes.io/component: flow
-    app.kubernetes.io/instance: ordered-by-kafka
+    app.kubernetes.io/instance: sample
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
-    app.kubernetes.io/part-of: ordered-by-kafka
-    fabkube/job: ordered-by-kafka
+    app.kubernetes.io/part-of: sample
+    fabkube/job: sample
 spec:
   backoffLimit: 6
   podFailurePolicy:
@@ -31,15 +31,16 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/component: flow
-        app.kubernetes.io/instance: ordered-by-kafka
+        app.kubernetes.io/instance: sample
         app.kubernetes.io/managed-by: fabkube
         app.kubernetes.io/name: fabric-flow
-        app.kubernetes.io/part-of: ordered-by-kafka
+        app.kubernetes.io/part-of: sample
+        fabkube/job: sample
       annotations:
         kubectl.kubernetes.io/default-container: main
     spec:
       restartPolicy: Never
-      serviceAccountName: ordered-by-kafka-job
+      serviceAccountName: sample-job
       automountServiceAccountToken: true
       enableServiceLinks: false
       securityContext:
@@ -332,6 +333,7 @@ spec:
                 elif find_node 'starting|failing' '.*' "$NAMESPACE"; then
                   why="$name is $state"
                 else
+                  last_healthy=$(date +%s)
                   return 0
                 fi
                 check_failures
@@ -375,7 +377,7 @@ spec:
                   sed -n '/ [01]$/!s/^ledger_blockchain_height{channel="\(.*\)"}.*/\1/p' "$work/answer" >>"$work/used"
                 done
                 while read -r channel address; do
-                  if grep -qxF "$channel" "$work/used"; then
+                  if [ -e "$SHARED/$channel.applied" ] || grep -qxF "$channel" "$work/used"; then
                     refuse "$channel: the channel is in use, but the orderer at $address lacks it"
                   fi
                 done <"$work/empty"
@@ -428,7 +430,7 @@ spec:
               await "the earlier Jobs were not replaced" replace_jobs
               await "the ConfigMaps did not get the right files" copy_files
               . "$files/network.sh"
-              [ -z "$OBSTACLE" ] || refuse "$OBSTACLE"
+              [ -z "$OBSTACLE" ] || stop "$OBSTACLE"
               await "the manifests were not applied" may_begin
 
               for_orgs orderers join_orderers >>"$SHARED/log" 2>&1 3>&- &
@@ -442,7 +444,7 @@ spec:
             - name: SHARED
               value: /tmp
             - name: NAMESPACE
-              value: org1
+              value: fabric
             - name: JOB
               valueFrom:
                 fieldRef:
@@ -453,7 +455,7 @@ spec:
             - name: PAUSE
               value: "1"
             - name: NETWORK
-              value: ordered-by-kafka
+              value: sample
             - name: SETTLE
               value: "6"
             - name: ACCOUNT
@@ -465,7 +467,7 @@ spec:
             - name: FILES
               value: /files
             - name: CHECKSUM
-              value: "3cfa900a21e6f63203de8db70e44836cd6202fffd09b2aef5b0392f0aaaca618"
+              value: "0219e56a27414fbdc4770c45df6b819198522f6a63855ee4ac6e5981207a0eaa"
           resources:
             requests:
               cpu: 50m
@@ -481,10 +483,22 @@ spec:
             - name: tmp
               mountPath: /tmp
             - name: msp-1
-              mountPath: /etc/fabkube/Admin@org1.example.com/msp
+              mountPath: /etc/fabkube/Admin@example.com/msp
               readOnly: true
             - name: tls-1
+              mountPath: /etc/fabkube/Admin@example.com/tls
+              readOnly: true
+            - name: msp-2
+              mountPath: /etc/fabkube/Admin@org1.example.com/msp
+              readOnly: true
+            - name: tls-2
               mountPath: /etc/fabkube/Admin@org1.example.com/tls
+              readOnly: true
+            - name: msp-3
+              mountPath: /etc/fabkube/Admin@org2.example.com/msp
+              readOnly: true
+            - name: tls-3
+              mountPath: /etc/fabkube/Admin@org2.example.com/tls
               readOnly: true
             - name: files
               mountPath: /files
@@ -493,7 +507,7 @@ spec:
               mountPath: /certificates
               readOnly: true
         - name: peers
-          image: docker.io/hyperledger/fabric-peer:1.4.12
+          image: docker.io/hyperledger/fabric-peer:2.5.16
           imagePullPolicy: IfNotPresent
           command:
             - sh
@@ -605,7 +619,9 @@ spec:
 
               has_anchors() {
                 by_orderer channel fetch config "$work/block" -c "$channel" || return 1
-                for host in $(printf '%s' "$anchors" | tr , ' '); do grep -qF "$host$(printf '\020')" "$work/block" || return 1; done
+                for host in $(printf '%s' "$anchors" | tr , ' '); do
+                  tr '\000' ' ' <"$work/block" | LC_ALL=C grep -qE "^.?$host$(printf '\020')" || return 1
+                done
               }
 
               sets_anchors() {
@@ -810,7 +826,7 @@ spec:
             - name: SHARED
               value: /tmp
             - name: NAMESPACE
-              value: org1
+              value: fabric
             - name: JOB
               valueFrom:
                 fieldRef:
@@ -834,15 +850,46 @@ spec:
             - name: tmp
               mountPath: /tmp
             - name: msp-1
-              mountPath: /etc/fabkube/Admin@org1.example.com/msp
+              mountPath: /etc/fabkube/Admin@example.com/msp
               readOnly: true
             - name: tls-1
+              mountPath: /etc/fabkube/Admin@example.com/tls
+              readOnly: true
+            - name: msp-2
+              mountPath: /etc/fabkube/Admin@org1.example.com/msp
+              readOnly: true
+            - name: tls-2
               mountPath: /etc/fabkube/Admin@org1.example.com/tls
+              readOnly: true
+            - name: msp-3
+              mountPath: /etc/fabkube/Admin@org2.example.com/msp
+              readOnly: true
+            - name: tls-3
+              mountPath: /etc/fabkube/Admin@org2.example.com/tls
               readOnly: true
       volumes:
         - name: tmp
           emptyDir: {}
         - name: msp-1
+          secret:
+            secretName: orderer-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-1
+          secret:
+            secretName: orderer-admin-tls
+            defaultMode: 288
+        - name: msp-2
           secret:
             secretName: org1-admin-msp
             defaultMode: 288
@@ -857,22 +904,75 @@ spec:
                 path: config.yaml
               - key: key.pem
                 path: keystore/key.pem
-        - name: tls-1
+        - name: tls-2
           secret:
             secretName: org1-admin-tls
+            defaultMode: 288
+        - name: msp-3
+          secret:
+            secretName: org2-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.org2.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.org2.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@org2.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-3
+          secret:
+            secretName: org2-admin-tls
             defaultMode: 288
         - name: files
           projected:
             sources:
               - configMap:
-                  name: ordered-by-kafka-job-channel-mychannel
+                  name: sample-job-channel-mychannel
               - configMap:
-                  name: ordered-by-kafka-job-network
+                  name: sample-job-network
               - configMap:
-                  name: ordered-by-kafka-job-org-org1
+                  name: sample-job-org-orderer
+              - configMap:
+                  name: sample-job-org-org1
+              - configMap:
+                  name: sample-job-org-org2
         - name: certificates
           projected:
             sources:
+              - secret:
+                  name: orderer-orderer0-msp
+                  items:
+                    - key: cert.pem
+                      path: orderer-orderer0-msp
+              - secret:
+                  name: orderer-orderer0-tls
+                  items:
+                    - key: tls.crt
+                      path: orderer-orderer0-tls
+              - secret:
+                  name: orderer-orderer1-msp
+                  items:
+                    - key: cert.pem
+                      path: orderer-orderer1-msp
+              - secret:
+                  name: orderer-orderer1-tls
+                  items:
+                    - key: tls.crt
+                      path: orderer-orderer1-tls
+              - secret:
+                  name: orderer-orderer2-msp
+                  items:
+                    - key: cert.pem
+                      path: orderer-orderer2-msp
+              - secret:
+                  name: orderer-orderer2-tls
+                  items:
+                    - key: tls.crt
+                      path: orderer-orderer2-tls
               - secret:
                   name: org1-peer0-msp
                   items:
@@ -893,3 +993,23 @@ spec:
                   items:
                     - key: tls.crt
                       path: org1-peer1-tls
+              - secret:
+                  name: org2-peer0-msp
+                  items:
+                    - key: cert.pem
+                      path: org2-peer0-msp
+              - secret:
+                  name: org2-peer0-tls
+                  items:
+                    - key: tls.crt
+                      path: org2-peer0-tls
+              - secret:
+                  name: org2-peer1-msp
+                  items:
+                    - key: cert.pem
+                      path: org2-peer1-msp
+              - secret:
+                  name: org2-peer1-tls
+                  items:
+                    - key: tls.crt
+                      path: org2-peer1-tls
