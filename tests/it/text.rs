@@ -45,8 +45,9 @@ fn chaincode_arguments_are_preserved() {
     let cluster = rendered(&project);
     let variables = cluster
         .of_kind("ConfigMap")
-        .find_map(|map| map["data"]["org1.peers.sh"].as_str())
+        .find_map(|map| map["binaryData"]["org1.peers.sh"].as_str())
         .unwrap();
+    let variables = String::from_utf8(BASE64_STANDARD.decode(variables).unwrap()).unwrap();
     let script = format!("{variables}printf %s \"$DEFINITIONS\"");
     let line = crate::support::stdout_of(std::process::Command::new("sh").args(["-c", &script]));
     assert_lacks!(line, '\n');

@@ -203,6 +203,18 @@ impl Setting {
     }
 }
 
+impl Wanted {
+    /// The digest of each setting, by its name. Parts that the files only name share one.
+    pub fn digests(&self) -> BTreeMap<String, String> {
+        let elsewhere = hex::encode(self.elsewhere());
+        settings(self.group())
+            .into_iter()
+            .map(|(key, setting)| (key.to_string(), setting.digest))
+            .chain([("the members of other companies".to_owned(), elsewhere)])
+            .collect()
+    }
+}
+
 impl Current {
     /// Compares it with the files. Fails with the reasons why no update can lead to them.
     pub fn compare(&self, wanted: &Wanted) -> Result<Comparison, Vec<Problem>> {

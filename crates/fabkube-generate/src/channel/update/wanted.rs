@@ -5,7 +5,6 @@
 use super::current::{Current, Target};
 use super::foreign::{Elsewhere, key_in};
 use super::normalize;
-use super::settings::settings;
 use crate::channel::config::consensus::{consenters, orderer_type, replace_consenters};
 use crate::channel::config::orgs::{key_of, msp_id_of, msp_of, sections};
 use crate::channel::config::trial::{Known, Places};
@@ -17,7 +16,6 @@ use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::network::{Beginning, Channel, Network, Role};
 use fabric_proto::configtx::ConfigGroup;
 use prost::Message;
-use std::collections::BTreeMap;
 
 /// The first field of the file. A change of the format needs a new number.
 const KIND: &str = "fabkube channel 1";
@@ -149,14 +147,9 @@ impl Wanted {
         &self.content.channel
     }
 
-    /// The digest of each setting, by its name. Parts that the files only name share one.
-    pub fn digests(&self) -> BTreeMap<String, String> {
-        let elsewhere = hex::encode(self.content.elsewhere.encode_to_vec());
-        settings(&self.content.group)
-            .into_iter()
-            .map(|(key, setting)| (key.to_string(), setting.digest))
-            .chain([("the members of other companies".to_owned(), elsewhere)])
-            .collect()
+    /// The encoded list of the parts that the files only name.
+    pub(super) fn elsewhere(&self) -> Vec<u8> {
+        self.content.elsewhere.encode_to_vec()
     }
 
     /// The group `/Channel`.
