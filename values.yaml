@@ -554,7 +554,7 @@ operator:
 
 # Where `fabkube backup` keeps backups. Set at most one of `folder`, `claim`, `s3` and `azure` (`fabkube explain backup`).
 backup:
-  # A folder on your machine, relative to the project. Empty: `backups`.
+  # A folder on your machine, relative to the project or its environment. Empty: `backups`.
   folder: ""
   # The name of a PersistentVolumeClaim in the network's first namespace.
   claim: ""

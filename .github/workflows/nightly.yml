@@ -21,6 +21,7 @@ jobs:
           - tests/cluster/apply adoption last_org
           - tests/cluster/platform helm_chart overlay quota
           - OPERATOR=yes tests/cluster/platform helm_chart overlay
+          - tests/cluster/environments deploy strangers destroy_one
           - tests/cluster/journeys upgrade takeover parties snapshot
           - tests/cluster/ledger keys invalid calls index
           - tests/cluster/keys revoke new_keys new_cas

@@ -1,11 +1,11 @@
 //! `fabkube check`: reports the problems that `render` would find, without writing anything.
 
 use super::formats::{self, Format};
-use super::print;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
+use super::{print, report};
 use fabkube_generate::pipeline::{self, Checked};
-use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::diag::{Problem, Problems, Stop};
 use fabkube_model::project::Project;
 
 #[derive(Debug, clap::Args)]
@@ -20,19 +20,51 @@ pub struct Args {
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let mut problems = project.problems();
-        let result = self.check(&project.project(None), &mut problems);
+        let result = self.check_each(project, &mut problems);
         let result = problems.absorb(result);
         print(formats::text(self.output, &problems)?)?;
-        let checked = result?;
+        let summary = result?;
         if self.output == Format::Text && problems.is_empty() {
-            let objects = checked.objects;
-            print(format!(
-                "no problems; {objects} objects would be rendered\n"
-            ))?;
+            print(summary)?;
         }
-        // The program ends here, and freeing a large network takes time.
-        std::mem::forget(checked);
         Ok(())
+    }
+
+    /// Checks each environment, and returns what to print if there are no problems.
+    fn check_each(&self, args: &ProjectArgs, problems: &mut Problems) -> Result<String, Stop> {
+        let mut summary = String::new();
+        let mut found = Vec::new();
+        let mut ended = Ok(());
+        for project in args.each_project()? {
+            let mut own = args.problems();
+            let result = self.check(&project, &mut own);
+            match own.absorb(result) {
+                Ok(checked) => {
+                    summary.extend(project.environment.iter().map(|name| format!("{name}: ")));
+                    summary += &format!(
+                        "no problems; {} objects would be rendered\n",
+                        checked.objects
+                    );
+                    // The program ends soon, and freeing a large network takes time.
+                    std::mem::forget(checked);
+                }
+                Err(Stop::Reported) => ended = ended.and(Err(Stop::Reported)),
+                Err(stop) => ended = Err(stop),
+            }
+            match &project.environment {
+                Some(name) => add(&mut found, &own, name),
+                None => problems.append(own),
+            }
+        }
+        for Found {
+            mut problem,
+            environments,
+        } in found
+        {
+            problem.message = format!("{}: {}", environments.join(", "), problem.message);
+            problems.push(problem);
+        }
+        ended.map(|()| summary)
     }
 
     fn check(&self, project: &Project, problems: &mut Problems) -> Result<Checked, Stop> {
@@ -40,5 +72,27 @@ impl Args {
         let checked = pipeline::check(project, &templates, problems)?;
         problems.stop_on_errors()?;
         Ok(checked)
+    }
+}
+
+/// A problem, and the environments that have it.
+struct Found {
+    problem: Problem,
+    environments: Vec<String>,
+}
+
+/// A mistake in a shared file is reported once.
+fn add(found: &mut Vec<Found>, problems: &Problems, environment: &str) {
+    for mut problem in problems.iter().cloned() {
+        problem.help = problem
+            .help
+            .map(|help| report::in_environment(help.into(), environment).to_string());
+        match found.iter_mut().find(|known| known.problem == problem) {
+            Some(known) => known.environments.push(environment.to_owned()),
+            None => found.push(Found {
+                problem,
+                environments: vec![environment.to_owned()],
+            }),
+        }
     }
 }

@@ -151,6 +151,11 @@ fn steps_to_deploy(choices: &Choices, again: &str) -> Vec<String> {
 
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        anyhow::ensure!(
+            project.environment.is_none(),
+            "`init` writes the files that all environments share: remove `-e`, and then read \
+             `fabkube explain environments`"
+        );
         let dir = match (&self.folder, project.dir()) {
             (Some(dir), at) if at == Path::new(".") => dir.clone(),
             (Some(dir), at) => at.join(dir),

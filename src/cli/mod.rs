@@ -247,6 +247,24 @@ enum Command {
     Version,
 }
 
+impl Command {
+    fn is_about_one_network(&self) -> bool {
+        !matches!(
+            self,
+            Self::Init(_)
+                | Self::Check(_)
+                | Self::Explain(_)
+                | Self::Channel(channel::Command::Inspect(_))
+                | Self::Agent(_)
+                | Self::Templates(_)
+                | Self::Values
+                | Self::Schema
+                | Self::Completions(_)
+                | Self::Version
+        )
+    }
+}
+
 /// Ends the program with this code, after the command has printed why.
 #[derive(Debug, thiserror::Error)]
 #[error("exit code {0}")]
@@ -263,6 +281,11 @@ pub fn main() -> ExitCode {
     project.messages.apply();
     if !matches!(command, Command::Init(_)) {
         project.find_project();
+    }
+    if command.is_about_one_network()
+        && let Err(stop) = project.select_environment()
+    {
+        return ExitCode::from(exit_code(stop.into()));
     }
     log::start(match command {
         _ if project.messages.verbose => LevelFilter::DEBUG,

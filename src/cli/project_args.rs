@@ -3,7 +3,7 @@
 use super::message_args::MessageArgs;
 use super::report;
 use fabkube_model::diag::{Problems, Severity, Stop};
-use fabkube_model::input::find;
+use fabkube_model::input::{environments, find};
 use fabkube_model::project::{Assignment, ChannelChoice, Project};
 use fabkube_model::yaml::SetKind;
 use std::path::{Path, PathBuf};
@@ -14,6 +14,9 @@ pub struct ProjectArgs {
     /// The project folder (default: the current folder, or the project that contains it)
     #[arg(short = 'C', value_name = "DIR", global = true)]
     dir: Option<PathBuf>,
+    /// The environment: a folder in `environments` with its own settings and keys
+    #[arg(short, long, value_name = "NAME", global = true)]
+    pub environment: Option<String>,
     /// The namespace of all objects; overrides `namespaces.name` in values.yaml
     #[arg(short, long, value_name = "NAME", global = true)]
     namespace: Option<String>,
@@ -117,6 +120,33 @@ impl ProjectArgs {
         if self.dir.is_none() && self.crypto_config.is_empty() && self.configtx.is_none() {
             self.dir = find::enclosing_project();
         }
+        if let Some(project) = environments::enclosing(self.dir()) {
+            self.dir = Some(project.dir);
+            self.environment = self.environment.take().or(project.environment);
+        }
+    }
+
+    /// Checks `-e`, or selects the only environment.
+    pub fn select_environment(&mut self) -> Result<(), Stop> {
+        fabkube_model::fs::set_project(self.dir());
+        self.environment = environments::select_one(self.dir(), self.environment.as_deref())?;
+        if let Some(name) = &self.environment {
+            report::set_environment(name);
+        }
+        Ok(())
+    }
+
+    /// The project for each environment, or for the one of `-e`.
+    pub fn each_project(&self) -> Result<Vec<Project>, Stop> {
+        fabkube_model::fs::set_project(self.dir());
+        let names = environments::select(self.dir(), self.environment.as_deref())?;
+        if names.is_empty() {
+            return Ok(vec![self.project(None)]);
+        }
+        Ok(names
+            .into_iter()
+            .map(|name| self.project_for(Some(name)))
+            .collect())
     }
 
     /// The options with which another command works on the same network.
@@ -129,6 +159,7 @@ impl ProjectArgs {
         let dir = (dir != Path::new(".")).then(|| dir.to_owned());
         let options = [
             paths("-C", dir.as_slice()),
+            texts("-e", self.environment.as_slice()),
             texts("-n", self.namespace.as_slice()),
             texts("--fabric-version", self.fabric_version.as_slice()),
             paths("--crypto-config", &self.crypto_config),
@@ -172,6 +203,10 @@ impl ProjectArgs {
     /// The same without a note, for commands that only use a running network.
     pub fn running_project(&self) -> Project {
         fabkube_model::fs::set_project(self.dir());
+        self.project_for(self.environment.clone())
+    }
+
+    fn project_for(&self, environment: Option<String>) -> Project {
         let mut assignments = Vec::new();
         for (kind, texts) in [
             (SetKind::Typed, &self.set),
@@ -182,6 +217,7 @@ impl ProjectArgs {
         }
         let mut project = Project {
             dir: self.dir().to_owned(),
+            environment,
             crypto_config: self.crypto_config.clone(),
             configtx: self.configtx.clone(),
             network: self.network.clone(),

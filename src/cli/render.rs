@@ -14,7 +14,7 @@ use fabkube_model::fs::Dir;
 use fabkube_model::lock::{LockFile, LockPolicy};
 use fabkube_model::network::agent::Jobs;
 use fabkube_model::network::{Network, Stage, Workload};
-use fabkube_model::project::Project;
+use fabkube_model::project::{Project, Purpose};
 use fabkube_model::store::{Generate, Policy};
 use glob::Pattern;
 use std::io::Write;
@@ -92,6 +92,9 @@ impl Args {
         if self.new_network {
             selected.lock_policy = LockPolicy::Replace;
         }
+        if selected.has_overrides() || !self.show_only.is_empty() {
+            selected.purpose = Purpose::Preview;
+        }
         let folder = self.output_dir.as_deref().map(output::open).transpose()?;
         let again = project.repeated();
         let rendered = project
@@ -102,6 +105,15 @@ impl Args {
         }
         match self.output_dir.as_deref().zip(folder.as_ref()) {
             Some((dir, folder)) if self.check => self.compare(&rendered.objects, dir, folder),
+            Some((dir, folder)) if !self.show_only.is_empty() => {
+                output::write_only(&rendered.objects, folder)?;
+                report::line(format!(
+                    "wrote only the manifests that `-s` selects to `{}`",
+                    dir.display()
+                ));
+                report::next(&["render without `-s` before you deploy this folder".to_owned()]);
+                Ok(())
+            }
             Some((dir, folder)) => self.write(rendered, dir, folder),
             None => {
                 output::stream(&rendered.objects, &mut terminal::exact())?;
@@ -113,7 +125,11 @@ impl Args {
 
     /// Prints how the folder at `dir` differs from the objects, and fails if it does.
     fn compare(&self, objects: &[Object], dir: &Path, folder: &Dir) -> anyhow::Result<()> {
-        let differences = output::compare(objects, folder, self.secrets.into())?;
+        let differences = if self.show_only.is_empty() {
+            output::compare(objects, folder, self.secrets.into())?
+        } else {
+            output::compare_only(objects, folder, self.secrets.into())?
+        };
         print(&differences.diff)?;
         let files = match differences.files {
             0 => return Ok(()),
@@ -231,7 +247,8 @@ impl Args {
         };
         let mut generated = pipeline::generate(options, network, problems)?;
         let accepted = generated.network.immutable_changes(&generated.previous);
-        if !accepted.is_empty() && options.policy.generate.writes() {
+        let is_preview = project.purpose == Purpose::Preview;
+        if !is_preview && !accepted.is_empty() && options.policy.generate.writes() {
             pipeline::accept_immutable(project, &accepted, problems)?;
             generated.lock = LockFile::Renewed;
         }
@@ -239,6 +256,13 @@ impl Args {
         report::keys(&project.crypto_store(), generated.material.made());
         report::made(Path::new(""), generated.artifacts.made());
         report::made(Path::new(""), &generated.ports);
+        if is_preview && generated.lock == LockFile::Renewed {
+            report::line(format!(
+                "note: what this preview has generated is kept, but not its options; settings \
+                 for the cluster belong in `{}`",
+                project.own("values.yaml").display()
+            ));
+        }
         Ok(generated)
     }
 
@@ -302,7 +326,8 @@ impl Args {
     fn next_steps(&self, project: &Project, generated: &Generated, again: &str) -> Vec<String> {
         let network = &generated.network;
         let mut next = Vec::new();
-        if network.kube_context.is_some() && self.output_dir.is_none() {
+        if network.kube_context.is_some() && self.show_only.is_empty() && self.output_dir.is_none()
+        {
             next.push("apply this to the project's cluster: `kubectl apply -f -`".to_owned());
         }
         next.extend(network.shared_namespace_advice(&generated.previous));

@@ -6,8 +6,8 @@ use anstyle::AnsiColor;
 use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop, count};
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, OnceLock};
 
 /// `--quiet`: like the choice of colors, it holds for the whole process.
 static IS_QUIET: AtomicBool = AtomicBool::new(false);
@@ -23,7 +23,45 @@ pub fn set_context(context: Option<&str>) {
     }
 }
 
-fn with_context(mut text: Text) -> Text {
+/// `-e`.
+static ENVIRONMENT: OnceLock<String> = OnceLock::new();
+
+/// Adds an environment to fabkube's commands in all later messages, for the same reason.
+pub fn set_environment(name: &str) {
+    ENVIRONMENT.get_or_init(|| name.to_owned());
+}
+
+/// Adds `-e` to the quoted commands that need it. It comes first, because a command can end with a
+/// pipe, or with the arguments of another program.
+pub fn in_environment(mut text: Text, name: &str) -> Text {
+    // Other companies sign a proposal, in their own projects.
+    let independent = [
+        "apply --proposal",
+        "explain",
+        "init",
+        "values",
+        "schema",
+        "templates",
+    ];
+    for rest in text.to_string().split("`fabkube ").skip(1) {
+        if let Some((command, _)) = rest.split_once('`')
+            && !command.split(' ').any(|word| word == "-e")
+            && !independent.iter().any(|word| command.starts_with(word))
+        {
+            text = text.replace(
+                &format!("`fabkube {command}`"),
+                &format!("`fabkube -e {name} {command}`"),
+            );
+        }
+    }
+    text
+}
+
+/// With the selected environment and context in its commands.
+pub fn with_context(mut text: Text) -> Text {
+    if let Some(name) = ENVIRONMENT.get() {
+        text = in_environment(text, name);
+    }
     if let Ok(option) = KUBECTL_OPTION.lock() {
         for start in ["`kubectl", "| kubectl"] {
             let plain = format!("{start} ");

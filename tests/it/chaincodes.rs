@@ -85,7 +85,7 @@ fn package_id(project: &Project) -> String {
 #[test]
 fn a_changed_package_gets_a_new_server() {
     let project = with(BASIC, "");
-    let run = |args: &[&str]| project.run(&[args, &["-f", "own.yaml"]].concat()).ok();
+    let run = |args: &[&str]| project.run(args).ok();
     let mut known = vec![deployments(&parsed(&run(&["render"]).stdout))];
     let mut expect_new_servers = || {
         let id = package_id(&project);
@@ -103,7 +103,7 @@ fn a_changed_package_gets_a_new_server() {
     project.replace("network.yaml", "name: basic,", "name: basic, path: cc,");
     expect_new_servers();
 
-    project.write("own.yaml", "chaincode: {tls: {enabled: true}}");
+    project.append("values.yaml", "chaincode: {tls: {enabled: true}}");
     expect_new_servers();
 }
 

@@ -306,7 +306,8 @@ fn tls_certificate_is_reused_renewed_and_kept_when_disabled() {
     project.ok("crypto verify -f own.yaml");
 
     // In another namespace, the CA has a different DNS name.
-    let moved = "-f own.yaml --set namespaces.name=elsewhere,addressing=domain";
+    let moved = "-f own.yaml --set namespaces.mode=per-org,namespaces.of.Orderer=fabric \
+                 --set namespaces.of.Org1=elsewhere,addressing=domain";
     let warned = project.stderr(&format!("render --secrets omit {moved}"));
     let message = "the TLS certificate of `fabric-ca.org1.example.com` is not valid for \
                    `org1-ca.elsewhere.svc.cluster.local`";

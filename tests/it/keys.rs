@@ -225,7 +225,7 @@ fn renew_reuses_keys_and_keeps_old_certificates() {
         .find(|(path, _)| path.to_str().unwrap().starts_with("renewed-"));
     assert_eq!(kept.unwrap().1, old.as_bytes());
     assert_eq!(project.read("fabkube.lock"), lock);
-    project.ok("render --frozen -n other");
+    project.ok("crypto verify -n other");
     let again = project.ok("crypto renew --missing-sans -n other");
     assert_eq!(again.stderr, "nothing to renew\n");
     assert_eq!(project.fabkube("crypto renew").code, 2);

@@ -178,16 +178,16 @@ fn orgs_can_share_a_namespace_unless_their_names_collide() {
 }
 
 #[test]
-fn changing_namespaces_needs_new_sans_and_keeps_the_genesis_block() {
+fn moving_peers_needs_new_sans_and_keeps_the_genesis_block() {
     let project = Project::sample_with_stores();
     project.replace(
         "values.yaml",
         "network:\n",
         "namespaces: {mode: per-org}\nnetwork:\n",
     );
-    let refused = project.refusal("render");
-    assert_contains!(refused, "FK0312");
-    assert_contains!(refused, "crypto renew --missing-sans");
+    assert_contains!(project.refusal("render"), "FK0906");
+    project.replace("values.yaml", "per-org", "per-org, of: {Orderer: fabric}");
+    assert_contains!(project.stderr("render"), "crypto renew --missing-sans");
     let block = project.tree("channel-artifacts");
     project.ok("crypto renew --missing-sans");
     let ran = project.ok("render --frozen --secrets omit");
@@ -200,7 +200,6 @@ fn changing_namespaces_needs_new_sans_and_keeps_the_genesis_block() {
     let update = project.run(&update).ok();
     let said = update.stdout + &update.stderr;
     assert_contains!(said, "AnchorPeers");
-    assert_contains!(said, "Endpoints");
     assert_lacks!(ran.stderr, "FK0313");
     assert!(project.tree("channel-artifacts") == block);
 }

@@ -45,6 +45,7 @@ pages! {
     leak "docs/leak.md"
     ledger "docs/ledger.md"
     monitoring "docs/monitoring.md"
+    environments "docs/environments.md"
     namespaces "docs/namespaces.md"
     operator "docs/operator.md"
     ordering "docs/ordering.md"

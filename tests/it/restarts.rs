@@ -130,6 +130,9 @@ fn restarted(values: &str) -> Vec<String> {
     {
         project.ok("crypto renew --missing-sans -f own.yaml");
     }
+    if values.contains("mode:") {
+        project.ok("channel genesis --replace --channel mychannel -f own.yaml");
+    }
     if values.contains("ca:") {
         project.ok("crypto generate -f own.yaml");
     }

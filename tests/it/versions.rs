@@ -191,6 +191,7 @@ fn dind_makes_only_peer_namespaces_privileged() {
         "chaincode: {runtime: dind}\nnamespaces: {mode: per-org}\nnetwork:\n",
     );
     project.ok("crypto renew --missing-sans");
+    project.ok("channel genesis --replace --channel mychannel");
     let shown = project.stdout("show");
     assert_contains!(
         shown,

@@ -243,6 +243,11 @@ impl Lock {
         })
     }
 
+    /// The namespace of each org with rendered nodes.
+    pub fn namespaces(&self) -> impl Iterator<Item = &str> {
+        self.deployed.keys().filter_map(|key| key.split('/').next())
+    }
+
     /// The key of a chaincode server or a deployed org.
     pub fn deployed_key(namespace: &str, name: &str) -> String {
         format!("{namespace}/{name}")

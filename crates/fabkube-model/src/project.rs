@@ -1,15 +1,22 @@
 //! The paths of a project, and the command-line options that replace or extend its files. It reads
-//! nothing.
+//! no file.
 
 use crate::lock::{LockPolicy, Replacements};
 use crate::yaml::SetKind;
 use std::path::{Path, PathBuf};
+
+/// The folder with one subfolder for each environment.
+pub const ENVIRONMENTS: &str = "environments";
 
 /// A project folder, and the options that replace or extend its files.
 #[derive(Clone, Debug, Default)]
 pub struct Project {
     /// `-C DIR`. Default paths are below it; paths that the user gave are not.
     pub dir: PathBuf,
+    /// `-e`: one of [`crate::input::environments::names`].
+    pub environment: Option<String>,
+    /// Whether the lock file learns the nodes of this run.
+    pub purpose: Purpose,
     /// `--crypto-config`, repeatable.
     pub crypto_config: Vec<PathBuf>,
     /// `--configtx`.
@@ -37,6 +44,15 @@ pub struct Project {
     pub lock_policy: LockPolicy,
     /// The stages of CAs that are being replaced, instead of those in the lock file.
     pub replacing: Option<Replacements>,
+}
+
+/// What manifests are for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Purpose {
+    #[default]
+    Deployment,
+    /// The lock file records only new keys, blocks and node ports.
+    Preview,
 }
 
 /// The form of addresses in channels.
@@ -75,7 +91,7 @@ impl Project {
     /// One or several crypto-config.yaml.
     pub fn crypto_config_files(&self) -> Vec<PathBuf> {
         if self.crypto_config.is_empty() {
-            vec![self.at("crypto-config.yaml")]
+            vec![self.replaceable("crypto-config.yaml")]
         } else {
             self.crypto_config.clone()
         }
@@ -84,52 +100,99 @@ impl Project {
     /// The candidates for configtx.yaml; the first that exists is used (fabric
     /// `internal/configtxgen/genesisconfig`).
     pub fn configtx_files(&self) -> Vec<PathBuf> {
-        match &self.configtx {
-            Some(file) => vec![file.clone()],
-            None => vec![self.at("configtx.yaml"), self.at("configtx.yml")],
+        if let Some(file) = &self.configtx {
+            return vec![file.clone()];
         }
+        let names = ["configtx.yaml", "configtx.yml"];
+        let mut files = names.map(|name| self.own(name)).to_vec();
+        if self.environment.is_some() {
+            files.extend(names.map(|name| self.at(name)));
+        }
+        files
     }
 
     /// network.yaml.
     pub fn network_file(&self) -> PathBuf {
         self.network
             .clone()
-            .unwrap_or_else(|| self.at("network.yaml"))
+            .unwrap_or_else(|| self.replaceable("network.yaml"))
     }
 
-    /// The project's own values.yaml, which may not exist. Values files that the user names
-    /// override it, as in Helm.
-    pub fn values_file(&self) -> PathBuf {
-        self.at("values.yaml")
+    /// The values.yaml of the project, and then that of the environment. They need not exist.
+    /// Values files that the user names override them, as in Helm.
+    pub fn values_files(&self) -> Vec<PathBuf> {
+        let mut files = vec![self.at("values.yaml"), self.own("values.yaml")];
+        files.dedup();
+        files
     }
 
     /// The `crypto-config` folder.
     pub fn crypto_store(&self) -> PathBuf {
         self.crypto_dir
             .clone()
-            .unwrap_or_else(|| self.at("crypto-config"))
+            .unwrap_or_else(|| self.own("crypto-config"))
     }
 
     /// The folder of genesis blocks.
     pub fn artifacts_store(&self) -> PathBuf {
         self.artifacts_dir
             .clone()
-            .unwrap_or_else(|| self.at("channel-artifacts"))
+            .unwrap_or_else(|| self.own("channel-artifacts"))
     }
 
     /// The lock file.
     pub fn lock_file(&self) -> PathBuf {
-        self.at("fabkube.lock")
+        self.own("fabkube.lock")
     }
 
     /// The folder for updates that other companies must sign.
     pub fn proposals(&self) -> PathBuf {
-        self.lock_file().with_file_name("proposals")
+        self.own("proposals")
     }
 
-    fn at(&self, name: &str) -> PathBuf {
+    /// Whether the command line overrides a setting.
+    pub fn has_overrides(&self) -> bool {
+        !self.values.is_empty()
+            || !self.assignments.is_empty()
+            || self.namespace.is_some()
+            || self.fabric_version.is_some()
+    }
+
+    /// The folder from which the paths in a file start. For the files of an environment, this is
+    /// the project, so that a copy of the project's file means the same.
+    pub fn base_of(&self, file: &Path) -> PathBuf {
+        let name = file.file_name().unwrap_or_default();
+        let shared = self.at(name);
+        let file = if file == self.own(name) {
+            &shared
+        } else {
+            file
+        };
+        file.parent().map(Path::to_path_buf).unwrap_or_default()
+    }
+
+    /// A path in the folder of the environment; without one, in the project.
+    pub fn own(&self, name: impl AsRef<Path>) -> PathBuf {
+        match &self.environment {
+            Some(environment) => self.at(ENVIRONMENTS).join(environment).join(name),
+            None => self.at(name),
+        }
+    }
+
+    /// A broken link counts, so that it is reported, and the project's file is not used instead.
+    fn replaceable(&self, name: &str) -> PathBuf {
+        let own = self.own(name);
+        if own.exists() || own.is_symlink() {
+            own
+        } else {
+            self.at(name)
+        }
+    }
+
+    /// A path in the project folder, which all environments share.
+    pub fn at(&self, name: impl AsRef<Path>) -> PathBuf {
         if self.dir.as_os_str().is_empty() || self.dir == Path::new(".") {
-            PathBuf::from(name)
+            name.as_ref().to_owned()
         } else {
             self.dir.join(name)
         }

@@ -52,9 +52,9 @@ impl PackageIds {
         *lock != before
     }
 
-    /// Replaces the servers of this deployment in the lock file.
+    /// Replaces the servers in the lock file.
     pub fn remember(&self, network: &Network, lock: &mut Lock) {
-        lock.chaincodes.retain(|key, _| !network.has_key(key));
+        lock.chaincodes.clear();
         for org in &network.orgs {
             for server in &org.chaincodes {
                 let key = Lock::deployed_key(&server.namespace, &server.name);

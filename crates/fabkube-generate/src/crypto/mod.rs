@@ -23,6 +23,7 @@ mod material;
 mod msp;
 mod ou_config;
 mod plan;
+mod public_keys;
 mod recorded;
 mod reissue;
 mod renew;
@@ -61,6 +62,7 @@ pub use material::{
 pub use msp::{MspFolder, PemFile, only_certificates};
 pub use ou_config::{NodeOus, OuConfig, OuIdentifier};
 pub use plan::Usage;
+pub use public_keys::public_keys;
 pub use reissue::OldNames;
 pub use renew::{
     Choice, Holder, NewAuthorities, NewAuthority, NewKeys, Renewed, Revoked, later, newer, renew,

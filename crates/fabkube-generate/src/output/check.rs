@@ -22,15 +22,7 @@ pub struct Differences {
 /// Compares a folder with what would be rendered.
 pub fn compare(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Differences, fs::Error> {
     let wanted = files(objects);
-    let mut differences = Differences::default();
-    for (path, object) in &wanted {
-        let old = read_text(dir, path)?;
-        let new = document(object);
-        if old != new {
-            let content = Content::of(secrets, &old, Some(object));
-            differences.add(&dir.path(path), &old, &new, content);
-        }
-    }
+    let mut differences = compare_only(objects, dir, secrets)?;
     let mut stale = stale(dir, &wanted)?;
     for (path, old) in &stale {
         differences.add(&dir.path(path), old, "", Content::of(secrets, old, None));
@@ -43,6 +35,24 @@ pub fn compare(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Differ
         let old = read_text(dir, KUSTOMIZATION.as_ref())?;
         if old != new {
             differences.add(&path, &old, &new, Content::of(secrets, &old, None));
+        }
+    }
+    Ok(differences)
+}
+
+/// Compares the files of these objects, and ignores the rest of the folder.
+pub fn compare_only(
+    objects: &[Object],
+    dir: &Dir,
+    secrets: Secrets,
+) -> Result<Differences, fs::Error> {
+    let mut differences = Differences::default();
+    for (path, object) in &files(objects) {
+        let old = read_text(dir, path)?;
+        let new = document(object);
+        if old != new {
+            let content = Content::of(secrets, &old, Some(object));
+            differences.add(&dir.path(path), &old, &new, content);
         }
     }
     Ok(differences)

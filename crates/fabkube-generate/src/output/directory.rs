@@ -54,10 +54,9 @@ fn path(object: &Object) -> PathBuf {
     }
 }
 
-/// Writes the folder: whole files, and only those that differ.
-pub fn write(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Written, fs::Error> {
-    let files = files(objects);
-    for (path, object) in &files {
+/// Writes the files of these objects, and leaves the rest of the folder as it is.
+pub fn write_only(objects: &[Object], dir: &Dir) -> Result<(), fs::Error> {
+    for (path, object) in &files(objects) {
         let mode = if object.is_secret() {
             Mode::Secret
         } else {
@@ -65,6 +64,13 @@ pub fn write(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Written,
         };
         dir.write(path, document(object).as_bytes(), mode)?;
     }
+    Ok(())
+}
+
+/// Writes the folder: whole files, and only those that differ.
+pub fn write(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Written, fs::Error> {
+    let files = files(objects);
+    write_only(objects, dir)?;
     let mut left = Vec::new();
     for (path, text) in stale(dir, &files)? {
         if is_obsolete(&text, secrets) {

@@ -6,7 +6,7 @@ mod images;
 mod order;
 mod stream;
 
-pub use check::{Differences, compare};
-pub use directory::{Written, files, open, write};
+pub use check::{Differences, compare, compare_only};
+pub use directory::{Written, files, open, write, write_only};
 pub use images::images;
 pub use stream::stream;

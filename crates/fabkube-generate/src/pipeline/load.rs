@@ -1,5 +1,6 @@
 //! Reads a project. Nothing here generates or writes anything.
 
+use super::environments::check_apart;
 use super::lock_file::lock;
 use crate::chaincode;
 use crate::channel;
@@ -26,6 +27,7 @@ pub fn network(project: &Project, stage: Stage, problems: &mut Problems) -> Resu
     if revise_servers(project, &network, &mut lock)? {
         network = resolve(project, &inputs, &mut lock, stage, problems)?;
     }
+    check_apart(project, &network, &lock, problems)?;
     match &project.channel {
         Some(choice) => only(network, choice, problems),
         None => Ok(network),

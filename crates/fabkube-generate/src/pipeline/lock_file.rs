@@ -7,7 +7,7 @@ use crate::crypto;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::lock::{Lock, LockFile, LockPolicy};
 use fabkube_model::network::{Addressing, Beginning, Immutable, Network};
-use fabkube_model::project::Project;
+use fabkube_model::project::{Project, Purpose};
 use fabkube_model::store::{Generate, Store};
 
 /// The lock file, with the stages in [`Project::replacing`].
@@ -40,7 +40,15 @@ pub fn refuse_immutable(
         return Ok(());
     }
     found.deny(Code::FK0905);
-    problems.append(found);
+    for mut problem in found.iter().cloned() {
+        if project.purpose == Purpose::Preview {
+            problem = problem.help(
+                "to preview the manifests anyway, add `--accept-immutable`, and do not apply them \
+                 to a running network",
+            );
+        }
+        problems.push(problem);
+    }
     Err(Stop::Reported)
 }
 

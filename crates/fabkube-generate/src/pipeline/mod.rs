@@ -6,11 +6,13 @@ mod bundle;
 mod certificates;
 mod channels;
 mod connect;
+mod environments;
 mod first_blocks;
 mod caller;
 mod jobs;
 mod load;
 mod lock_file;
+mod namespace;
 mod packages;
 mod parties;
 mod rehearsal;
@@ -47,7 +49,7 @@ use fabkube_model::diag::{Code, Problem, Problems, Progress, Silent, Stop};
 use fabkube_model::fs::{self, Claim};
 use fabkube_model::lock::{Lock, LockFile};
 use fabkube_model::network::{Network, Stage};
-use fabkube_model::project::Project;
+use fabkube_model::project::{Project, Purpose};
 use fabkube_model::store::{Generate, Keys, Policy, Store};
 
 /// The channels for which this run can create genesis blocks.
@@ -144,7 +146,7 @@ pub fn generate(
         claim: _claim,
     } = provision(options, &network, &store, problems)?;
     let artifacts = channel::encode(&network, material.public(), history, problems)?;
-    let ports = network
+    let ports: Vec<_> = network
         .allotted_now(&lock.node_ports)
         .iter()
         .map(ToString::to_string)
@@ -157,12 +159,20 @@ pub fn generate(
     }
 
     let previous = lock;
+    let is_preview = options.project.purpose == Purpose::Preview;
+    let has_news = !(material.made().is_empty() && artifacts.made().is_empty() && ports.is_empty());
     let lock = remember(options, &previous, |lock| {
+        if is_preview && !has_news {
+            return;
+        }
         material.remember(&network, lock);
-        remember_choices(&network, lock);
+        // The first keys and blocks work only with the choices that they were generated for.
+        if !is_preview || previous.orgs.is_empty() {
+            remember_choices(&network, lock);
+        }
         artifacts.remember(lock);
         network.remember(lock);
-        if network.stage == Stage::Deployment {
+        if network.stage == Stage::Deployment && !is_preview {
             network.remember_nodes(lock);
             package_ids.remember(&network, lock);
         }
@@ -234,6 +244,9 @@ fn provision<'a>(
     }
     if network.stage == Stage::Deployment {
         chaincode::preflight(network, problems)?;
+        if names == Names::Checked {
+            namespace::check_blocks(project, network, blocks)?;
+        }
     }
 
     let claim = store.claim(problems, progress)?;
@@ -268,8 +281,7 @@ fn provision<'a>(
         policy,
         names,
     };
-    let checked = crypto::check(&request, problems)
-        .inspect_err(|_| network.explain_names(&lock, problems))?;
+    let checked = crypto::check(&request, problems)?;
 
     let is_incomplete = checked.lacks_keys() || history.lacks_blocks();
     if policy.generate.writes() && is_incomplete {

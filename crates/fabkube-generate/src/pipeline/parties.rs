@@ -111,7 +111,7 @@ pub fn import(
         }
         problem
     }));
-    resolved?;
+    super::environments::check_apart(project, &resolved?, &known, problems)?;
     problems.stop_on_errors()?;
     fs::named::check_writable(&project.lock_file())?;
     let generated = import.store(&keys, &blocks)?;

@@ -56,7 +56,7 @@ impl Backups {
 
         let mut location = network.agents.backups.store.clone();
         if let settings::Store::Folder { path } = &mut location {
-            *path = options.project.dir.join(&path);
+            *path = options.project.own(&path);
         }
         let mut store = match &location {
             settings::Store::Folder { path }
@@ -97,7 +97,7 @@ impl Backups {
         if let settings::Store::Folder { path } = &self.network.agents.backups.store {
             user.note(&format!(
                 "note: it is only in `{}`, and not in git; keep a copy on another machine",
-                self.options.project.dir.join(path).display()
+                self.options.project.own(path).display()
             ));
         }
         Ok(())

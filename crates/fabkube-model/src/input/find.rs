@@ -3,7 +3,7 @@
 
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{self, Dir};
-use crate::project::Project;
+use crate::project::{ENVIRONMENTS, Project};
 use std::path::{Component, Path, PathBuf};
 
 /// The maximum depth of subfolders to search.
@@ -91,7 +91,10 @@ fn is_below(project: &Project, tree: &Path) -> bool {
 }
 
 fn named_crypto_dir(project: &Project) -> Option<PathBuf> {
-    if project.crypto_dir.is_some() || project.crypto_store().exists() {
+    if project.environment.is_some()
+        || project.crypto_dir.is_some()
+        || project.crypto_store().exists()
+    {
         return None;
     }
     let mut files = project.configtx_files();
@@ -165,7 +168,7 @@ fn values(file: &Path, key: &str) -> Vec<String> {
 }
 
 /// The path without `.` and `..`.
-fn plain(path: &Path) -> PathBuf {
+pub fn plain(path: &Path) -> PathBuf {
     let mut out = PathBuf::new();
     for part in path.components() {
         let leads_back = part == Component::ParentDir
@@ -249,7 +252,11 @@ fn nearest(project: &Project, is_wanted: fn(&str) -> bool) -> Vec<PathBuf> {
             for name in dir.list(Path::new("")).unwrap_or_default() {
                 let path = folder.join(&name);
                 if dir.is_dir(name.as_ref()).unwrap_or_default() {
-                    if !name.starts_with('.') && !NOT_WRITTEN.contains(&name.as_str()) {
+                    let is_of_others = project.environment.is_some() && name == ENVIRONMENTS;
+                    if !is_of_others
+                        && !name.starts_with('.')
+                        && !NOT_WRITTEN.contains(&name.as_str())
+                    {
                         below.push(path);
                     }
                 } else if is_wanted(&name) {

@@ -50,8 +50,11 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
             ..CONFIGTXGEN
         };
         let content: ConfigTx = yaml::read(&tree.merged(dialect, problems), rules, problems)?;
-        let dir = file.parent().map(Path::to_path_buf).unwrap_or_default();
-        Some(ConfigTxFile { content, dir })
+        Some(ConfigTxFile {
+            content,
+            dir: project.base_of(&file),
+            project: project.clone(),
+        })
     });
     let network = load_network(project, of_network, problems)?;
 
@@ -189,7 +192,7 @@ fn load_network(
         tree.overlay(found);
     }
     tree.overlay(values.above);
-    let dir = file.parent().map(Path::to_path_buf).unwrap_or_default();
+    let dir = project.base_of(&file);
     if let Some(network) = tree.get_mut("network") {
         expand_channels(network);
         for chaincode in items(network, "chaincodes") {
@@ -260,12 +263,12 @@ struct LoadedValues {
 
 fn load_values(project: &Project, problems: &mut Problems) -> Result<LoadedValues, Stop> {
     let mut tree = values::defaults(problems).ok_or(Stop::Reported)?;
-    let usual = project.values_file();
+    let usual = project.values_files();
     // The user's values without the defaults, so that a null resets a setting to its default.
-    let mut own = Node::empty_map(Place::file(&usual));
-    for file in std::iter::once(&usual).chain(&project.values) {
+    let mut own = Node::empty_map(Place::file(&project.own("values.yaml")));
+    for file in usual.iter().chain(&project.values) {
         let Some(bytes) = fs::named::read(file)? else {
-            if *file != usual {
+            if !usual.contains(file) {
                 report_missing(Some(file), problems);
             }
             continue;

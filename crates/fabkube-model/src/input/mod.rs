@@ -5,6 +5,7 @@ pub mod choices;
 mod collections;
 pub mod configtx;
 pub mod crypto_config;
+pub mod environments;
 pub mod find;
 pub mod kubeconfig;
 mod load;
@@ -52,7 +53,22 @@ pub struct Inputs {
 #[derive(Clone, Debug)]
 pub struct ConfigTxFile {
     pub content: ConfigTx,
-    pub dir: PathBuf,
+    dir: PathBuf,
+    project: Project,
+}
+
+impl ConfigTxFile {
+    /// A path as Fabric reads it, except that each environment has its own `crypto-config`.
+    pub fn path(&self, text: &str) -> PathBuf {
+        let path = self.dir.join(text);
+        let keys = find::plain(&self.project.at("crypto-config"));
+        match find::plain(&path).strip_prefix(keys) {
+            Ok(below) if self.project.environment.is_some() => {
+                self.project.crypto_store().join(below)
+            }
+            _ => path,
+        }
+    }
 }
 
 /// network.yaml, or the channel on the command line.

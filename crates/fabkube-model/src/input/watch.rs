@@ -28,7 +28,10 @@ impl Watch {
         files.extend(find::crypto_config(project, ignored).unwrap_or_default());
         files.extend(project.configtx_files());
         files.extend(find::configtx(project, ignored));
-        files.extend([project.network_file(), project.values_file()]);
+        files.insert(project.network_file());
+        files.extend(project.values_files());
+        // An environment may get these later.
+        files.extend(["crypto-config.yaml", "network.yaml"].map(|name| project.own(name)));
         files.extend(project.values.iter().cloned());
 
         if let Ok(inputs) = load(project, ignored)

@@ -20,7 +20,7 @@ pub struct Backups {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "kind")]
 pub enum Store {
-    /// Relative to the project.
+    /// Relative to the project, or to its environment.
     Folder { path: PathBuf },
     /// A PersistentVolumeClaim.
     Claim { name: String },

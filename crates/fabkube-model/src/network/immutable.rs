@@ -99,8 +99,7 @@ impl Network {
             let value = lock.immutable.remove(&key).unwrap_or(object.value);
             kept.insert(key, value);
         }
-        lock.immutable.retain(|key, _| !self.has_key(key));
-        lock.immutable.append(&mut kept);
+        lock.immutable = kept;
     }
 
     /// The objects for which the lock file has another value.

@@ -3,7 +3,7 @@
 use super::{Network, Node, Org, names};
 use crate::diag::{Code, Problem, Problems};
 use crate::lock::{self, DeployedOrg, Lock};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// The namespace and the name of a node, which identify its volumes.
 type NodePlace<'a> = (&'a str, &'a str);
@@ -41,7 +41,7 @@ impl Network {
     pub fn shared_namespace_advice(&self, lock: &Lock) -> Option<String> {
         let name = self.common_namespace.as_ref()?;
         let namespace = self.namespaces.iter().find(|known| known.name == *name)?;
-        let is_new = !lock.deployed.keys().any(|key| self.has_key(key));
+        let is_new = !lock.namespaces().any(|known| known == name);
         let is_own = *name == self.name || name == "fabric";
         (is_new && namespace.create && !is_own).then(|| {
             format!(
@@ -52,81 +52,19 @@ impl Network {
         })
     }
 
-    /// Whether a namespace belongs to this deployment: with `-n`, one project may have several
-    /// deployments.
-    fn is_in(&self, namespace: &str) -> bool {
-        self.common_namespace
-            .as_deref()
-            .is_none_or(|common| common == namespace)
-    }
-
-    /// Whether a key of the lock file belongs to this deployment.
-    pub fn has_key(&self, key: &str) -> bool {
-        key.split_once('/')
-            .is_some_and(|(namespace, _)| self.is_in(namespace))
-    }
-
-    /// The nodes of this deployment that were rendered before.
-    fn previous_nodes<'l>(&self, lock: &'l Lock) -> Vec<PreviousNode<'l>> {
-        let mut nodes = Vec::new();
-        for (key, org) in lock.deployed.iter().filter(|(key, _)| self.has_key(key)) {
-            let Some((namespace, org_name)) = key.split_once('/') else {
-                continue;
-            };
-            nodes.extend(
-                org.nodes
-                    .iter()
-                    .map(|(common_name, hostname)| PreviousNode {
-                        namespace,
-                        org_name,
-                        org,
-                        common_name,
-                        name: names::node(org_name, hostname, common_name),
-                    }),
-            );
-        }
-        nodes
-    }
-
-    /// Names the reason why certificates lack the names of Services, if the network is deployed in
-    /// another namespace: `-n` was probably forgotten.
-    pub fn explain_names(&self, lock: &Lock, problems: &mut Problems) {
-        let Some(common) = self.common_namespace.as_deref() else {
-            return;
-        };
-        let known = lock.deployed.keys().filter_map(|key| key.split_once('/'));
-        let namespaces: BTreeSet<&str> = known.map(|(namespace, _)| namespace).collect();
-        let lacks_names = |problem: &Problem| matches!(problem.code, Code::FK0312 | Code::FK0313);
-        if let Some(other) = namespaces.first()
-            && !namespaces.contains(common)
-            && problems.iter().any(lacks_names)
-        {
-            problems.retain(|problem| !lacks_names(problem));
-            let message =
-                format!("the network is deployed in the namespace `{other}`, not in `{common}`");
-            let help = format!(
-                "use `-n {other}`, or write `namespaces: {{name: {other}}}` in values.yaml and \
-                 omit `-n`; to deploy it a second time, in `{common}`, first add its new host \
-                 names to the certificates: `fabkube crypto renew --missing-sans -n {common}`"
-            );
-            let problem = Problem::new(Code::FK0906, message).at(&lock::place());
-            problems.push(problem.help(help));
-        }
-    }
-
     /// Warns about nodes that would get other volumes.
     pub fn check_renamed(&self, lock: &Lock, problems: &mut Problems) {
-        let previous = self.previous_nodes(lock);
+        let previous = previous_nodes(lock);
         let by_place = previous.iter().map(|node| (node.place(), node)).collect();
         for org in &self.orgs {
             check_volume_owners(org, &by_place, problems);
         }
     }
 
-    /// Replaces the nodes of this deployment in the lock file.
+    /// Replaces the nodes in the lock file.
     pub fn remember_nodes(&self, lock: &mut Lock) {
         self.remember_immutable(lock);
-        lock.deployed.retain(|key, _| !self.has_key(key));
+        lock.deployed.clear();
         for org in self.orgs.iter().filter(|org| !org.nodes.is_empty()) {
             let ca = Some(&org.ca.common_name)
                 .filter(|name| **name != format!("ca.{}", org.domain))
@@ -150,6 +88,28 @@ impl Network {
             lock.deployed.insert(org.deployed_key(), known);
         }
     }
+}
+
+/// The nodes that were rendered before.
+fn previous_nodes(lock: &Lock) -> Vec<PreviousNode<'_>> {
+    let mut nodes = Vec::new();
+    for (key, org) in &lock.deployed {
+        let Some((namespace, org_name)) = key.split_once('/') else {
+            continue;
+        };
+        nodes.extend(
+            org.nodes
+                .iter()
+                .map(|(common_name, hostname)| PreviousNode {
+                    namespace,
+                    org_name,
+                    org,
+                    common_name,
+                    name: names::node(org_name, hostname, common_name),
+                }),
+        );
+    }
+    nodes
 }
 
 /// Reports nodes that would lose their volumes or get those of another node. Kubernetes finds a

@@ -68,6 +68,14 @@ pub fn is_service(host: &str) -> bool {
     host.contains(".svc.")
 }
 
+/// The namespace in a host that has the form of a Service's name.
+pub fn namespace_of(host: &str) -> Option<&str> {
+    match host.split('.').collect::<Vec<_>>()[..] {
+        [_, namespace] | [_, namespace, "svc", ..] => Some(namespace),
+        _ => None,
+    }
+}
+
 /// The hosts by which a program is reached within its own pod.
 pub fn itself() -> [String; 2] {
     ["localhost", "127.0.0.1"].map(str::to_owned)

@@ -51,8 +51,7 @@ struct Reader<'a> {
     /// The MSP IDs of the orgs that order for the channels of a consortium, by the name of the
     /// consortium.
     ordering: BTreeMap<String, BTreeSet<String>>,
-    /// The folder that relative paths in configtx.yaml start from.
-    dir: PathBuf,
+    configtx: &'a ConfigTxFile,
 }
 
 /// Every channel, in the user's order, the system channel first.
@@ -141,12 +140,11 @@ impl<'a> Reader<'a> {
         cx: &'a Context<'a>,
         roster: &'a Roster<'a>,
         exposures: &'a Exposures,
-        configtx: &ConfigTxFile,
+        configtx: &'a ConfigTxFile,
         asked: Asked,
     ) -> Self {
         let outside = exposure::hosts(cx, &roster.orgs);
         let hosts = Hosts::new(cx, &roster.orgs, &outside);
-        let dir = configtx.dir.clone();
         Self {
             orgs: &roster.orgs,
             known: roster.known,
@@ -156,7 +154,7 @@ impl<'a> Reader<'a> {
             asked,
             hosts,
             ordering: BTreeMap::new(),
-            dir,
+            configtx,
         }
     }
 }
@@ -217,7 +215,7 @@ impl Reader<'_> {
 
     /// A path as Fabric reads it: from the folder of configtx.yaml.
     fn path(&self, text: &str) -> PathBuf {
-        self.dir.join(text)
+        self.configtx.path(text)
     }
 
     fn node(&self, id: NodeId) -> &NodeDraft {

@@ -1,0 +1,207 @@
+//! Keeps the environments of a project apart. It reads only public files, so it also works in a
+//! clone without keys.
+
+use super::lock_file::lock;
+use crate::crypto;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::{self, Dir};
+use fabkube_model::input::{self, environments};
+use fabkube_model::lock::Lock;
+use fabkube_model::network::{self, HostPort, Network, Stage, StateDatabase, addresses, backup};
+use fabkube_model::project::Project;
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+/// Fails if the selected environment has something that belongs to another one.
+pub(super) fn check_apart(
+    project: &Project,
+    network: &Network,
+    lock: &Lock,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let Some(name) = &project.environment else {
+        return Ok(());
+    };
+    let mut others = environments::names(&project.dir)?;
+    others.retain(|other| other != name);
+    if others.is_empty() {
+        return Ok(());
+    }
+    let own = Footprint::new(project, Some(network), lock);
+    for other in others {
+        let other = Footprint::read(&Project {
+            environment: Some(other),
+            crypto_config: project.crypto_config.clone(),
+            configtx: project.configtx.clone(),
+            network: project.network.clone(),
+            ..Project::in_dir(&project.dir)
+        });
+        // Each of these causes the next.
+        problems.extend(
+            own.shared_key(&other)
+                .or_else(|| own.shared_namespace(&other))
+                .or_else(|| own.foreign_address(network, &other)),
+        );
+        problems.extend(own.shared_backups(&other));
+    }
+    problems.stop_on_errors()
+}
+
+/// What only one environment may have.
+struct Footprint {
+    name: String,
+    project: Project,
+    /// Public keys, or their fingerprints.
+    keys: BTreeSet<String>,
+    namespaces: BTreeSet<String>,
+    /// Of exposed nodes and external databases.
+    addresses: BTreeSet<HostPort>,
+    /// A URL or an absolute path, with `/` at its end.
+    backups: Option<String>,
+}
+
+impl Footprint {
+    /// A mistake in one environment must not stop the others. Its lock file still protects it.
+    fn read(project: &Project) -> Self {
+        let lock = lock(project, &mut Problems::new()).unwrap_or_default();
+        let ignored = &mut Problems::new();
+        let network = input::load(project, ignored)
+            .and_then(|inputs| network::resolve(&inputs, &lock, Stage::Keys, ignored));
+        let mut footprint = Self::new(project, network.ok().as_ref(), &lock);
+        footprint
+            .namespaces
+            .extend(lock.namespaces().map(str::to_owned));
+        footprint
+    }
+
+    fn new(project: &Project, network: Option<&Network>, lock: &Lock) -> Self {
+        let mut orgs: BTreeSet<_> = lock.orgs.keys().map(PathBuf::from).collect();
+        let mut namespaces = BTreeSet::new();
+        for org in network.iter().flat_map(|network| &network.orgs) {
+            orgs.insert(org.dir());
+            namespaces.insert(org.namespace.clone());
+        }
+        let mut keys = Dir::named(&project.crypto_store())
+            .map(|dir| crypto::public_keys(&dir, &orgs))
+            .unwrap_or_default();
+        for org in lock.orgs.values() {
+            keys.extend([&org.ca, &org.tlsca, &org.admin].map(String::clone));
+        }
+        keys.remove("");
+        Self {
+            name: project.environment.clone().unwrap_or_default(),
+            project: project.clone(),
+            keys,
+            namespaces,
+            addresses: network.map(outer_addresses).unwrap_or_default(),
+            backups: network.and_then(|network| place_of_backups(project, network)),
+        }
+    }
+
+    /// It is the same from both sides, so that `check` reports it once.
+    fn clash(&self, other: &Self, code: Code, what: &str, file: &str) -> Problem {
+        let mut both = [self, other];
+        both.sort_by_key(|one| &one.name);
+        let message = format!(
+            "the environments `{}` and `{}` have the same {what}",
+            both[0].name, both[1].name
+        );
+        Problem::new(code, message).at_all(both.map(|one| Place::file(&one.project.own(file))))
+    }
+
+    fn shared_key(&self, other: &Self) -> Option<Problem> {
+        self.keys.intersection(&other.keys).next()?;
+        Some(self.clash(other, Code::FK1015, "keys", "crypto-config").help(
+            "if one is a copy that has never run, delete its `crypto-config`, `channel-artifacts` \
+             and `fabkube.lock`; if both run, keep them in separate projects",
+        ))
+    }
+
+    fn shared_namespace(&self, other: &Self) -> Option<Problem> {
+        let name = self.namespaces.intersection(&other.namespaces).next()?;
+        let what = format!("namespace `{name}`");
+        Some(self.clash(other, Code::FK1014, &what, "values.yaml").help(
+            "give the new one its own, even in another cluster: write `namespaces: {name: NAME}` \
+             in its values.yaml, or `namespaces.of` with `mode: per-org`",
+        ))
+    }
+
+    fn foreign_address(&self, network: &Network, other: &Self) -> Option<Problem> {
+        if let Some(address) = self.addresses.intersection(&other.addresses).next() {
+            let what = format!("address `{address}`");
+            let help = "give the new one its own host or port, in its values.yaml";
+            return Some(
+                self.clash(other, Code::FK1016, &what, "values.yaml")
+                    .help(help),
+            );
+        }
+        let mut named = Vec::new();
+        for channel in &network.channels {
+            named.extend(
+                channel
+                    .config
+                    .addresses()
+                    .map(|address| (address.deployed(), &channel.place)),
+            );
+        }
+        let lock = Place::file(&self.project.lock_file());
+        for node in &network.external_nodes {
+            named.extend([(&node.address, &lock), (&node.at, &lock)]);
+        }
+        let (address, place) = named.into_iter().find(|(address, _)| other.has(address))?;
+        let message = format!("`{address}` belongs to the environment `{}`", other.name);
+        Some(Problem::new(Code::FK1016, message).at(place).help(
+            "name your own nodes as in crypto-config.yaml, which works in every environment; \
+             networks that share a channel need separate projects (`fabkube explain parties`)",
+        ))
+    }
+
+    fn has(&self, address: &HostPort) -> bool {
+        let host = addresses::plain(&address.host);
+        self.addresses.contains(address)
+            || addresses::namespace_of(&host).is_some_and(|name| self.namespaces.contains(name))
+    }
+
+    fn shared_backups(&self, other: &Self) -> Option<Problem> {
+        let own = self.backups.as_ref()?;
+        let theirs = other.backups.as_ref()?;
+        (own.starts_with(theirs) || theirs.starts_with(own)).then(|| {
+            self.clash(other, Code::FK1017, "place for backups", "values.yaml").help(
+                "set `backup` in the values.yaml of each, with a folder or URL that is not in the \
+                 other's, such as `https://HOST/BUCKET/NAME`",
+            )
+        })
+    }
+}
+
+fn outer_addresses(network: &Network) -> BTreeSet<HostPort> {
+    let mut all = BTreeSet::new();
+    for exposure in network.exposures() {
+        all.extend(
+            exposure
+                .ports
+                .iter()
+                .filter_map(|port| exposure.address(port.name)),
+        );
+    }
+    for node in network.nodes() {
+        if let Some(StateDatabase::External(database)) = &node.state_database {
+            all.extend(database.address.parse::<HostPort>());
+        }
+    }
+    // These mean something else in each namespace, or on each machine.
+    all.retain(|address| {
+        address.host.contains(['.', ':']) && !addresses::is_loopback(&address.host)
+    });
+    all
+}
+
+/// `None` for a claim, which is in the environment's own namespace.
+fn place_of_backups(project: &Project, network: &Network) -> Option<String> {
+    let place = match &network.agents.backups.store {
+        backup::Store::Claim { .. } => return None,
+        backup::Store::Folder { path } => fs::slashed(Dir::named(&project.own(path)).ok()?.real()),
+        backup::Store::S3 { url, .. } | backup::Store::Azure { url, .. } => url.clone(),
+    };
+    Some(format!("{}/", place.trim_end_matches('/')))
+}

@@ -1,0 +1,156 @@
+//! Finds the environments of a project, and selects one. A name becomes a path only if a folder has
+//! it, and it needs no quotes in a shell.
+
+use super::find::plain;
+use crate::diag::{Code, Place, Problem, Stop};
+use crate::fs::Dir;
+use crate::project::{ENVIRONMENTS, Project};
+use std::path::Path;
+
+/// Other tools use `environments` too, so only a folder with one of these counts.
+const MARKERS: [&str; 2] = ["values.yaml", "fabkube.lock"];
+
+/// What belongs to one network, and not to the whole project.
+const OF_NETWORK: [&str; 5] = [
+    "fabkube.lock",
+    "crypto-config",
+    "channel-artifacts",
+    "proposals",
+    "backups",
+];
+
+/// The environments of the project in a folder, sorted.
+pub fn names(dir: &Path) -> Result<Vec<String>, Stop> {
+    let path = Project::in_dir(dir).at(ENVIRONMENTS);
+    if !path.is_dir() {
+        return Ok(Vec::new());
+    }
+    let all = Dir::named(&path)?;
+    let mut names = all.list(Path::new(""))?;
+    names.retain(|name| !name.starts_with('.') && has_any(&path.join(name), &MARKERS));
+    for name in &names {
+        // A link could lend the keys of another network to this one.
+        all.writable(name.as_ref())?;
+        if name.starts_with('-')
+            || !name
+                .chars()
+                .all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c))
+        {
+            let problem = Problem::new(
+                Code::FK1011,
+                format!("invalid name of an environment: `{name}`"),
+            );
+            let help = "rename the folder: use letters, digits and `-`, and begin with a letter";
+            return Err(problem.at(&Place::file(&path.join(name))).help(help).into());
+        }
+    }
+    Ok(names)
+}
+
+fn has_any(dir: &Path, names: &[&str]) -> bool {
+    names
+        .iter()
+        .any(|name| dir.join(name).symlink_metadata().is_ok())
+}
+
+/// The project and the environment, if `dir` is the folder of an environment.
+pub fn enclosing(dir: &Path) -> Option<Project> {
+    let own = Dir::named(dir).ok()?;
+    let all = own.real().parent()?;
+    let real = all.parent()?;
+    let files = [
+        "crypto-config.yaml",
+        "configtx.yaml",
+        "network.yaml",
+        "values.yaml",
+    ];
+    if !all.ends_with(ENVIRONMENTS) || !has_any(real, &files) || has_any(dir, &[".git"]) {
+        return None;
+    }
+    let mut short = plain(&dir.join("../.."));
+    if short.as_os_str().is_empty() {
+        short.push(".");
+    }
+    let is_same = Dir::named(&short).is_ok_and(|dir| dir.real() == real);
+    Some(Project {
+        environment: Some(own.real().file_name()?.to_str()?.to_owned()),
+        ..Project::in_dir(if is_same { &short } else { real })
+    })
+}
+
+/// The environment that the user wants, or else all.
+pub fn select(dir: &Path, wanted: Option<&str>) -> Result<Vec<String>, Stop> {
+    let project = Project::in_dir(dir);
+    let mut names = names(dir)?;
+    if !names.is_empty() {
+        check_nothing_is_left(&project)?;
+    }
+    let Some(wanted) = wanted else {
+        return Ok(names);
+    };
+    if !names.iter().any(|name| name == wanted) {
+        let file = project.at(ENVIRONMENTS).join("NAME/values.yaml");
+        let mut help = format!(
+            "to add one, write `{}` (`fabkube explain environments`)",
+            file.display()
+        );
+        if !names.is_empty() {
+            help = format!("use {}; {help}", options(&names));
+        }
+        let problem = Problem::new(Code::FK1011, format!("unknown environment `{wanted}`"));
+        return Err(problem.help(help).into());
+    }
+    names.retain(|name| name == wanted);
+    Ok(names)
+}
+
+/// The same for a command that works on one network; `None` if the project has no environments.
+pub fn select_one(dir: &Path, wanted: Option<&str>) -> Result<Option<String>, Stop> {
+    let mut names = select(dir, wanted)?;
+    if names.len() > 1 {
+        let problem = Problem::new(Code::FK1012, "the project has several environments");
+        return Err(problem.help(format!("add {}", options(&names))).into());
+    }
+    Ok(names.pop())
+}
+
+fn options(names: &[String]) -> String {
+    format!("`-e {}`", names.join("` or `-e "))
+}
+
+/// An environment could otherwise generate new keys for the namespace of the project's network.
+fn check_nothing_is_left(project: &Project) -> Result<(), Stop> {
+    let target = project.at(ENVIRONMENTS).join("NAME");
+    let target = target.display();
+    let keys = project.crypto_store();
+    let paths = OF_NETWORK.iter().map(|name| project.at(name));
+    let paths: Vec<_> = paths
+        .filter(|path| path.exists())
+        .map(|path| path.display().to_string())
+        .collect();
+    let (path, help) = if project.lock_file().exists() {
+        let help = format!(
+            "make this network an environment too, with a NAME that has no keys yet: `mkdir -p \
+             {target} && mv -n {} {target}`",
+            paths.join(" ")
+        );
+        (project.lock_file(), help)
+    } else if keys.exists() {
+        let help = format!(
+            "git does not move private keys: copy them to the environment that they belong to \
+             (`cp -Rn {} {target}`), and then move the originals out of the repository",
+            paths.join(" ")
+        );
+        (keys, help)
+    } else {
+        return Ok(());
+    };
+    let message = format!(
+        "`{}` belongs to none of the project's environments",
+        path.display()
+    );
+    Err(Problem::new(Code::FK1013, message)
+        .at(&Place::file(&path))
+        .help(help)
+        .into())
+}

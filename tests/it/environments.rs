@@ -1,0 +1,171 @@
+//! Several networks from one project.
+
+use crate::support::{Project, copy_tree, stdout_of};
+use std::process::Command;
+
+fn add(project: &Project, name: &str) {
+    let values = format!("namespaces: {{name: {name}}}\nkubeContext: {name}-cluster\n");
+    project.write(&format!("environments/{name}/values.yaml"), &values);
+}
+
+fn stage_and_prod() -> Project {
+    let project = Project::sample();
+    add(&project, "stage");
+    add(&project, "prod");
+    project
+}
+
+/// Runs the command that a message quotes, for the environment `prod`.
+fn follow(project: &Project, said: &str, program: &str) {
+    let command = said
+        .split('`')
+        .find(|text| text.starts_with(program))
+        .unwrap();
+    project.execute(Command::new("sh").args(["-c", &command.replace("NAME", "prod")]));
+}
+
+#[test]
+fn each_has_its_own_settings_keys_and_blocks() {
+    let project = stage_and_prod();
+    let configtx = project
+        .read("configtx.yaml")
+        .replace("BatchTimeout: 2s", "BatchTimeout: 7s");
+    project.write("environments/prod/configtx.yaml", &configtx);
+    for (name, other, timeout) in [("stage", "prod", "2s"), ("prod", "stage", "7s")] {
+        let ran = project.ok(&format!("render -e {name} --deny-warnings"));
+        assert_contains!(ran.stdout, "part-of: sample");
+        assert_contains!(ran.stderr, &format!("kubectl --context {name}-cluster"));
+        let block = project.stdout(&format!(
+            "channel inspect environments/{name}/channel-artifacts/mychannel.block"
+        ));
+        assert_contains!(block, timeout);
+        assert_contains!(block, &format!(".{name}.svc"));
+        assert_lacks!(block, &format!(".{other}.svc"));
+    }
+    project.remove_private_keys("environments");
+    assert_count!(project.stdout("check"), ": no problems", 2);
+}
+
+#[test]
+fn the_folder_of_an_environment_selects_it() {
+    let project = stage_and_prod();
+    let inside = project.run_in("environments/prod", &["render"]).ok().stdout;
+    assert_eq!(project.stdout("render -e prod"), inside);
+    assert_eq!(project.stdout("render -C environments/prod"), inside);
+    assert_eq!(
+        project
+            .run_in("environments/prod/crypto-config", &["render"])
+            .ok()
+            .stdout,
+        inside
+    );
+}
+
+#[test]
+fn check_names_the_environment_and_so_do_remedies() {
+    let project = stage_and_prod();
+    project.ok("render -e prod");
+    project.append("environments/stage/values.yaml", "peeer: {}\n");
+    project.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 7s");
+    let remedy = "`fabkube -e prod channel genesis --replace";
+    let said = project.fabkube("check").wrong().stdout;
+    assert_contains!(said, "error[FK0104]: stage: ");
+    assert_contains!(said, remedy);
+    assert_contains!(project.stderr("render -e prod"), remedy);
+    project.ok("check -e prod");
+}
+
+#[test]
+fn a_broken_environment_keeps_its_namespace() {
+    let project = stage_and_prod();
+    project.ok("render -e prod");
+    project.write("environments/prod/values.yaml", "{");
+    assert_contains!(project.refusal("render -e stage -n prod"), "FK1014");
+}
+
+#[test]
+fn a_running_network_becomes_an_environment() {
+    let project = Project::other_sample_with_stores("chaincode");
+    let before = project.stdout("render");
+    let keys = Project::copy_of(&project.join("crypto-config"));
+    add(&project, "stage");
+    follow(&project, &project.refusal("render -e stage"), "mkdir");
+    project.ok("render -e stage");
+    assert_eq!(project.stdout("render -e prod --frozen"), before);
+
+    // A colleague pulls this change.
+    project.remove_private_keys("environments");
+    copy_tree(keys.path(), &project.join("crypto-config"));
+    follow(&project, &project.refusal("render -e prod"), "cp");
+    project.remove("crypto-config");
+    project.write(
+        "environments/prod/network.yaml",
+        &project.read("network.yaml"),
+    );
+    assert_eq!(project.stdout("render -e prod --frozen"), before);
+}
+
+#[test]
+fn a_copy_is_found_without_private_keys() {
+    let project = stage_and_prod();
+    project.ok("render -e stage");
+    project.remove_private_keys("environments");
+    copy_tree(
+        &project.join("environments/stage"),
+        &project.join("environments/prod"),
+    );
+    add(&project, "prod");
+    for name in ["fabkube.lock", "channel-artifacts", "crypto-config"] {
+        assert_count!(project.fabkube("check").wrong().stdout, "error[FK1015]", 1);
+        project.remove(&format!("environments/prod/{name}"));
+    }
+    project.ok("check");
+}
+
+#[test]
+fn imported_certificates_are_those_of_the_environment() {
+    let project = Project::other_sample_with_stores("parties/mill");
+    let before = project.stdout("render");
+    project.write("environments/prod/values.yaml", "");
+    follow(&project, &project.refusal("render"), "mkdir");
+    assert_eq!(project.stdout("render --frozen"), before);
+}
+
+#[test]
+fn names_lead_nowhere_else() {
+    let project = stage_and_prod();
+    for name in ["..", "../environments/prod", "/tmp", "prod/"] {
+        assert_contains!(project.refusal(&format!("render -e {name}")), "FK1011");
+    }
+    std::os::unix::fs::symlink("prod", project.join("environments/link")).unwrap();
+    assert_contains!(project.refusal("show -e link"), "environments/link");
+    project.write("environments/$(id)/values.yaml", "");
+    assert_contains!(project.refusal("render"), "invalid name");
+}
+
+#[test]
+fn folders_of_other_tools_are_no_environments() {
+    let project = Project::sample_with_stores();
+    project.write("environments/prod/kustomization.yaml", "");
+    project.ok("render --frozen");
+}
+
+#[test]
+#[ignore = "needs git"]
+fn private_keys_are_ignored_with_git() {
+    let project = stage_and_prod();
+    project.execute(Command::new("git").args(["init", "-q"]));
+    project.ok("render -e prod");
+    let files = stdout_of(
+        Command::new("git")
+            .args(["ls-files", "--others", "--exclude-standard"])
+            .current_dir(project.path()),
+    );
+    assert_contains!(files, "environments/prod/fabkube.lock");
+    for file in files.lines() {
+        assert!(
+            !String::from_utf8_lossy(&project.bytes(file)).contains("PRIVATE KEY"),
+            "{file}"
+        );
+    }
+}
