@@ -63,8 +63,9 @@ impl Command {
             timeout: options.timeout.as_secs(),
         };
         let (network, objects) = project.reported(|problems| {
-            let templates = options.templates.load(problems)?;
-            pipeline::flow(&project.project(None), &flow, &templates, problems)
+            let project = project.project(None);
+            let templates = options.templates.load(&project, problems)?;
+            pipeline::flow(&project, &flow, &templates, problems)
         })?;
 
         report::set_context(network.kube_context.as_deref());

@@ -14,8 +14,9 @@ pub struct Args {
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let images = project.reported(|problems| {
-            let templates = self.templates.load(problems)?;
-            pipeline::images(&project.project(None), &templates, problems)
+            let project = project.project(None);
+            let templates = self.templates.load(&project, problems)?;
+            pipeline::images(&project, &templates, problems)
         })?;
         for image in images {
             print(format!("{image}\n"))?;

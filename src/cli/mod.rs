@@ -321,7 +321,7 @@ pub fn main() -> ExitCode {
         Command::Repair(args) => args.run(&project),
         Command::Agent(args) => args.run(&project),
         Command::Flow(args) => args.run(&project),
-        Command::Templates(args) => args.run(),
+        Command::Templates(args) => args.run(&project),
         Command::Values => print(DEFAULTS),
         Command::Schema => schema::schema()
             .map_err(anyhow::Error::msg)

@@ -292,7 +292,7 @@ impl Args {
         problems: &mut Problems,
     ) -> Result<Rendered, Stop> {
         // Templates first, to find a broken one before keys are generated.
-        let templates = self.templates.load(problems)?;
+        let templates = self.templates.load(project, problems)?;
         let mut generated = self.generate(project, &templates, problems)?;
         report::set_context(generated.network.kube_context.as_deref());
         let next = self.next_steps(project, &generated, again);

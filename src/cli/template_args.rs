@@ -2,20 +2,30 @@
 
 use fabkube_generate::render::{self, Templates};
 use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::project::Project;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct TemplateArgs {
-    /// A folder with your own templates, which replace or extend the built-in ones
+    /// A folder with your own templates, which replace or extend the built-in ones (default:
+    /// `templates` in the project)
     #[arg(long, value_name = "DIR")]
     pub templates: Option<PathBuf>,
 }
 
 impl TemplateArgs {
     /// The templates of a command that renders. Reports problems in the user's own templates.
-    pub fn load(&self, problems: &mut Problems) -> Result<Templates, Stop> {
-        let templates = Templates::load(self.templates.as_deref(), problems)?;
+    pub fn load(&self, project: &Project, problems: &mut Problems) -> Result<Templates, Stop> {
+        let templates = self.read(project, problems)?;
         render::preflight(&templates, problems)?;
         Ok(templates)
+    }
+
+    /// The same without compiling them.
+    pub fn read(&self, project: &Project, problems: &mut Problems) -> Result<Templates, Stop> {
+        match &self.templates {
+            Some(dir) => Templates::load(dir, problems),
+            None => Templates::of_project(project, problems),
+        }
     }
 }

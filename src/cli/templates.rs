@@ -1,11 +1,13 @@
 //! `fabkube templates`: the templates of the manifests.
 
+use super::project_args::{ProjectArgs, option};
 use super::template_args::TemplateArgs;
 use super::{print, report};
 use clap::Subcommand;
 use fabkube_generate::render::{Origin, Template, Templates};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Mode};
+use fabkube_model::project::Project;
 use glob::Pattern;
 use std::path::{Path, PathBuf};
 
@@ -16,8 +18,8 @@ pub enum Command {
     List(TemplateArgs),
     /// Copy built-in templates to a folder, where you can change them
     ///
-    /// Use them with `--templates DIR`. Delete copies that you do not change, or
-    /// they miss later improvements.
+    /// All commands use those in the project's `templates`. Delete copies that you do not change,
+    /// or they miss later improvements.
     #[command(after_help = "Examples:\n  fabkube templates eject 'peer/*'\n  \
                       fabkube templates eject 'peer/statefulset.yaml.j2' --output-dir \
                       my-templates")]
@@ -28,24 +30,26 @@ pub enum Command {
 pub struct Eject {
     /// Templates to copy, such as `peer/*` (default: all)
     names: Vec<Pattern>,
-    /// The folder to write to
-    #[arg(long, value_name = "DIR", default_value = "templates")]
-    output_dir: PathBuf,
+    /// The folder to write to (default: `templates` in the project)
+    #[arg(long, value_name = "DIR")]
+    output_dir: Option<PathBuf>,
 }
 
 impl Command {
-    pub fn run(&self) -> anyhow::Result<()> {
+    pub fn run(&self, selected: &ProjectArgs) -> anyhow::Result<()> {
+        fs::set_project(selected.dir());
+        let project = Project::in_dir(selected.dir());
         let mut problems = Problems::new();
         let result = match self {
-            Self::List(args) => list(args.templates.as_deref(), &mut problems),
-            Self::Eject(args) => args.run(&mut problems),
+            Self::List(args) => list(args, &project, &mut problems),
+            Self::Eject(args) => args.run(&project, &selected.repeated(), &mut problems),
         };
         print(&report::reported(&mut problems, result)?)
     }
 }
 
-fn list(own: Option<&Path>, problems: &mut Problems) -> Result<String, Stop> {
-    let templates = Templates::load(own, problems)?;
+fn list(args: &TemplateArgs, project: &Project, problems: &mut Problems) -> Result<String, Stop> {
+    let templates = args.read(project, problems)?;
     problems.stop_on_errors()?;
     let mut text = String::new();
     for template in templates.iter() {
@@ -64,7 +68,11 @@ fn list(own: Option<&Path>, problems: &mut Problems) -> Result<String, Stop> {
 }
 
 impl Eject {
-    fn run(&self, problems: &mut Problems) -> Result<String, Stop> {
+    fn run(&self, project: &Project, again: &str, problems: &mut Problems) -> Result<String, Stop> {
+        let dir = self
+            .output_dir
+            .clone()
+            .unwrap_or_else(|| project.templates());
         let templates = Templates::built_in();
         let mut chosen: Vec<&Template> = templates.iter().collect();
         if !self.names.is_empty() {
@@ -75,7 +83,7 @@ impl Eject {
             problems.push(problem.help("`fabkube templates list` prints all names"));
         }
         for template in &chosen {
-            let path = self.output_dir.join(&template.name);
+            let path = dir.join(&template.name);
             if fs::named::exists(&path)? {
                 let problem =
                     Problem::new(Code::FK0602, format!("`{}` already exists", path.display()));
@@ -88,15 +96,16 @@ impl Eject {
         problems.stop_on_errors()?;
         let mut written = Vec::new();
         for template in chosen {
-            let path = self.output_dir.join(&template.name);
-            fs::named::write_new(&path, template.text.as_bytes(), Mode::Public)?;
+            let path = dir.join(&template.name);
+            fs::named::write_new(&path, template.ejected().as_bytes(), Mode::Public)?;
             written.push(path.display().to_string());
         }
         report::made(Path::new(""), &written);
-        report::next(&[format!(
-            "change them, then run `fabkube render --templates {}`",
-            self.output_dir.display()
-        )]);
+        let mut again = again.to_owned();
+        if dir != project.templates() {
+            again += &option("--templates", &dir.to_string_lossy());
+        }
+        report::next(&[format!("change them, then run `fabkube check{again}`")]);
         Ok(String::new())
     }
 }

@@ -19,6 +19,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::FK0375, "needs keys that were sealed"),
     (Code::FK0377, "needs a key for backups"),
     (Code::FK0378, "needs an interrupted run"),
+    (Code::FK1020, "needs a template from another version"),
     (Code::FK0604, "needs a git repository"),
     (
         Code::FK0603,

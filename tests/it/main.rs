@@ -24,6 +24,7 @@ mod chains;
 mod builds;
 mod chaincodes;
 mod channels;
+mod chart;
 mod cli;
 mod cli_pods;
 mod client;

@@ -145,6 +145,11 @@ impl Project {
         self.own("fabkube.lock")
     }
 
+    /// The folder of the user's templates.
+    pub fn templates(&self) -> PathBuf {
+        self.at("templates")
+    }
+
     /// The folder for updates that other companies must sign.
     pub fn proposals(&self) -> PathBuf {
         self.own("proposals")

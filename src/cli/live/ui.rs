@@ -53,8 +53,9 @@ struct Session<'a> {
 
 impl Args {
     pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
-        let mut files = Watch::default();
-        files.restart(&args.project(None));
+        let project = args.project(None);
+        let mut files = Watch::with_templates(project.templates());
+        files.restart(&project);
         let (network, wallets) = live_args::load(args)?;
         self.cluster.access(&network).run(args, async |cluster| {
             let mut session = Self::session(args, &network, wallets, &cluster)?;

@@ -21,8 +21,8 @@ const OTHER_KEY: &str =
 const CANARY: &str = "canary-a7c41e9b52d0f836: canary-a7c41e9b52d0f836\n";
 
 const COMMANDS: [&str; 22] = [
-    "check --templates templates",
-    "render --templates templates -f more.yaml",
+    "check",
+    "render -f more.yaml",
     "render --output-dir manifests --secrets redact --check",
     "render --output-dir manifests --secrets omit --set orderer.rollout=rolling",
     "export --same-cluster",

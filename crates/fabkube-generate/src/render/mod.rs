@@ -2,6 +2,7 @@
 //! the objects.
 
 mod context;
+mod ejected;
 mod engine;
 mod external_secrets;
 mod filters;

@@ -4,6 +4,7 @@
 use super::ScopeKind;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs;
+use fabkube_model::project::Project;
 use include_dir::{Dir, include_dir};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -65,6 +66,15 @@ fn is_script(name: &str) -> bool {
     is_partial(name) && Path::new(name).extension() == Some("sh".as_ref())
 }
 
+/// Whose files a folder of templates has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Folder {
+    /// The user has named it, so all are for fabkube.
+    Named,
+    /// Some may be for other tools, such as Ansible.
+    Shared,
+}
+
 /// All templates.
 #[derive(Clone, Debug)]
 pub struct Templates {
@@ -90,23 +100,43 @@ impl Templates {
 
     /// The embedded templates with those of a user's folder. A file with the same path replaces a
     /// template; other files are added.
-    pub fn load(dir: Option<&Path>, problems: &mut Problems) -> Result<Self, Stop> {
-        let mut templates = Self::built_in();
-        let Some(dir) = dir else { return Ok(templates) };
+    pub fn load(dir: &Path, problems: &mut Problems) -> Result<Self, Stop> {
         let opened = fs::Dir::named(dir)?;
         if !opened.is_dir(Path::new(""))? {
             let dir = dir.display();
             let message = format!("the template folder `{dir}` was not found");
             let help = format!("create it with `fabkube templates eject --output-dir {dir}`");
             problems.push(Problem::new(Code::FK0504, message).help(help));
-            return Ok(templates);
+            return Ok(Self::built_in());
         }
+        Self::read(&opened, Folder::Named, problems)
+    }
+
+    /// The same for the project's `templates/`, which may be missing, or belong to another tool.
+    pub fn of_project(project: &Project, problems: &mut Problems) -> Result<Self, Stop> {
+        let opened = fs::Dir::named(&project.templates())?;
+        let root = Path::new("");
+        if !opened.is_dir(root)? {
+            return Ok(Self::built_in());
+        }
+        let has_ours = opened.list(root)?.iter().any(|name| {
+            name.ends_with(EXTENSION) || ScopeKind::ALL.iter().any(|kind| kind.folder() == name)
+        });
+        // Helm charts share files through links, which fabkube would refuse.
+        if !has_ours && opened.walk(root).is_err() {
+            return Ok(Self::built_in());
+        }
+        Self::read(&opened, Folder::Shared, problems)
+    }
+
+    fn read(opened: &fs::Dir, folder: Folder, problems: &mut Problems) -> Result<Self, Stop> {
+        let mut templates = Self::built_in();
         for below in opened.walk(Path::new(""))? {
             let name = below.to_string_lossy().replace('\\', "/");
             if !name.ends_with(EXTENSION) && !is_script(&name) {
                 continue;
             }
-            let path = dir.join(&below);
+            let path = opened.path(&below);
             if name.contains(|c: char| c.is_control()) {
                 let message = "the name of the template contains a control character";
                 let problem = Problem::new(Code::FK0504, message).at(&Place::file(&path));
@@ -121,12 +151,19 @@ impl Templates {
                 );
                 continue;
             };
+            // In fabkube's own repository, the folder has the built-in templates.
+            if templates.get(&name).is_some_and(|known| known.text == text) {
+                continue;
+            }
             let template = Template {
                 name: name.clone(),
                 text,
                 origin: Origin::User(path.clone()),
             };
             if template.scope().is_none() && !template.is_partial() {
+                if folder == Folder::Shared && !template.text.contains("apiVersion:") {
+                    continue;
+                }
                 problems.push(never_rendered(&name).at(&Place::file(&path)));
             }
             templates.files.insert(name, template);
@@ -198,7 +235,7 @@ mod tests {
             fs::named::write(&dir.path().join(name), text.as_bytes(), fs::Mode::Public).unwrap();
         }
         let mut problems = Problems::new();
-        let templates = Templates::load(Some(dir.path()), &mut problems).unwrap();
+        let templates = Templates::load(dir.path(), &mut problems).unwrap();
         assert!(problems.is_empty());
         assert_eq!(templates.get("peer/service.yaml.j2").unwrap().text, "one");
         assert_eq!(templates.get("peer/own.yaml.j2").unwrap().text, "two");

@@ -418,7 +418,7 @@ codes! {
     FK0439 Warning "a configuration that may break its channel"
         "Transactions and updates may still work, but something else does not, or it depends on identities that\nyour project lacks. For a running channel, `fabkube apply` asks for consent."
     FK0501 Error "a template that failed"
-        "The reported line is in the template. Your own templates (`--templates`) can use only the variables\nthat `fabkube show -o yaml` prints. An unknown variable is an error, not an empty text."
+        "The reported line is in the template. Your own templates can use only the variables\nthat `fabkube show -o yaml` prints. An unknown variable is an error, not an empty text."
     FK0502 Error "a template that renders invalid YAML"
         "Values are written as JSON, so do not put quotes around them: `name: {{ peer.name }}`."
     FK0503 Error "a template that does not render a Kubernetes object"
@@ -637,6 +637,8 @@ codes! {
         "Nodes or clients would connect to the wrong network. Give each environment its own public hosts and\nexternal databases, and name nodes in configtx.yaml as in crypto-config.yaml."
     FK1017 Error "two environments with the same place for backups"
         "Each environment lists and deletes the backups in its place, also on a schedule. They can share a\nbucket if each has its own folder in it."
+    FK1020 Warning "an ejected template whose original has changed"
+        "Your copy replaces the built-in template, so it misses what this version of fabkube has changed there.\nEject the template again, and repeat your changes. `git log -p FILE` shows them."
 }
 
 impl fmt::Display for Code {

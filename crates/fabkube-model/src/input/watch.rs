@@ -3,6 +3,7 @@
 use super::sources::{Context, Folder};
 use super::{find, load};
 use crate::diag::Problems;
+use crate::fs::Dir;
 use crate::project::Project;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -16,10 +17,19 @@ type Stamp = Option<(SystemTime, u64)>;
 pub struct Watch {
     files: BTreeSet<PathBuf>,
     folders: Vec<Folder>,
+    templates: Option<PathBuf>,
     stamps: BTreeMap<PathBuf, Stamp>,
 }
 
 impl Watch {
+    /// Also watches a folder of templates, which need not exist yet.
+    pub fn with_templates(dir: PathBuf) -> Self {
+        Self {
+            templates: Some(dir),
+            ..Self::default()
+        }
+    }
+
     /// Starts again now. While the project has errors, the files of its last good state stay
     /// watched.
     pub fn restart(&mut self, project: &Project) {
@@ -58,6 +68,17 @@ impl Watch {
         let mut files = self.files.clone();
         for context in self.folders.iter().flat_map(Context::list) {
             files.extend(context.files.iter().map(|file| context.dir.path(file)));
+        }
+        if let Some(Ok(dir)) = self.templates.as_deref().map(Dir::named) {
+            for file in dir.walk(Path::new("")).unwrap_or_default() {
+                // Editors keep files of their own beside the templates.
+                if file
+                    .extension()
+                    .is_some_and(|end| end == "j2" || end == "sh")
+                {
+                    files.insert(dir.path(&file));
+                }
+            }
         }
         files
             .iter()

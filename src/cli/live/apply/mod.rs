@@ -72,7 +72,7 @@ impl Scope {
     /// Reads the files. Missing keys and blocks are generated only in memory.
     pub fn read(&self, project: Project, problems: &mut Problems) -> Result<Prepared, Stop> {
         let mut options = Options::new(project, Generate::InMemory);
-        options.templates = self.templates.load(problems)?.into();
+        options.templates = self.templates.load(&options.project, problems)?.into();
         options.org.clone_from(&self.org);
         if self.frozen {
             options.generate = Generate::Never;
@@ -94,7 +94,7 @@ impl Args {
         if self.watch {
             return watch::run(self, project, args);
         }
-        let mut watch = Watch::default();
+        let mut watch = self.new_watch(project);
         watch.restart(project);
         live_args::block_on(self.apply(project, args, interrupted()))?;
         if let Some(file) = watch.change() {
@@ -104,6 +104,11 @@ impl Args {
             ));
         }
         Ok(())
+    }
+
+    fn new_watch(&self, project: &Project) -> Watch {
+        let named = self.scope.templates.templates.clone();
+        Watch::with_templates(named.unwrap_or_else(|| project.templates()))
     }
 
     /// Reads the files, and applies them until `stop` ends.

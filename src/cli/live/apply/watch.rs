@@ -16,7 +16,7 @@ const POLL_PERIOD: Duration = Duration::from_millis(250);
 /// chaincode that crashes.
 pub fn run(apply: &Args, project: &Project, args: &ProjectArgs) -> anyhow::Result<()> {
     block_on(async {
-        let mut watch = Watch::default();
+        let mut watch = apply.new_watch(project);
         let interrupted = interrupted().shared();
         loop {
             watch.restart(project);

@@ -9,7 +9,7 @@ fn with_own(text: &str) -> Templates {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("peer/own.yaml.j2");
     fabkube_model::fs::testing::write(&path, text.as_bytes()).unwrap();
-    Templates::load(Some(dir.path()), &mut Problems::new()).unwrap()
+    Templates::load(dir.path(), &mut Problems::new()).unwrap()
 }
 
 fn peer(value: serde_json::Value) -> Scope {

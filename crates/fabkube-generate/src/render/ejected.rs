@@ -1,0 +1,62 @@
+//! Copies of built-in templates. A comment in each names its original, so that `check` notices
+//! when that has changed.
+
+use super::{Template, Templates, place};
+use fabkube_model::diag::{Code, Problem, Problems};
+use sha2::{Digest, Sha256};
+
+/// Comes before `NAME@DIGEST` in the comment.
+const MARK: &str = "# Ejected from ";
+
+impl Template {
+    /// The text for a user's copy. It renders the same as the original.
+    pub fn ejected(&self) -> String {
+        let Self { name, text, .. } = self;
+        let comment = format!(
+            "{MARK}{name}@{} (`fabkube check` reads this line).",
+            self.digest()
+        );
+        if self.is_script() {
+            format!("{comment}\n{text}")
+        } else {
+            format!("{{{comment} #}}\n{text}")
+        }
+    }
+
+    fn digest(&self) -> String {
+        hex::encode(&Sha256::digest(&self.text)[..6])
+    }
+
+    /// Why this copy is outdated, if it is.
+    fn outdated(&self, built_in: &Templates) -> Option<Problem> {
+        let (_, comment) = self.text.split_once(MARK)?;
+        let (name, digest) = comment.split_whitespace().next()?.split_once('@')?;
+        let Some(original) = built_in.get(name) else {
+            let message = "the built-in template that you ejected no longer exists";
+            let help = "move your changes to a template from `fabkube templates list`, and delete \
+                        this file; to keep it as an additional template, delete its line \
+                        `Ejected from`";
+            return Some(Problem::new(Code::FK1020, message).help(help));
+        };
+        if original.digest() == digest {
+            return None;
+        }
+        let message = format!("the built-in template `{name}` has changed since you ejected it");
+        Some(Problem::new(Code::FK1020, message).help(format!(
+            "run `fabkube templates eject {name} --output-dir new`, repeat your changes in \
+             `new/{name}`, and move that over your file"
+        )))
+    }
+}
+
+impl Templates {
+    /// Adds a warning for each copy whose original has changed since it was ejected.
+    pub fn warn_of_outdated(&self, problems: &mut Problems) {
+        let built_in = Self::built_in();
+        for template in self.users() {
+            if let Some(problem) = template.outdated(&built_in) {
+                problems.push(problem.at(&place(template, 0)));
+            }
+        }
+    }
+}
