@@ -14,6 +14,12 @@ network:
 # The context in your kubeconfig that all commands use. `--context` overrides it. Empty: the current context.
 kubeContext: ""
 
+# Labels for all objects in the manifests. Pods get theirs from `defaults.podLabels`.
+commonLabels: {}
+
+# Annotations for all objects in the manifests. Pods get theirs from `defaults.podAnnotations`.
+commonAnnotations: {}
+
 # The Fabric release to run.
 fabric:
   # A patch release (`2.5.16`) or a release line (`2.5`, its newest patch). Empty: chosen from your configtx.yaml (`fabkube explain versions`).

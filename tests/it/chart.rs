@@ -2,6 +2,7 @@
 
 use crate::support::{Project, copy_tree, root};
 use fabkube_model::input::watch::Watch;
+use fabkube_model::yaml;
 
 const ACCOUNT: &str = "peer/serviceaccount.yaml.j2";
 
@@ -72,5 +73,35 @@ fn check_notices_that_an_original_has_changed() {
         project.replace(&file, &format!("{name}@"), "gone@");
         assert_contains!(project.stdout("check"), "no longer exists");
         project.remove(&file);
+    }
+}
+
+#[test]
+fn common_labels_change_only_the_metadata_of_objects() {
+    let project = Project::sample_with_stores().with_values(
+        "commonLabels: {team: 7}\ncommonAnnotations: {note: '${a}', helm.sh/resource-policy: none}",
+    );
+    let render = |options| {
+        let text = project.stdout(&format!("render --set jobs.enabled=true {options}"));
+        yaml::documents(&text).unwrap()
+    };
+    let before = render("");
+    let after = render("-f own.yaml");
+    assert_eq!(before.len(), after.len());
+    for (old, new) in before.iter().zip(&after) {
+        let annotations = &new["metadata"]["annotations"];
+        assert_eq!(new["metadata"]["labels"]["team"], "7");
+        assert_eq!(annotations["note"], "${a}");
+        assert_eq!(
+            annotations["kustomize.toolkit.fluxcd.io/substitute"],
+            "disabled"
+        );
+        if new["kind"] == "Namespace" {
+            assert_eq!(annotations["helm.sh/resource-policy"], "keep");
+        }
+        // The Job is replaced by one with another name.
+        if old["metadata"]["name"] == new["metadata"]["name"] {
+            assert_eq!(old["spec"], new["spec"]);
+        }
     }
 }

@@ -1,12 +1,13 @@
 //! Annotations that keep Argo CD, Flux and Helm from harming a network. They are added to the output
 //! of all templates, including the user's, before it becomes text.
 
-use fabkube_model::yaml::{Mapping, Value};
+use super::metadata::annotate;
+use fabkube_model::yaml::Value;
 
 const ARGO_CD: &str = "argocd.argoproj.io/sync-options";
 const FLUX_PRUNE: &str = "kustomize.toolkit.fluxcd.io/prune";
 
-/// Adds the annotations that an object of this template needs.
+/// Keeps an object of this template from being deleted, if that would do harm.
 pub(super) fn protect(object: &mut Value, template: &str) {
     if matches!(
         object["kind"].as_str(),
@@ -22,6 +23,10 @@ pub(super) fn protect(object: &mut Value, template: &str) {
         annotate(object, ARGO_CD, "Prune=false");
         annotate(object, FLUX_PRUNE, "disabled");
     }
+}
+
+/// Keeps Flux from changing the text of an object. Call it when the object is complete.
+pub(super) fn keep_variables(object: &mut Value) {
     if has_variables(object) {
         annotate(object, "kustomize.toolkit.fluxcd.io/substitute", "disabled");
     }
@@ -34,19 +39,5 @@ fn has_variables(value: &Value) -> bool {
         Value::Sequence(items) => items.iter().any(has_variables),
         Value::Mapping(fields) => fields.values().any(has_variables),
         _ => false,
-    }
-}
-
-/// A value that the user has written stays.
-fn annotate(object: &mut Value, key: &str, text: &str) {
-    let Some(Value::Mapping(metadata)) = object.get_mut("metadata") else {
-        return;
-    };
-    let annotations = metadata.entry("annotations".into()).or_insert(Value::Null);
-    if annotations.is_null() {
-        *annotations = Mapping::new().into();
-    }
-    if let Value::Mapping(all) = annotations {
-        all.entry(key.into()).or_insert(text.into());
     }
 }

@@ -7,6 +7,7 @@ mod engine;
 mod external_secrets;
 mod filters;
 mod gitops;
+mod metadata;
 mod object;
 mod openshift;
 mod overlay;

@@ -639,6 +639,8 @@ codes! {
         "Each environment lists and deletes the backups in its place, also on a schedule. They can share a\nbucket if each has its own folder in it."
     FK1020 Warning "an ejected template whose original has changed"
         "Your copy replaces the built-in template, so it misses what this version of fabkube has changed there.\nEject the template again, and repeat your changes. `git log -p FILE` shows them."
+    FK1021 Error "a label or annotation that Kubernetes refuses"
+        "Keys, and the values of labels, have at most 63 letters, digits, `-`, `_` and `.`. A key can begin\nwith a domain and `/`. The value of an annotation can be any text."
 }
 
 impl fmt::Display for Code {

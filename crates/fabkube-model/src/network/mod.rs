@@ -115,6 +115,10 @@ pub struct Network {
     /// The context in the user's kubeconfig, if the files name one.
     #[serde(skip)]
     pub kube_context: Option<String>,
+    /// The user's labels for all objects.
+    pub common_labels: Labels,
+    /// The user's annotations for all objects.
+    pub common_annotations: BTreeMap<String, String>,
     /// `cluster.local` in most clusters.
     pub cluster_domain: String,
     /// Whether the cluster is OpenShift, which assigns the user and group IDs of pods.

@@ -54,6 +54,8 @@ fn network_variable(network: &Network) -> Variable {
         addressing,
         kube_context: _,
         cluster_domain,
+        common_labels,
+        common_annotations,
         openshift,
         external_secrets: _,
         common_namespace: _,
@@ -80,6 +82,7 @@ fn network_variable(network: &Network) -> Variable {
     variable(json!({
         "name": name, "fabric_version": fabric_version, "features": fabric_version.features(),
         "tls": tls, "addressing": addressing, "cluster_domain": cluster_domain,
+        "common_labels": common_labels, "common_annotations": common_annotations,
         "openshift": openshift, "channels": channels,
         "has_system_channel": has_system_channel, "topic_replicas": topic_replicas,
     }))

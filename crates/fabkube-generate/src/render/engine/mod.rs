@@ -5,7 +5,7 @@
 mod tests;
 
 use super::filters::{canonical, is_none, overlaid, properties, script, write_value};
-use super::{Object, Scope, Template, Templates, gitops, openshift, place};
+use super::{Object, Scope, Template, Templates, gitops, metadata, openshift, place};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
@@ -116,6 +116,8 @@ impl<'a> Engine<'a> {
         let mut objects = Vec::new();
         for mut document in documents {
             gitops::protect(&mut document, &template.name);
+            metadata::add_common(&mut document, scope);
+            gitops::keep_variables(&mut document);
             match Object::new(&document, template.name.clone(), place(template, 0)) {
                 Ok(object) => objects.push(object),
                 Err(reason) => problems.push(not_an_object(template, scope, &reason)),

@@ -30,6 +30,11 @@ pub const FORMS: &[(&str, &str)] = &[
         ".hostAliases",
         "hostAliases: [{ip: 10.0.0.1, hostnames: [db.example.com]}]",
     ),
+    ("commonLabels", "commonLabels: {team: ledger}"),
+    (
+        "commonAnnotations",
+        "commonAnnotations: {example.com/note: text}",
+    ),
     (".podLabels", "podLabels: {team: ledger}"),
     (
         ".podAnnotations",

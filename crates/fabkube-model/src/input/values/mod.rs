@@ -76,6 +76,8 @@ pub fn is_default<T>(setting: &Spanned<T>) -> bool {
 pub struct Settings {
     pub network: NetworkSettings,
     pub kube_context: String,
+    pub common_labels: Ordered<Spanned<String>>,
+    pub common_annotations: Ordered<Spanned<String>>,
     pub fabric: FabricSettings,
     pub addressing: Spanned<Choice<Addressing>>,
     pub cluster_domain: Spanned<String>,

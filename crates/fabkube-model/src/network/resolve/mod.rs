@@ -25,7 +25,7 @@ use super::{LoneOrg, Network, Stage};
 use crate::diag::{Problems, Stop};
 use crate::input::Inputs;
 use crate::lock::Lock;
-use cluster::{external_secrets, namespaces};
+use cluster::{external_secrets, metadata, namespaces};
 use context::Context;
 pub use context::cluster_domain;
 use plan::Plan;
@@ -63,6 +63,8 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
         kube_context: Some(cx.inputs.values.settings.kube_context.clone())
             .filter(|name| !name.is_empty()),
         cluster_domain: cx.cluster_domain.clone(),
+        common_labels: metadata::labels(cx),
+        common_annotations: metadata::annotations(cx),
         external_secrets: external_secrets::external_secrets(cx),
         openshift: cx.inputs.values.settings.openshift.enabled,
         common_namespace: plan.roster.placement.common_namespace(),
