@@ -104,7 +104,12 @@ impl Args {
             return Ok(terminal::exact().write_all(rendered.entries.as_bytes())?);
         }
         match self.output_dir.as_deref().zip(folder.as_ref()) {
-            Some((dir, folder)) if self.check => self.compare(&rendered.objects, dir, folder),
+            Some((dir, folder)) if self.check => {
+                let compared = self.compare(&rendered.objects, dir, folder);
+                // After the diff, which can be long.
+                self.warn_of_git(project, &rendered.objects, folder)?;
+                compared
+            }
             Some((dir, folder)) if !self.show_only.is_empty() => {
                 output::write_only(&rendered.objects, folder)?;
                 report::line(format!(
@@ -114,7 +119,10 @@ impl Args {
                 report::next(&["render without `-s` before you deploy this folder".to_owned()]);
                 Ok(())
             }
-            Some((dir, folder)) => self.write(rendered, dir, folder),
+            Some((dir, folder)) => {
+                self.write(&rendered, dir, folder)?;
+                self.warn_of_git(project, &rendered.objects, folder)
+            }
             None => {
                 output::stream(&rendered.objects, &mut terminal::exact())?;
                 report::next(&rendered.next);
@@ -147,8 +155,11 @@ impl Args {
         Err(Stop::Reported.into())
     }
 
-    fn write(&self, rendered: Rendered, dir: &Path, folder: &Dir) -> anyhow::Result<()> {
+    fn write(&self, rendered: &Rendered, dir: &Path, folder: &Dir) -> anyhow::Result<()> {
         let written = output::write(&rendered.objects, folder, self.secrets.into())?;
+        if self.secrets == SecretsArg::Redact {
+            output::git::reveal_redacted(&rendered.objects, folder)?;
+        }
         report::line(format!(
             "wrote {} manifests to `{}`",
             written.files,
@@ -160,7 +171,7 @@ impl Args {
                 dir.join(path).display()
             ));
         }
-        let mut next = rendered.next;
+        let mut next = rendered.next.clone();
         next.push(match self.secrets {
             SecretsArg::Redact => "commit the folder for reviews; a folder to deploy from needs \
                                    `--secrets omit`"
@@ -176,6 +187,18 @@ impl Args {
         }
         report::next(&next);
         Ok(())
+    }
+
+    fn warn_of_git(
+        &self,
+        project: &ProjectArgs,
+        objects: &[Object],
+        folder: &Dir,
+    ) -> anyhow::Result<()> {
+        if self.secrets != SecretsArg::Redact {
+            return Ok(());
+        }
+        project.reported(|problems| output::git::warn_of_ignored(objects, folder, problems))
     }
 
     /// Keeps only the objects that `-s` matches.
@@ -304,7 +327,8 @@ impl Args {
             && !self.check
             && self.secrets != SecretsArg::Redact
         {
-            warn_of_git(&objects, dir, problems)?;
+            problems.stop_on_errors()?;
+            output::git::hide_secrets(&objects, dir)?;
         }
 
         let mut entries = String::new();
@@ -371,25 +395,6 @@ fn step_after_deploying(network: &Network, again: &str) -> Option<String> {
         let apply = deploy::command(again);
         format!("the manifests have no Jobs, so channels, chaincodes and restarts need {apply}")
     })
-}
-
-/// Warns before private keys are written where `git add` would take them.
-fn warn_of_git(objects: &[Object], dir: &Dir, problems: &mut Problems) -> Result<(), Stop> {
-    let files = output::files(objects);
-    let Some((file, _)) = files.iter().find(|(_, object)| object.is_secret()) else {
-        return Ok(());
-    };
-    if dir.would_commit(file) {
-        let message = format!(
-            "private keys are written to `{}`, which git does not ignore",
-            dir.path(Path::new("")).display()
-        );
-        problems.push(Problem::new(Code::FK0604, message).help(
-            "add `*.secret.yaml` to .gitignore, or render without private keys: `--secrets \
-             redact` or `--secrets omit`",
-        ));
-    }
-    problems.stop_on_errors()
 }
 
 struct Rendered {

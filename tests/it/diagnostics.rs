@@ -20,6 +20,8 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::FK0377, "needs a key for backups"),
     (Code::FK0378, "needs an interrupted run"),
     (Code::FK1020, "needs a template from another version"),
+    (Code::FK1022, "needs a git repository"),
+    (Code::FK1023, "needs a git repository"),
     (Code::FK0604, "needs a git repository"),
     (
         Code::FK0603,

@@ -25,6 +25,7 @@ mod builds;
 mod chaincodes;
 mod channels;
 mod chart;
+mod ci;
 mod cli;
 mod cli_pods;
 mod client;

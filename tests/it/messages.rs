@@ -2,7 +2,6 @@
 
 use crate::support::Project;
 use serde_json::Value;
-use std::process::Command;
 
 /// A network with one warning, `FK0105` in line 1 of crypto-config.yaml.
 fn project_with_a_warning() -> Project {
@@ -64,22 +63,4 @@ fn completions_and_help_cover_commands() {
     let project = Project::empty();
     assert_contains!(project.stdout("completions bash"), "new-network");
     assert_contains!(project.stdout("help render"), "--new-network");
-}
-
-#[test]
-#[ignore = "needs git"]
-fn private_keys_in_manifests_cause_a_warning_with_git() {
-    let project = Project::sample_with_stores();
-    let git = Command::new("git")
-        .arg("init")
-        .current_dir(project.path())
-        .output();
-    git.expect("`git` is installed");
-    project.write("crypto-config/.gitignore", "*_sk\n*.key\n");
-    let render = ["render", "--output-dir", "manifests"];
-    assert!(project.run(&render).ok().stderr.contains("warning[FK0604]"));
-    let redacted = project.fabkube("render --output-dir review --secrets redact");
-    assert!(!redacted.ok().stderr.contains("FK0604"));
-    project.write(".gitignore", "*.secret.yaml\n");
-    assert!(!project.run(&render).ok().stderr.contains("FK0604"));
 }

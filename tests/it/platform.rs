@@ -129,7 +129,8 @@ fn the_kustomization_lists_no_former_secrets_and_stays_if_it_is_the_users() {
         let name = path.file_name().unwrap().to_str().unwrap();
         assert_eq!(
             listed.contains(name),
-            name != "kustomization.yaml" && !name.ends_with(".secret.yaml"),
+            !["kustomization.yaml", ".gitignore"].contains(&name)
+                && !name.ends_with(".secret.yaml"),
             "{name}"
         );
     }

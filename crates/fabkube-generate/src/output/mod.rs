@@ -2,6 +2,7 @@
 
 mod check;
 mod directory;
+pub mod git;
 mod images;
 mod order;
 mod stream;

@@ -438,7 +438,7 @@ codes! {
     FK0603 Error "another fabkube is running"
         "Only one run at a time can generate or renew keys in a folder. This run has waited for two minutes.\nTry again when the other one has finished."
     FK0604 Warning "private keys that git does not ignore"
-        "`git add` would take private keys: files in `crypto-config` with unusual names, or the Secrets of\n`render --output-dir`. Add them to .gitignore. If a private key has already been pushed, replace it."
+        "`git add` would take private keys: files in `crypto-config` with unusual names. Add them to .gitignore.\nIf a private key has already been pushed, replace it."
     FK0605 Error "no store for external secrets"
         "`render --secrets external` prints ExternalSecrets, from which the External Secrets Operator creates\nthe Secrets. They need the name of your SecretStore or ClusterSecretStore. See\n`fabkube explain security`."
     FK0606 Error "a private key in something public"
@@ -641,6 +641,10 @@ codes! {
         "Your copy replaces the built-in template, so it misses what this version of fabkube has changed there.\nEject the template again, and repeat your changes. `git log -p FILE` shows them."
     FK1021 Error "a label or annotation that Kubernetes refuses"
         "Keys, and the values of labels, have at most 63 letters, digits, `-`, `_` and `.`. A key can begin\nwith a domain and `/`. The value of an annotation can be any text."
+    FK1022 Error "real Secrets in files that git tracks"
+        "A .gitignore does not apply to tracked files, such as those of a folder that was committed with\n`--secrets redact`. Use one folder for reviews, and another for real Secrets."
+    FK1023 Warning "redacted Secrets that git ignores"
+        "Earlier versions of `fabkube init` wrote `*.secret.yaml` into .gitignore, which also hides redacted\nSecrets. Remove that line: `render` now writes a .gitignore beside real Secrets.\n`git check-ignore -v FILE` finds the rule."
 }
 
 impl fmt::Display for Code {

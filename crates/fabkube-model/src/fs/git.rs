@@ -8,20 +8,24 @@ use std::process::{Command, Output, Stdio};
 impl Dir {
     /// The files in it that git tracks or does not ignore, sorted. None without git.
     pub fn committable(&self) -> Vec<PathBuf> {
+        self.listed("--cached --others")
+    }
+
+    /// The files in it that git tracks, sorted. None without git.
+    pub fn tracked(&self) -> Vec<PathBuf> {
         self.listed("--cached")
     }
 
     /// The files in it that git ignores, sorted. None without git.
     pub fn ignored(&self) -> Vec<PathBuf> {
-        self.listed("--ignored")
+        self.listed("--ignored --others")
     }
 
-    fn listed(&self, option: &str) -> Vec<PathBuf> {
+    fn listed(&self, options: &str) -> Vec<PathBuf> {
         let Some(prefix) = self.below_work_tree() else {
             return Vec::new();
         };
-        let arguments =
-            &format!("--literal-pathspecs ls-files -z {option} --others --exclude-standard");
+        let arguments = &format!("--literal-pathspecs ls-files -z {options} --exclude-standard");
         let listed = self.git(arguments, self.real().as_os_str());
         let names = listed.map(|ended| ended.stdout).unwrap_or_default();
         let names = String::from_utf8_lossy(&names);
@@ -34,10 +38,13 @@ impl Dir {
         files
     }
 
-    /// Whether `git add` would take a file, which need not exist yet. Never without git.
-    pub fn would_commit(&self, below: &Path) -> bool {
-        let ended = self.git("check-ignore --quiet", self.real().join(below).as_os_str());
-        ended.is_some_and(|ended| ended.status.code() == Some(1))
+    /// Whether a rule of git ignores a file, which need not exist yet. Never without git.
+    pub fn is_ignored(&self, below: &Path) -> bool {
+        let ended = self.git(
+            "check-ignore --quiet --no-index",
+            self.real().join(below).as_os_str(),
+        );
+        ended.is_some_and(|ended| ended.status.success())
     }
 
     /// The short ID of the commit that is checked out; `None` without git.

@@ -95,10 +95,7 @@ pub fn files(choices: &Choices, problems: &mut Problems) -> Result<Vec<NewFile>,
 /// The files for git. They may exist already, because the folder can be a repository.
 pub fn git_files() -> [NewFile; 2] {
     [
-        (
-            ".gitignore",
-            "# Private keys\n*_sk\n*.key\n*-key.pem\n*.secret.yaml\n",
-        ),
+        (".gitignore", "# Private keys\n*_sk\n*.key\n*-key.pem\n"),
         (
             ".gitattributes",
             "# The same files on every system\n* text=auto eol=lf\n*.block binary\n",

@@ -1,0 +1,89 @@
+//! Git must ignore the real Secrets in a folder of manifests, and take the redacted ones, although
+//! their files have the same names.
+
+use super::directory::{files, read_text};
+use crate::render::Object;
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::fs::{self, Dir, Mode};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// The end of a `.gitignore` beside real Secrets, where it overrides the rules of all folders
+/// above. It lists itself, so that it stays when another commit is checked out.
+const RULES: &str = "\n# Written by fabkube: private keys\n/.gitignore\n*.secret.yaml\n";
+
+/// Makes git ignore real Secrets. Call it before they are written. Fails if git tracks one of
+/// their files, because no rule applies to those.
+pub fn hide_secrets(objects: &[Object], dir: &Dir) -> Result<(), Stop> {
+    let secrets = secret_files(objects);
+    if let Some(file) = dir.tracked().iter().find(|file| secrets.contains(*file)) {
+        let file = dir.path(file);
+        let message = format!(
+            "git tracks `{}`, so it would commit the real Secret",
+            file.display()
+        );
+        let help = "add `--secrets redact` if this folder is for reviews, or choose another \
+                    `--output-dir`";
+        return Err(Problem::new(Code::FK1022, message).help(help).into());
+    }
+    for path in ignore_files(&secrets) {
+        let text = read_text(dir, &path)?;
+        if !text.ends_with(RULES) {
+            dir.write(&path, (text + RULES).as_bytes(), Mode::Public)?;
+        }
+    }
+    Ok(())
+}
+
+/// Undoes [`hide_secrets`] after redacted Secrets were written, unless other Secrets are left.
+pub fn reveal_redacted(objects: &[Object], dir: &Dir) -> Result<(), fs::Error> {
+    let redacted = secret_files(objects);
+    for file in dir.walk(Path::new(""))? {
+        if file.to_string_lossy().ends_with(".secret.yaml") && !redacted.contains(&file) {
+            return Ok(());
+        }
+    }
+    for path in ignore_files(&redacted) {
+        match read_text(dir, &path)?.strip_suffix(RULES) {
+            Some("") => dir.remove(&path)?,
+            Some(own) => dir.write(&path, own.as_bytes(), Mode::Public)?,
+            None => {}
+        }
+    }
+    Ok(())
+}
+
+/// Warns if git would take the folder without its redacted Secrets.
+pub fn warn_of_ignored(objects: &[Object], dir: &Dir, problems: &mut Problems) -> Result<(), Stop> {
+    let Some(file) = secret_files(objects).pop_first() else {
+        return Ok(());
+    };
+    if !dir.is_ignored(&file) || dir.is_ignored(&file.with_file_name("other.yaml")) {
+        return Ok(());
+    }
+    let message = format!(
+        "git ignores the redacted Secrets in `{}`, so `--check` fails in a clone",
+        dir.path(Path::new("")).display()
+    );
+    let help = if read_text(dir, &file.with_file_name(".gitignore"))?.contains(RULES) {
+        "real Secrets were written to this folder: delete it, and render again"
+    } else {
+        "remove the line `*.secret.yaml` from .gitignore, render again, and commit both. If \
+         another folder has real Secrets, render that again first: it then ignores them itself"
+    };
+    problems.push(Problem::new(Code::FK1023, message).help(help));
+    problems.stop_on_errors()
+}
+
+fn secret_files(objects: &[Object]) -> BTreeSet<PathBuf> {
+    let mut files = files(objects);
+    files.retain(|_, object| object.is_secret());
+    files.into_keys().collect()
+}
+
+fn ignore_files(secrets: &BTreeSet<PathBuf>) -> BTreeSet<PathBuf> {
+    secrets
+        .iter()
+        .map(|file| file.with_file_name(".gitignore"))
+        .collect()
+}
