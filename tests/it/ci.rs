@@ -1,6 +1,7 @@
-//! Committed manifests, with real git.
+//! Committed manifests and the workflow of docs/ci.md, with real git.
 
-use crate::support::{Project, Ran, program, read, root};
+use crate::support::{Project, Ran, program, read, root, write_program};
+use fabkube_model::yaml;
 use std::process::Command;
 
 const REDACT: &str = "render --output-dir manifests --secrets redact";
@@ -108,4 +109,99 @@ fn real_secrets_are_never_committed_with_git() {
     let before = project.tree("manifests");
     assert_contains!(project.refusal(real), "FK1022");
     assert_eq!(project.tree("manifests"), before);
+}
+
+fn age_key(name: &str) -> String {
+    read(&root().join("tests/fixtures/age").join(name))
+}
+
+/// Runs the `run` steps of a job in docs/ci.md for an environment, until one fails. Returns the
+/// last that ran.
+fn run_job(clone: &Project, job: &str, environment: &str) -> Ran {
+    let page = read(&root().join("docs/ci.md"));
+    let (_, rest) = page.split_once("workflows/fabric.yml\n").unwrap();
+    let workflow: yaml::Value = serde_yaml::from_str(rest.split_once("```").unwrap().0).unwrap();
+    assert_eq!(workflow["defaults"]["run"]["shell"], "bash");
+    let job = &workflow["jobs"][job];
+    let commit = run(clone, "git rev-parse HEAD").ok().stdout;
+    write_program(
+        &clone.join(".bin/kubectl"),
+        "#!/bin/sh\necho \"$@\" >.arguments\ncat >.applied\n",
+    );
+
+    let mut last = None;
+    for step in job["steps"].as_sequence().unwrap() {
+        let Some(script) = step["run"].as_str() else {
+            continue;
+        };
+        let mut command = shell(clone, script);
+        command
+            .env("GITHUB_REF", "refs/heads/main")
+            .env("GITHUB_SHA", commit.trim());
+        let variables = [job["env"].as_mapping(), step["env"].as_mapping()];
+        for (name, value) in variables.into_iter().flatten().flatten() {
+            let value = match value.as_str().unwrap() {
+                "${{ matrix.name }}" => environment.to_owned(),
+                "${{ secrets.FABKUBE_IDENTITY }}" => age_key("ci.txt"),
+                "${{ secrets.KUBECONFIG }}" => "{apiVersion: v1, kind: Config}".to_owned(),
+                other => panic!("unknown value: {other}"),
+            };
+            command.env(name.as_str().unwrap(), value);
+        }
+        if last.insert(Ran::new(command.output().unwrap())).code != 0 {
+            break;
+        }
+    }
+    last.unwrap()
+}
+
+#[test]
+#[ignore = "needs git"]
+fn the_workflow_checks_and_deploys_two_environments_with_git() {
+    let page = read(&root().join("docs/ci.md"));
+    let project = repository();
+    for name in ["staging", "prod"] {
+        let values = format!("namespaces: {{name: {name}}}\n");
+        project.write(&format!("environments/{name}/values.yaml"), &values);
+        // The commands in the list above the workflow.
+        let quoted = page.split('`').filter(|text| text.starts_with("fabkube "));
+        for line in quoted.filter(|text| text.contains("-e prod")) {
+            let mut command = shell(&project, &line.replace("prod", name));
+            command
+                .env("ME", age_key("owner.pub").trim())
+                .env("CI", age_key("ci.pub").trim());
+            Ran::new(command.output().unwrap()).ok();
+        }
+    }
+    commit(&project);
+    let first = clone(&project);
+    run(&first, "! git grep -l 'PRIVATE KEY'").ok();
+    run_job(&first, "check", "").ok();
+
+    for name in ["staging", "prod"] {
+        let deployer = clone(&project);
+        // There is no cluster, so `status` gets as far as the kubeconfig.
+        assert_contains!(run_job(&deployer, "deploy", name).stderr, "unknown context");
+        assert_eq!(
+            deployer.read(".arguments"),
+            format!("--context {name} apply --server-side --force-conflicts -f -\n")
+        );
+        assert_eq!(
+            deployer.read(".applied"),
+            project.stdout(&format!("render -e {name}"))
+        );
+        let keys = run(&deployer, "find . -name priv_sk").ok().stdout;
+        assert_contains!(keys, "keystore/priv_sk");
+        assert_lacks!(keys, "ca/priv_sk");
+    }
+
+    project.append("environments/prod/values.yaml", "commonLabels: {team: a}\n");
+    commit(&project);
+    let diff = run_job(&clone(&project), "check", "").wrong().stdout;
+    assert_contains!(diff, "+++ manifests/prod/");
+    assert_contains!(diff, "+    team: a\n");
+
+    // Somebody runs the pipeline of the first commit again.
+    run_job(&first, "deploy", "prod").wrong();
+    assert!(!first.join(".applied").exists());
 }

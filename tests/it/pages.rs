@@ -122,6 +122,7 @@ const OUTSIDE: &[&str] = &[
     "nc",
     "osnadmin",
     "peer",
+    "sops",
     "vault",
 ];
 
