@@ -8,6 +8,7 @@ fn a_preview_writes_nothing() {
         .with_values("orgs: {Org1: {peer: {storage: {size: 7Gi}}}}");
     project.ok("render");
     project.replace("network.yaml", "\"1.0\"", "\"7.0\"");
+    project.ok("crypto generate");
     let before = project.state();
     for options in [
         "--set peer.stateDatabase=leveldb --accept-immutable",
