@@ -5,7 +5,7 @@ use crate::support::Project;
 #[test]
 fn a_preview_writes_nothing() {
     let project = Project::other_sample_with_stores("chaincode")
-        .with_values("orgs: {Org1: {peer: {storage: {size: 7Gi}}}}");
+        .with_values("orgs: {org1.example.com: {peer: {storage: {size: 7Gi}}}}");
     project.ok("render");
     project.replace("network.yaml", "\"1.0\"", "\"7.0\"");
     project.ok("crypto generate");

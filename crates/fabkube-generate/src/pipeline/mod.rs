@@ -162,7 +162,7 @@ pub fn generate(
     let is_preview = options.project.purpose == Purpose::Preview;
     let has_news = !(material.made().is_empty() && artifacts.made().is_empty() && ports.is_empty());
     let lock = remember(options, &previous, |lock| {
-        if is_preview && !has_news {
+        if is_preview && !has_news && !previous.orgs.is_empty() {
             return;
         }
         material.remember(&network, lock);
