@@ -61,7 +61,7 @@ enum SecretsArg {
     Omit,
     /// Only Secrets
     Only,
-    /// All objects, with digests instead of secret values; works without private keys
+    /// All objects for reviews, with certificates in words and no secret values; works without private keys
     Redact,
     /// All objects, with ExternalSecrets instead of Secrets; works without private keys
     External,
@@ -323,6 +323,9 @@ impl Args {
         let secrets = Secrets::from(self.secrets);
         let mut objects = pipeline::manifests(&mut generated, &templates, secrets, problems)?;
         self.choose(&mut objects, problems)?;
+        if secrets == Secrets::Redact {
+            render::redact(&mut objects);
+        }
         if let Some(dir) = folder
             && !self.check
             && self.secrets != SecretsArg::Redact

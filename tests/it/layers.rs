@@ -302,6 +302,7 @@ const CHANNEL: &[&str] = &[
     "update::current",
     "update::normalize",
     "update::changes",
+    "update::words",
     "update::steps",
     "update::checks",
     "update::foreign",

@@ -56,6 +56,7 @@ mod keys;
 mod kind;
 mod reference;
 mod restarts;
+mod review;
 mod revocations;
 mod runs;
 mod layers;

@@ -10,6 +10,7 @@ mod certificate;
 mod chains;
 mod check;
 mod der;
+mod describe;
 mod encryption;
 mod former;
 mod found;
@@ -50,6 +51,7 @@ pub use backup_key::{
 };
 pub use certificate::{Certificate, KeyKind, key_fingerprint};
 pub use check::check_of_others;
+pub use describe::describe;
 pub use encryption::{Identities, Recipient};
 pub use former::{FormerCa, FormerKeys, former_keys};
 pub use inventory::{Entry, EntryRole, list};

@@ -71,7 +71,8 @@ impl Content {
     fn of(secrets: Secrets, old: &str, new: Option<&Object>) -> Self {
         let was_secret = old.lines().any(|line| line == "kind: Secret");
         let is_secret = was_secret || new.is_some_and(Object::is_secret);
-        let is_redacted = secrets == Secrets::Redact && (old.is_empty() || old.contains(REDACTED));
+        let is_redacted = secrets == Secrets::Redact
+            && (old.is_empty() || old.contains(REDACTED) || old.contains("\n    fingerprint: "));
         if is_secret && !is_redacted || guard::holds_key(old.as_bytes()) {
             Content::Hidden
         } else {

@@ -88,12 +88,14 @@ pub fn write(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Written,
     })
 }
 
-/// Whether a manifest that is no longer rendered can go at once. Nodes may still be in use, but an
-/// old Job or operator would undo the work of the new one.
+/// Whether to delete the file of an object that is no longer rendered. In a folder that is deployed,
+/// the files of nodes stay, because their channels may still need them. Those of Jobs and operators
+/// must go, because they would undo the work of their successors.
 pub(super) fn is_obsolete(text: &str, secrets: Secrets) -> bool {
     let template = text.strip_prefix(MARK).unwrap_or_default();
     let folder = template.split('/').next().unwrap_or_default();
-    secrets != Secrets::Only && ["agent", "job", "populate"].contains(&folder)
+    secrets == Secrets::Redact
+        || secrets != Secrets::Only && ["agent", "job", "populate"].contains(&folder)
 }
 
 /// The text of [`KUSTOMIZATION`]; `None` for reviews, for only the Secrets, and if the folder has
@@ -133,13 +135,12 @@ pub(super) fn kustomization(
 # Set `namespaces` and `orgs.*.name` in values.yaml instead.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-# This label tells `fabkube plan` that the cluster has these manifests, whatever overlays add.
+# This label tells `fabkube plan` to accept what overlays add to these manifests.
 labels:
-- pairs: {{{}: \"{}\"}}
+- pairs: {{{}: kustomize}}
 resources:
 {resources}",
-        names::RENDERED,
-        render::digest(objects)
+        names::RENDERED
     )))
 }
 

@@ -1,6 +1,7 @@
 //! Turns the files into what the engine needs, for `apply` and for agents.
 
 use super::Generated;
+use super::effects::{self, Packed};
 use crate::chaincode;
 use crate::channel::{self, Encoding, Hosts, Signable, Wanted};
 use crate::crypto::{FormerCa, Revocations, Wallet};
@@ -9,6 +10,7 @@ use crate::render::Object;
 use fabkube_model::diag::{Problem, Problems, Severity, Stop};
 use fabkube_model::guard;
 use fabkube_model::network::Beginning;
+use fabkube_model::network::Network;
 use std::collections::BTreeMap;
 
 /// The desired network, and everything that actions send. `wallets` are in the order
@@ -19,7 +21,9 @@ pub fn bundle(
     problems: &mut Problems,
 ) -> Result<Bundle, Stop> {
     let mut bundle = without_packages(generated, wallets, problems)?;
-    bundle.payload.packages = packages(generated, &mut bundle.desired, problems)?;
+    let packages = effects::pack(generated, problems)?;
+    problems.stop_on_errors()?;
+    add_packages(&generated.network, &packages, &mut bundle);
     Ok(bundle)
 }
 
@@ -186,41 +190,32 @@ fn beginnings(
     Ok(all)
 }
 
-/// Packs all chaincodes, and adds the IDs of the packages to `desired`.
-pub(super) fn packages(
-    generated: &Generated,
-    desired: &mut Desired,
-    problems: &mut Problems,
-) -> Result<BTreeMap<String, Vec<u8>>, Stop> {
-    let network = &generated.network;
-    let mut all = BTreeMap::new();
-    for chaincode in network.installed_chaincodes() {
-        for install in &chaincode.installs {
-            let Some(package) =
-                chaincode::pack(chaincode, install, &generated.tls_chains, problems)?
-            else {
-                continue;
-            };
-            let org = network.org(install.org);
-            let name = &desired.orgs[org.id.index()].name;
-            for peer in desired.nodes.iter_mut().filter(|node| node.org == *name) {
-                peer.packages.push(package.id.clone());
-            }
-            for defined in desired
-                .channels
-                .iter_mut()
-                .flat_map(|channel| &mut channel.chaincodes)
-            {
-                if defined.name == chaincode.name && defined.definition.version == chaincode.version
-                {
-                    defined
-                        .packages
-                        .insert(org.msp_id.clone(), package.id.clone());
-                }
-            }
-            all.insert(package.id, package.bytes);
+/// Adds packages to the payload, and their IDs to the peers and the definitions.
+pub(super) fn add_packages(network: &Network, packages: &[Packed<'_>], bundle: &mut Bundle) {
+    let Bundle { desired, payload } = bundle;
+    for Packed {
+        chaincode,
+        org,
+        package,
+    } in packages
+    {
+        let name = &desired.orgs[org.index()].name;
+        for peer in desired.nodes.iter_mut().filter(|node| node.org == *name) {
+            peer.packages.push(package.id.clone());
         }
+        for defined in desired
+            .channels
+            .iter_mut()
+            .flat_map(|channel| &mut channel.chaincodes)
+        {
+            if defined.name == chaincode.name && defined.definition.version == chaincode.version {
+                defined
+                    .packages
+                    .insert(network.org(*org).msp_id.clone(), package.id.clone());
+            }
+        }
+        payload
+            .packages
+            .insert(package.id.clone(), package.bytes.clone());
     }
-    problems.stop_on_errors()?;
-    Ok(all)
 }

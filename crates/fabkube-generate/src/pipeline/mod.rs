@@ -6,6 +6,7 @@ mod bundle;
 mod certificates;
 mod channels;
 mod connect;
+mod effects;
 mod environments;
 mod first_blocks;
 mod caller;
@@ -38,13 +39,14 @@ pub use transactions::{
     anchors_transaction, channel_transaction, store_artifacts, store_channel_transactions,
 };
 
+use effects::Effects;
 use first_blocks::{check_begins_with_block, one};
 use lock_file::{check_ports, needs_ports, remember, remember_choices, remember_ports};
 
 use crate::chaincode::{self, PackageIds};
 use crate::channel::{self, Artifacts, History, Hosts};
 use crate::crypto::{self, Material, Names, TlsChains};
-use crate::render::{self, Object, Secrets, Templates};
+use crate::render::{self, Object, Secrets, Shown, Templates, View};
 use fabkube_model::diag::{Code, Problem, Problems, Progress, Silent, Stop};
 use fabkube_model::fs::{self, Claim};
 use fabkube_model::lock::{Lock, LockFile};
@@ -308,6 +310,17 @@ pub fn objects(
     secrets: Secrets,
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
+    let effects = Effects::new(generated, problems)?;
+    objects_with(generated, &effects, templates, secrets, problems)
+}
+
+fn objects_with(
+    generated: &Generated,
+    effects: &Effects<'_>,
+    templates: &Templates,
+    secrets: Secrets,
+    problems: &mut Problems,
+) -> Result<Vec<Object>, Stop> {
     let request = render::Request {
         network: &generated.network,
         material: &generated.material,
@@ -318,6 +331,9 @@ pub fn objects(
     };
     let mut objects = render::render(&request, problems)?;
     if secrets != Secrets::Only {
+        let view = View::new(&generated.network, &generated.material, Shown::Digests);
+        let scope = view.descriptions(&effects.in_words(generated));
+        objects.extend(render::scopes([scope], templates, problems)?);
         agents::add(generated, templates, &mut objects, problems)?;
     }
     Ok(objects)

@@ -11,12 +11,14 @@ mod metadata;
 mod object;
 mod openshift;
 mod overlay;
+mod redact;
 mod scope;
 mod templates;
 
-pub use context::{ConfigMapData, Scripts, Shown, View};
+pub use context::{ConfigMapData, Descriptions, Scripts, Shown, View};
 pub use external_secrets::entry;
-pub use object::{Object, digest};
+pub use object::Object;
+pub use redact::redact;
 pub use scope::{Scope, ScopeKind};
 pub use templates::{Origin, Template, Templates};
 
@@ -129,9 +131,7 @@ fn render_showing(
     let rendered = view.map_scopes(request.artifacts, request.package_ids, |scope| {
         let mut found = Problems::new();
         let mut objects = engine.render(&scope, &mut found);
-        for object in objects.iter_mut().filter(|object| object.is_workload()) {
-            object.add_checksum();
-        }
+        objects.iter_mut().for_each(Object::add_checksum);
         check_no_keys(&objects, shown, &mut found);
         (objects, found)
     });
@@ -227,19 +227,24 @@ fn check_sizes(objects: &[Object], problems: &mut Problems) {
     }
 }
 
-/// The objects of scopes that [`render`] does not have: those of agents and Jobs.
+/// The objects of scopes that [`render`] does not have: descriptions, agents and Jobs.
 pub fn scopes(
     scopes: impl IntoIterator<Item = Scope>,
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
     let engine = Engine::new(templates)?;
-    let objects: Vec<_> = scopes
-        .into_iter()
-        .flat_map(|scope| engine.render(&scope, problems))
-        .collect();
-    // Their ConfigMaps contain packages, which can have test keys. Each file in them was checked.
-    let others = objects.iter().filter(|object| object.kind != "ConfigMap");
+    let mut objects = Vec::new();
+    for scope in scopes {
+        let mut own = engine.render(&scope, problems);
+        // A plan never compares the objects of Jobs.
+        if scope.kind != ScopeKind::Job {
+            own.iter_mut().for_each(Object::add_checksum);
+        }
+        objects.extend(own);
+    }
+    // Packages can have test keys. Each file in them was checked.
+    let others = objects.iter().filter(|object| !object.has_files_of_agent());
     check_no_keys(others, Shown::Digests, problems);
     check(&objects, problems)?;
     Ok(objects)

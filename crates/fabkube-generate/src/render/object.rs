@@ -17,20 +17,9 @@ pub struct Object {
     pub template: String,
     /// The same, for problems.
     pub place: Place,
-    /// For a workload: the value of its annotation [`names::MANIFEST_CHECKSUM`].
+    /// The value of its annotation [`names::MANIFEST_CHECKSUM`].
     pub checksum: Option<String>,
     text: String,
-}
-
-/// Identifies rendered objects. It is the same for all `--secrets`, with and without Jobs.
-pub fn digest(objects: &[Object]) -> String {
-    let mut hash = Sha256::new();
-    for object in objects {
-        if !object.kind.ends_with("Secret") && !object.text.contains(names::JOB) {
-            hash.update(object.text());
-        }
-    }
-    hex::encode(&hash.finalize()[..8])
 }
 
 impl Object {
@@ -63,44 +52,50 @@ impl Object {
         self.kind == "Secret"
     }
 
+    /// Whether it gives a Job or an operator what the other objects say, in a form for programs.
+    pub(super) fn has_files_of_agent(&self) -> bool {
+        self.kind == "ConfigMap"
+            && matches!(
+                &*self.template,
+                "agent/configmap.yaml.j2" | "job/configmap.yaml.j2"
+            )
+    }
+
     /// Whether it has pods that keep running.
     pub fn is_workload(&self) -> bool {
         matches!(&*self.kind, "StatefulSet" | "Deployment")
     }
 
-    /// Adds an annotation with the digest of its text.
+    /// Adds an annotation with the digest of its text. A Secret gets none, because that would
+    /// depend on private keys.
     pub(super) fn add_checksum(&mut self) {
-        let checksum = hex::encode(&Sha256::digest(&self.text)[..10]);
-        self.annotate(&[(names::MANIFEST_CHECKSUM, &checksum)]);
-        self.checksum = Some(checksum);
-    }
-
-    /// Adds annotations to the object itself. Only its `metadata` is parsed again, because parsing
-    /// is slow.
-    pub fn annotate(&mut self, annotations: &[(&str, &str)]) {
+        if self.is_secret() {
+            return;
+        }
+        let checksum = format!("sha256-{}", hex::encode(&Sha256::digest(&self.text)[..10]));
         let range = self.section("metadata:\n");
-        let mut documents = yaml::documents(&self.text[range.clone()]).unwrap_or_default();
-        let Some(value) = documents.first_mut() else {
-            return;
+        let metadata = &self.text[range.clone()];
+        // Parsing every object again would be slow, and most have no other annotations.
+        let annotated = if metadata.contains("\n  annotations:") {
+            let mut value = yaml::documents(metadata)
+                .unwrap_or_default()
+                .pop()
+                .unwrap_or_default();
+            super::metadata::annotate(&mut value, names::MANIFEST_CHECKSUM, &checksum);
+            yaml::to_text(&value)
+        } else {
+            format!(
+                "{metadata}  annotations:\n    {}: {checksum}\n",
+                names::MANIFEST_CHECKSUM
+            )
         };
-        let Value::Mapping(metadata) = &mut value["metadata"] else {
-            return;
-        };
-        let entry = metadata.entry("annotations".into()).or_insert(Value::Null);
-        if entry.is_null() {
-            *entry = Mapping::new().into();
-        }
-        if let Value::Mapping(all) = entry {
-            for &(key, text) in annotations {
-                all.insert(key.into(), text.into());
-            }
-        }
         self.text = [
             &self.text[..range.start],
-            &yaml::to_text(value),
+            &annotated,
             &self.text[range.end..],
         ]
         .concat();
+        self.checksum = Some(checksum);
     }
 
     /// The place of a top-level map in the canonical text: this line, and those below it.

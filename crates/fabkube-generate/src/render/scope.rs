@@ -30,6 +30,8 @@ pub enum ScopeKind {
     Peer,
     ZooKeeper,
     Kafka,
+    /// For the channels and chaincodes in words.
+    Descriptions,
     /// For each pod that acts on the network: the operator, a Job, a flow, or scheduled backups.
     Agent,
     /// For each Job of the manifests, which is also an agent.
@@ -50,6 +52,7 @@ impl ScopeKind {
         ScopeKind::Peer,
         ScopeKind::ZooKeeper,
         ScopeKind::Kafka,
+        ScopeKind::Descriptions,
         ScopeKind::Agent,
         ScopeKind::Job,
     ];
@@ -68,6 +71,7 @@ impl ScopeKind {
             ScopeKind::Peer => "peer",
             ScopeKind::ZooKeeper => "zookeeper",
             ScopeKind::Kafka => "kafka",
+            ScopeKind::Descriptions => "descriptions",
             ScopeKind::Agent => "agent",
             ScopeKind::Job => "job",
         }

@@ -279,7 +279,7 @@ impl Cluster {
             return Ok(Object::Deleting);
         }
 
-        let is_applied = match tools::applied(manifest, &live, &manifests.digest) {
+        let is_applied = match tools::applied(manifest, &live) {
             Some(Applied::Known(applied)) => matches!(
                 self.difference(manifests, object, &applied, &live).await?,
                 Object::Same | Object::Unadopted

@@ -54,16 +54,11 @@ pub(super) const PRUNED: [(&str, &str); 18] = [
 #[derive(Clone, Default)]
 pub struct Manifests {
     pub(super) all: BTreeMap<ObjectKey, Value>,
-    /// See [`render::digest`].
-    pub(super) digest: String,
 }
 
 impl From<BTreeMap<ObjectKey, Value>> for Manifests {
     fn from(all: BTreeMap<ObjectKey, Value>) -> Self {
-        Self {
-            all,
-            digest: String::new(),
-        }
+        Self { all }
     }
 }
 
@@ -81,10 +76,7 @@ impl Manifests {
             is_wanted(namespace, manifest["metadata"]["labels"]["org"].as_str())
                 .then_some((ObjectKey { kind, key }, manifest))
         });
-        Self {
-            all: all.collect(),
-            digest: render::digest(objects),
-        }
+        Self { all: all.collect() }
     }
 
     /// The checksum of the agents' bundle among some objects; empty if there is none.

@@ -47,24 +47,29 @@ pub(super) enum Applied {
     Unrecorded,
 }
 
-/// `None` unless Helm has applied the object, or an overlay of the folder with this digest.
-pub(super) fn applied(manifest: &Value, live: &Value, digest: &str) -> Option<Applied> {
+/// `None` unless Helm has applied the object, or an overlay of this very manifest.
+pub(super) fn applied(manifest: &Value, live: &Value) -> Option<Applied> {
     if applier(live)? == HELM {
         let mut manifest = manifest.clone();
         let labels = manifest.pointer_mut("/metadata/labels")?.as_object_mut()?;
         labels.insert(MANAGED_BY.to_owned(), HELM.into());
         return Some(Applied::Known(manifest));
     }
-    // The digest does not cover Secrets.
-    if label(live, names::RENDERED) != digest || manifest["kind"] == "Secret" {
+    // Secrets have no checksum.
+    let wanted = Some(checksum(manifest)?);
+    if checksum(live) != wanted {
         return None;
     }
     let last = last_applied(live);
-    if label(&last, names::RENDERED) == digest {
+    if checksum(&last) == wanted {
         Some(Applied::Known(last))
     } else {
         Some(Applied::Unrecorded)
     }
+}
+
+fn checksum(object: &Value) -> Option<&str> {
+    object["metadata"]["annotations"][names::MANIFEST_CHECKSUM].as_str()
 }
 
 /// The manifest of a Deployment, with the number of pods that an autoscaler has chosen.
@@ -103,8 +108,10 @@ mod tests {
 
     #[test]
     fn an_overlay_counts_only_for_the_same_files() {
-        let mut live = json!({"metadata": {"labels": {names::RENDERED: "a1"}}});
-        let of = |live: &Value, digest| applied(&json!({}), live, digest);
+        let manifest = |checksum: &str| json!({"metadata": {"annotations": {names::MANIFEST_CHECKSUM: checksum}}});
+        let mut live = manifest("a1");
+        live["metadata"]["labels"][names::RENDERED] = "kustomize".into();
+        let of = |live: &Value, checksum| applied(&manifest(checksum), live);
         assert_eq!(of(&live, "a1"), Some(Applied::Unrecorded));
         let last = live.clone();
         live["metadata"]["annotations"][LAST_APPLIED] = last.to_string().into();

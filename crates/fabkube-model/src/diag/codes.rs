@@ -424,7 +424,7 @@ codes! {
     FK0503 Error "a template that does not render a Kubernetes object"
         "Every object needs `apiVersion`, `kind` and `metadata.name`. A template can also render nothing."
     FK0504 Error "a template that would never be rendered"
-        "fabkube uses only templates in these folders: `network`, `namespace`, `org`, `ca`, `cli`,\n`chaincode`, `docker`, `orderer`, `peer`, `zookeeper`, `kafka`, `agent` and\n`job`. Move the template to one of them. If other templates include it, begin its name with\n`_`."
+        "fabkube uses only templates in these folders: `network`, `namespace`, `org`, `ca`, `cli`,\n`chaincode`, `docker`, `orderer`, `peer`, `zookeeper`, `kafka`, `descriptions`, `agent` and\n`job`. Move the template to one of them. If other templates include it, begin its name with\n`_`."
     FK0505 Error "templates that render the same object twice"
         "Two objects would have the same kind, namespace and name. If a template is rendered for several\nnodes or orgs, the name of its object must contain their names: `name: {{ peer.name }}`."
     FK0506 Note "a large object"

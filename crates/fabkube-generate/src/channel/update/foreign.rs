@@ -48,6 +48,32 @@ struct ConsenterElsewhere {
 }
 
 impl Elsewhere {
+    /// A line for each org and each consenter.
+    pub(super) fn names(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for OrgElsewhere {
+            section,
+            name,
+            msp_id,
+        } in &self.orgs
+        {
+            lines.push(format!("/Channel/{}/{name} ({msp_id})", section.join("/")));
+        }
+        for ConsenterElsewhere {
+            addresses,
+            id,
+            msp_id,
+        } in &self.consenters
+        {
+            let mut line = format!("consenter {}", addresses.join(" or "));
+            if !msp_id.is_empty() {
+                line += &format!(" ({id} of {msp_id})");
+            }
+            lines.push(line);
+        }
+        lines
+    }
+
     /// Removes orgs and consenters without local definition from a channel, with a note for each.
     /// If the running channel is known and does not have them either, they stay, and the
     /// encoder reports what is missing.

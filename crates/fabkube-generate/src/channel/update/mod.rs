@@ -13,6 +13,7 @@ mod checks;
 mod foreign;
 pub(super) mod start;
 pub(super) mod steps;
+mod words;
 
 #[cfg(test)]
 mod tests;

@@ -14,6 +14,7 @@ use crate::channel::encode::known::known;
 use crate::crypto::{Certificate, MspFolder, Usage};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::network::{Beginning, Channel, Network, Role};
+use fabkube_model::yaml::Mapping;
 use fabric_proto::configtx::ConfigGroup;
 use prost::Message;
 
@@ -150,6 +151,16 @@ impl Wanted {
     /// The encoded list of the parts that the files only name.
     pub(super) fn elsewhere(&self) -> Vec<u8> {
         self.content.elsewhere.encode_to_vec()
+    }
+
+    /// The whole configuration for people, with policies as configtx.yaml writes them.
+    pub fn in_words(&self) -> Mapping {
+        let mut all = super::words::of_group(&self.content.group, &[]);
+        let elsewhere = self.content.elsewhere.names();
+        if !elsewhere.is_empty() {
+            all.insert("DefinedByOtherCompanies".into(), elsewhere.into());
+        }
+        all
     }
 
     /// The group `/Channel`.

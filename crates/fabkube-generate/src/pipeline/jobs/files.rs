@@ -5,6 +5,7 @@ use crate::chaincode;
 use crate::channel::{self, AnchorsOf, Hosts, Start};
 use crate::crypto::MspFolder;
 use crate::desired::{Bundle, Digests, joins};
+use crate::pipeline::effects::{Effects, Packed};
 use crate::pipeline::{Generated, bundle};
 use crate::render::{ConfigMapData, Object, Scripts};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -31,7 +32,7 @@ pub(super) struct ScriptFiles<'a> {
     channels: Vec<ChannelFiles>,
     packages: Vec<Packaged>,
     /// The contents of the packages, by ID.
-    archives: Files,
+    archives: &'a Files,
     /// Why the Jobs fail at once.
     obstacle: Option<String>,
 }
@@ -49,7 +50,7 @@ impl<'a> ScriptFiles<'a> {
     /// `starts` are in the order of the network's channels.
     pub fn new(
         generated: &'a Generated,
-        bundle: &mut Bundle,
+        effects: &'a Effects<'_>,
         starts: &[Start],
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
@@ -57,18 +58,12 @@ impl<'a> ScriptFiles<'a> {
         let replaced = generated.previous.replacing.keys().next();
         let mut obstacle =
             replaced.map(|org| format!("a CA of {org} is being replaced: run `fabkube apply`"));
-        // The nodes can be rendered without the sources of chaincodes, so these only cause warnings.
-        let archives = match bundle::packages(generated, &mut bundle.desired, &mut Problems::new())
-        {
-            Err(Stop::Reported) => {
-                chaincode::check_sources(network, problems)?;
-                obstacle =
-                    Some("a chaincode could not be packed: `fabkube check` says why".to_owned());
-                Files::new()
-            }
-            archives => archives?,
-        };
+        if !effects.is_packed {
+            chaincode::check_sources(network, problems)?;
+            obstacle = Some("a chaincode could not be packed: `fabkube check` says why".to_owned());
+        }
 
+        let bundle = &effects.bundle;
         let mut common = roots(generated)?;
         common.extend(collections(network));
         let mut channels = Vec::new();
@@ -97,8 +92,12 @@ impl<'a> ScriptFiles<'a> {
             generated,
             common,
             channels,
-            packages: packages(generated, &mut Problems::new())?,
-            archives,
+            packages: effects
+                .packages
+                .iter()
+                .map(|packed| packaged(network, packed))
+                .collect(),
+            archives: &bundle.payload.packages,
             obstacle,
         })
     }
@@ -373,24 +372,19 @@ fn roots(
     Ok(roots)
 }
 
-/// The packages that orgs install.
-fn packages(generated: &Generated, problems: &mut Problems) -> Result<Vec<Packaged>, Stop> {
-    let network = &generated.network;
-    let mut packages = Vec::new();
-    for chaincode in network.installed_chaincodes() {
-        for install in &chaincode.installs {
-            if let Some(package) =
-                chaincode::pack(chaincode, install, &generated.tls_chains, problems)?
-            {
-                packages.push(Packaged {
-                    org: install.org,
-                    chaincode: chaincode.name.clone(),
-                    version: chaincode.version.clone(),
-                    file: chaincodes::file_name(&package.file(&network.org(install.org).msp_id)),
-                    id: package.id,
-                });
-            }
-        }
+fn packaged(
+    network: &Network,
+    Packed {
+        chaincode,
+        org,
+        package,
+    }: &Packed<'_>,
+) -> Packaged {
+    Packaged {
+        org: *org,
+        chaincode: chaincode.name.clone(),
+        version: chaincode.version.clone(),
+        file: chaincodes::file_name(&package.file(&network.org(*org).msp_id)),
+        id: package.id.clone(),
     }
-    Ok(packages)
 }

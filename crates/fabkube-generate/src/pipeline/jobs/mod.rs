@@ -2,7 +2,8 @@
 
 mod files;
 
-use super::{Generated, bundle, objects};
+use super::effects::Effects;
+use super::{Generated, bundle, objects, objects_with};
 use crate::channel::{Current, Start};
 use crate::desired::{Payload, digest};
 use crate::render::{self, Object, Scope, Scripts, Secrets, Shown, Templates, View};
@@ -28,11 +29,10 @@ pub fn manifests(
     }
 
     let network = &generated.network;
-    let mut bundle =
-        bundle::without_packages(generated, &bundle::public_wallets(generated), problems)?;
-    let starts = starts(network, &bundle.payload, problems)?;
+    let effects = Effects::new(generated, problems)?;
+    let starts = starts(network, &effects.bundle.payload, problems)?;
     note_old_blocks(network, &starts, problems);
-    let mut all = objects(generated, templates, secrets, problems)?;
+    let mut all = objects_with(generated, &effects, templates, secrets, problems)?;
     if network.agents.jobs != Jobs::On {
         return Ok(all);
     }
@@ -42,7 +42,7 @@ pub fn manifests(
     if network.agents.image.is_some() {
         text = bundle::text(generated, &all, problems)?;
     } else {
-        files = Some(ScriptFiles::new(generated, &mut bundle, &starts, problems)?);
+        files = Some(ScriptFiles::new(generated, &effects, &starts, problems)?);
     }
     let renderer = JobRenderer {
         view: View::new(network, &generated.material, Shown::Digests),

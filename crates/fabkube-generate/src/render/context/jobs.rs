@@ -53,7 +53,9 @@ impl View<'_> {
             ("admins", variable(admins)),
             (
                 "bundle",
-                variable(json!({"checksum": checksum, "parts": parts})),
+                variable(
+                    json!({"checksum": checksum, "parts": parts, "allowed": self.network.agents.allowed}),
+                ),
             ),
         ];
         self.workload_scope(ScopeKind::Agent, &agent.workload, own)

@@ -40,6 +40,15 @@ impl From<Secrets> for Shown {
     }
 }
 
+/// The ConfigMaps that describe channels and chaincodes.
+#[derive(Debug, serde::Serialize)]
+pub struct Descriptions {
+    pub namespace: String,
+    pub labels: fabkube_model::network::Labels,
+    /// By name: the text of each file, by its name.
+    pub config_maps: BTreeMap<String, BTreeMap<String, String>>,
+}
+
 /// Builds a scope when it is needed.
 type LazyScope<'a> = Box<dyn FnOnce() -> Scope + Send + 'a>;
 
@@ -181,6 +190,16 @@ impl<'a> View<'a> {
 
     fn workload_scope(&self, kind: ScopeKind, workload: &Workload, own: Variables) -> Scope {
         self.scope(kind, &workload.name, &workload.namespace, own)
+    }
+
+    pub fn descriptions(&self, descriptions: &Descriptions) -> Scope {
+        let own = vec![("descriptions", variable(descriptions))];
+        self.scope(
+            ScopeKind::Descriptions,
+            &self.network.name,
+            &descriptions.namespace,
+            own,
+        )
     }
 
     fn whole_network(&self) -> Scope {

@@ -225,6 +225,9 @@ pub const FLOW: &str = "flow";
 /// the standard labels.
 pub const JOB: &str = "fabkube/job";
 
+/// The component of the ConfigMaps that describe channels and chaincodes.
+pub const DESCRIPTION: &str = "description";
+
 /// The component of records and other notes. They are never rendered or pruned.
 pub const RECORD: &str = "record";
 
@@ -255,7 +258,7 @@ pub fn bundle_part(bundle: &str, number: usize) -> String {
 /// The annotation with the checksum of a bundle.
 pub const BUNDLE_CHECKSUM: &str = "checksum/files";
 
-/// The annotation by which Jobs and operators see that a workload has its current manifest.
+/// The annotation by which fabkube sees that an object has its current manifest.
 pub const MANIFEST_CHECKSUM: &str = "checksum/manifest";
 
 /// The Lease of a namespace's only writer.
@@ -324,7 +327,7 @@ pub fn labels(network: &str, name: &str, component: &str, org: Option<&str>) -> 
     labels
 }
 
-/// The label that the kustomization of `--output-dir` adds: a digest of the rendered objects.
+/// The label that the kustomization of `--output-dir` adds. Overlays may change such objects.
 pub const RENDERED: &str = "fabkube/rendered";
 
 /// The labels of objects for nodes of a role.

@@ -1,0 +1,83 @@
+//! A channel's configuration as YAML for people, so that a diff of the manifests shows its changes.
+
+use super::changes;
+use crate::channel::inspect::summary::Facts;
+use fabkube_model::yaml::{Mapping, Value};
+use fabric_proto::configtx::ConfigGroup;
+
+/// A group at this path below `/Channel`: its values, its `Policies`, and the groups in it. It has
+/// the same facts that a plan compares.
+pub(super) fn of_group(group: &ConfigGroup, path: &[&str]) -> Mapping {
+    let mut all = Mapping::new();
+    for (key, value) in &group.values {
+        let facts = changes::facts(path, key, &value.value);
+        all.insert(key.as_str().into(), of_facts(facts));
+    }
+    // A diff shows only three lines around a change, so each policy has its whole path.
+    let policies: Mapping = group
+        .policies
+        .iter()
+        .map(|(name, policy)| {
+            let key = [&["/Channel"], path, &[name]].concat().join("/");
+            (key.into(), changes::policy(policy.policy.as_ref()).into())
+        })
+        .collect();
+    all.insert("Policies".into(), policies.into());
+
+    let groups: Mapping = group
+        .groups
+        .iter()
+        .map(|(name, below)| {
+            (
+                name.as_str().into(),
+                of_group(below, &[path, &[name]].concat()).into(),
+            )
+        })
+        .collect();
+    match path {
+        _ if groups.is_empty() => {}
+        [] => all.extend(groups),
+        // An org can have any name, also that of a value.
+        _ => drop(all.insert("Members".into(), groups.into())),
+    }
+    all
+}
+
+/// A single value, a map, or a list if some facts have only a name.
+fn of_facts(facts: Facts) -> Value {
+    if let Some(only) = facts.get("")
+        && facts.len() == 1
+    {
+        return scalar(only);
+    }
+    let is_list = facts.values().any(String::is_empty);
+    let mut list = Vec::new();
+    let mut map = Mapping::new();
+    for (name, text) in facts {
+        if text.is_empty() {
+            list.push(name.into());
+        } else if is_list {
+            list.push(format!("{name} {text}").into());
+        } else if name.starts_with("consenter ") {
+            // Each certificate gets its own line.
+            let parts = text
+                .split_inclusive("), ")
+                .map(|part| part.trim_end_matches(", "));
+            map.insert(name.into(), parts.collect());
+        } else {
+            map.insert(name.into(), scalar(&text));
+        }
+    }
+    if is_list {
+        Value::Sequence(list)
+    } else {
+        map.into()
+    }
+}
+
+fn scalar(text: &str) -> Value {
+    match text.parse::<u64>() {
+        Ok(number) if number.to_string() == text => number.into(),
+        _ => text.into(),
+    }
+}

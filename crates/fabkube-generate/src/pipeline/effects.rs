@@ -1,0 +1,210 @@
+//! What the files do to channels and chaincodes, and the ConfigMaps that say so in words. Nothing
+//! reads these ConfigMaps: they put each edit into the diff of the manifests.
+
+use super::{Generated, bundle};
+use crate::chaincode::{self, Package};
+use crate::desired::{self, Bundle};
+use crate::render::Descriptions;
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::job::chaincodes::{Defined, defined};
+use fabkube_model::network::{Chaincode, Endorsement, Network, OrgId, names};
+use fabkube_model::yaml::{self, Mapping, Value};
+use sha2::{Digest, Sha256};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The channels and chaincodes of a network, as the loop would get them.
+pub(super) struct Effects<'a> {
+    pub bundle: Bundle,
+    pub packages: Vec<Packed<'a>>,
+    /// Whether no package is missing. Nodes can be rendered without the sources of chaincodes.
+    pub is_packed: bool,
+}
+
+/// The package that an org installs for a version of a chaincode.
+pub(super) struct Packed<'a> {
+    pub chaincode: &'a Chaincode,
+    pub org: OrgId,
+    pub package: Package,
+}
+
+/// Packs all chaincodes that peers install, and reports those that cannot be packed.
+pub(super) fn pack<'a>(
+    generated: &'a Generated,
+    problems: &mut Problems,
+) -> Result<Vec<Packed<'a>>, Stop> {
+    let mut all = Vec::new();
+    for chaincode in generated.network.installed_chaincodes() {
+        for install in &chaincode.installs {
+            if let Some(package) =
+                chaincode::pack(chaincode, install, &generated.tls_chains, problems)?
+            {
+                all.push(Packed {
+                    chaincode,
+                    org: install.org,
+                    package,
+                });
+            }
+        }
+    }
+    Ok(all)
+}
+
+impl<'a> Effects<'a> {
+    pub fn new(generated: &'a Generated, problems: &mut Problems) -> Result<Self, Stop> {
+        let wallets = bundle::public_wallets(generated);
+        let mut bundle = bundle::without_packages(generated, &wallets, problems)?;
+        let mut found = Problems::new();
+        let packages = pack(generated, &mut found)?;
+        bundle::add_packages(&generated.network, &packages, &mut bundle);
+        Ok(Self {
+            bundle,
+            packages,
+            is_packed: !found.has_errors(),
+        })
+    }
+
+    /// A file of YAML for each channel and each chaincode.
+    pub fn in_words(&self, generated: &Generated) -> Descriptions {
+        let network = &generated.network;
+        let channels = self
+            .bundle
+            .desired
+            .channels
+            .iter()
+            .map(|channel| ("channel", &channel.name, self.channel(generated, channel)));
+        let chaincodes: BTreeSet<_> = network
+            .installed_chaincodes()
+            .map(|chaincode| &chaincode.name)
+            .collect();
+        let chaincodes = chaincodes
+            .into_iter()
+            .map(|name| ("chaincode", name, self.chaincode(network, name)));
+
+        let mut config_maps = BTreeMap::<_, BTreeMap<_, _>>::new();
+        for (kind, name, content) in channels.chain(chaincodes) {
+            // Names that differ only in a dot or in case share a ConfigMap.
+            let config_map = format!("{}-{kind}-{}-config", network.name, names::slug(name));
+            let files = config_maps.entry(config_map).or_default();
+            files.insert(format!("{name}.yaml"), yaml::to_text(&content));
+        }
+        Descriptions {
+            namespace: network
+                .orgs
+                .first()
+                .map(|org| org.namespace.clone())
+                .unwrap_or_default(),
+            labels: names::labels(&network.name, "fabric", names::DESCRIPTION, None),
+            config_maps,
+        }
+    }
+
+    fn channel(&self, generated: &Generated, channel: &desired::Channel) -> Value {
+        let block = generated
+            .artifacts
+            .blocks
+            .iter()
+            .find(|block| block.channel == channel.name);
+        let members = self.bundle.desired.members(channel);
+        map([
+            (
+                "FirstBlock",
+                block
+                    .map_or("created by the orderers", |block| &block.sha256)
+                    .into(),
+            ),
+            (
+                "JoinedBy",
+                members.map(|node| node.common_name.as_str()).collect(),
+            ),
+            (
+                "Channel",
+                self.bundle.payload.configs[&channel.name].in_words().into(),
+            ),
+        ])
+    }
+
+    fn chaincode(&self, network: &Network, name: &str) -> Value {
+        let versions: Vec<_> = network
+            .installed_chaincodes()
+            .filter(|chaincode| chaincode.name == name)
+            .collect();
+        let channels: Mapping = defined(&versions, None)
+            .into_iter()
+            .map(|defined| {
+                (
+                    defined.of.name.as_str().into(),
+                    definition(network, defined),
+                )
+            })
+            .collect();
+        let packages = self
+            .packages
+            .iter()
+            .filter(|packed| packed.chaincode.name == name)
+            .map(|Packed { org, package, .. }| {
+                let digest = hex::encode(Sha256::digest(&package.bytes));
+                format!(
+                    "{} installs {} (sha256:{digest})",
+                    network.org(*org).msp_id,
+                    package.label
+                )
+            });
+        map([
+            ("channels", channels.into()),
+            ("packages", packages.collect()),
+        ])
+    }
+}
+
+fn definition(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Value {
+    let policy = match &of.endorsement {
+        None => "the default of the channel".to_owned(),
+        Some(Endorsement::Signature(policy)) => policy.to_string(),
+        Some(Endorsement::Channel(path)) => path.clone(),
+    };
+    let plugins = &chaincode.plugins;
+    map([
+        ("version", chaincode.version.as_str().into()),
+        (
+            "sequence",
+            chaincode
+                .sequence
+                .map_or("counted by fabkube".into(), Value::from),
+        ),
+        ("endorsementPolicy", policy.into()),
+        (
+            "runBy",
+            of.orgs
+                .iter()
+                .map(|org| network.org(*org).msp_id.as_str())
+                .collect(),
+        ),
+        ("initRequired", chaincode.init_required.into()),
+        ("initArguments", chaincode.init_arguments.clone().into()),
+        (
+            "endorsementPlugin",
+            plugins.endorsement.as_deref().unwrap_or("escc").into(),
+        ),
+        (
+            "validationPlugin",
+            plugins.validation.as_deref().unwrap_or("vscc").into(),
+        ),
+        (
+            "collections",
+            chaincode
+                .collections
+                .iter()
+                .map(|collection| collection.definition.clone())
+                .collect(),
+        ),
+    ])
+}
+
+fn map(entries: impl IntoIterator<Item = (&'static str, Value)>) -> Value {
+    Value::Mapping(
+        entries
+            .into_iter()
+            .map(|(key, value)| (key.into(), value))
+            .collect(),
+    )
+}
