@@ -115,12 +115,6 @@ initializes() {
 }
 
 set_up_chaincodes() {
-  while read -r id package address; do
-    [ -z "$id" ] || await "the peer at $address did not install the package $id" installs
-  done <<END
-$INSTALLS
-END
-
   while IFS='|' read -r channel name version sequence init arguments \
     endorsement validation file package endorsers kind policy; do
     [ -n "$channel" ] || continue

@@ -14,7 +14,7 @@ check_channel() {
   fi
 
   printf '%b' "$(field digests)" >"$SHARED/$channel.applied"
-  # Scripts can add a chaincode, and leave one that is no longer listed as it is.
+  # A new chaincode is not an obstacle, because scripts can define it. A removed one stays defined.
   edits=$(awk '
     { subject = substr($0, length($1) + 2); sides[subject]++ }
     FILENAME == ARGV[1] { old[subject] = $1; next }

@@ -26,12 +26,6 @@ runs() {
 }
 
 set_up_chaincodes() {
-  while read -r id package address; do
-    [ -z "$id" ] || await "the peer at $address did not install the package $id" installs
-  done <<END
-$INSTALLS
-END
-
   while IFS='|' read -r channel name version language arguments endorsement validation file role policy; do
     [ -n "$channel" ] || continue
     sent=0

@@ -1,6 +1,14 @@
 
 # The container with Fabric's command line.
 
+install_chaincodes() {
+  while read -r id package address; do
+    [ -z "$id" ] || await "the peer at $address did not install the package $id" installs
+  done <<END
+$INSTALLS
+END
+}
+
 set_up() {
   export CORE_PEER_LOCALMSPID="$MSP_ID" CORE_PEER_MSPCONFIGPATH="$ADMIN/msp"
   # Nodes without mutual TLS ignore the client's certificate.
@@ -8,6 +16,7 @@ set_up() {
   export CORE_PEER_TLS_ROOTCERT_FILE="$ADMIN/tls/ca.crt"
   export CORE_PEER_TLS_CLIENTCERT_FILE="$ADMIN/tls/tls.crt" CORE_PEER_TLS_CLIENTKEY_FILE="$ADMIN/tls/tls.key"
   join_peers
+  install_chaincodes
   set_up_chaincodes
   await_blocks
 }

@@ -184,7 +184,9 @@ fn the_workflow_checks_and_deploys_two_environments_with_git() {
         assert_contains!(run_job(&deployer, "deploy", name).stderr, "unknown context");
         assert_eq!(
             deployer.read(".arguments"),
-            format!("--context {name} apply --server-side --field-manager fabkube --force-conflicts -f -\n")
+            format!(
+                "--context {name} apply --server-side --field-manager fabkube --force-conflicts -f -\n"
+            )
         );
         assert_eq!(
             deployer.read(".applied"),

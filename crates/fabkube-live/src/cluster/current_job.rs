@@ -4,21 +4,16 @@ use super::manifests::collection;
 use super::workloads::read_pod;
 use super::{Cluster, Error, objects};
 use crate::reconcile::observed::{Job, JobState};
-use fabkube_model::network::names;
 use kube::api::ListParams;
 
 impl Cluster {
     /// `None` if the namespace has no such Job, or if that has completed.
     pub async fn open_job(&self, network: &str, namespace: &str) -> Result<Option<Job>, Error> {
-        let maps = collection("v1", "ConfigMap", namespace);
-        let pointer: Option<objects::Data> = self.find(&maps, &names::job_account(network)).await?;
-        let Some(name) = pointer.and_then(|mut map| map.data.remove("current")) else {
+        let Some(name) = self.current_job(network, namespace).await? else {
             return Ok(None);
         };
 
-        let selection = ListParams::default().labels(&format!("{}={network}", names::JOB));
-        let path = collection("batch/v1", "Job", namespace).url_path;
-        let jobs: Vec<objects::Job> = match self.list(path, &selection).await {
+        let jobs: Vec<objects::Job> = match self.list_jobs(network, namespace).await {
             Err(Error::Forbidden(_)) => {
                 let state = JobState::Hidden;
                 return Ok(Some(Job { name, state }));

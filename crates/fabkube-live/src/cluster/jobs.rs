@@ -7,6 +7,7 @@ use super::{Backoff, Cluster, Error, objects};
 use fabkube_generate::desired::Key;
 use fabkube_model::network::names;
 use kube::api::{DeleteParams, ListParams};
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -42,7 +43,7 @@ impl Cluster {
         outdated: Outdated,
     ) -> Result<(), Error> {
         for namespace in namespaces {
-            let jobs = match self.list_jobs(network, namespace).await {
+            let jobs: Vec<Value> = match self.list_jobs(network, namespace).await {
                 // Users who only run `apply` need no rights for Jobs.
                 Err(Error::Forbidden(_)) => continue,
                 jobs => jobs?,
@@ -65,16 +66,10 @@ impl Cluster {
     /// others in its namespace, and an operator that kubectl has left behind. Otherwise, deletes it.
     pub async fn replace_jobs(&self, network: &str, own: &Key) -> Result<bool, Error> {
         let namespace = &own.namespace;
-        let maps = collection("v1", "ConfigMap", namespace);
         let backoff = Backoff::new(TIME_TO_BE_NAMED);
         // The list comes first: a newer Job is created only after the ConfigMap has its name.
-        let jobs = self.list_jobs(network, namespace).await?;
-        loop {
-            let found: Option<objects::Data> =
-                self.find(&maps, &names::job_account(network)).await?;
-            if found.is_some_and(|found| found.data.get("current") == Some(&own.name)) {
-                break;
-            }
+        let jobs: Vec<Value> = self.list_jobs(network, namespace).await?;
+        while self.current_job(network, namespace).await?.as_ref() != Some(&own.name) {
             if !backoff.pause().await {
                 self.delete_job(namespace, &own.name).await?;
                 return Ok(false);
@@ -89,7 +84,7 @@ impl Cluster {
         self.remove(&deployments, &operator, DeleteParams::background())
             .await?;
         self.remove(
-            &maps,
+            &collection("v1", "ConfigMap", namespace),
             &names::bundle_part(&operator, 0),
             DeleteParams::default(),
         )
@@ -97,7 +92,22 @@ impl Cluster {
         Ok(true)
     }
 
-    async fn list_jobs(&self, network: &str, namespace: &str) -> Result<Vec<Value>, Error> {
+    /// The name of the Job in the manifests that were applied last.
+    pub(super) async fn current_job(
+        &self,
+        network: &str,
+        namespace: &str,
+    ) -> Result<Option<String>, Error> {
+        let maps = collection("v1", "ConfigMap", namespace);
+        let found: Option<objects::Data> = self.find(&maps, &names::job_account(network)).await?;
+        Ok(found.and_then(|mut map| map.data.remove("current")))
+    }
+
+    pub(super) async fn list_jobs<T: DeserializeOwned>(
+        &self,
+        network: &str,
+        namespace: &str,
+    ) -> Result<Vec<T>, Error> {
         let selection = ListParams::default().labels(&format!("{}={network}", names::JOB));
         self.list(
             collection("batch/v1", "Job", namespace).url_path,
