@@ -203,7 +203,7 @@ pub fn keys(dir: &Path, folders: &[String]) {
 
 /// Prints the next steps.
 pub fn next(steps: &[String]) {
-    if !steps.is_empty() {
-        line(format!("next: {}", steps.join("; ")));
+    for step in steps {
+        line(format!("next: {step}"));
     }
 }

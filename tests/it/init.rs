@@ -81,6 +81,6 @@ fn next_step_names_the_folder() {
     let said = Project::empty().stderr("init net --sample go");
     assert_contains!(
         said,
-        "next: build the chaincode: `fabkube chaincode build -C net`; deploy"
+        "next: build the chaincode: `fabkube chaincode build -C net`\nnext: deploy"
     );
 }
