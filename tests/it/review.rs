@@ -90,12 +90,13 @@ fn a_folder_to_deploy_from_has_no_digest_of_the_whole() {
         .fabkube(&format!("{render} --check --set peer.logSpec=debug"))
         .stdout;
     assert_contains!(text, "org1-peer0.statefulset.yaml");
-    assert_lacks!(
-        text,
+    for unchanged in [
         "kustomization.yaml",
         "orderer0.statefulset.yaml",
-        "/dev/null"
-    );
+        "/dev/null",
+    ] {
+        assert_lacks!(text, unchanged);
+    }
 }
 
 fn generate(project: &Project) -> Result<Generated, Stop> {

@@ -102,7 +102,7 @@ impl<'a> Jobs<'a> {
                 // A partner's peers can join before their org is a member, and get no blocks then.
                 "peers" => self.pod(
                     "peers",
-                    "set_up_chaincodes() { :; }; await_blocks() { :; }; for_orgs peers set_up",
+                    "install_chaincodes() { :; }; set_up_chaincodes() { :; }; await_blocks() { :; }; for_orgs peers set_up",
                 ),
                 _ => self.pod("peers", "join_peers() { :; }; for_orgs peers set_up"),
             };

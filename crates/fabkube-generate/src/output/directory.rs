@@ -2,7 +2,7 @@
 //! lists them. Other files do not change.
 
 use super::stream::{MARK, document};
-use crate::render::{self, Object, Secrets};
+use crate::render::{Object, Secrets};
 use fabkube_model::fs::{self, Dir, Mode};
 use fabkube_model::network::names;
 use serde_json::json;

@@ -2,7 +2,6 @@
 
 use super::Generated;
 use super::effects::{self, Packed};
-use crate::chaincode;
 use crate::channel::{self, Encoding, Hosts, Signable, Wanted};
 use crate::crypto::{FormerCa, Revocations, Wallet};
 use crate::desired::{Bundle, Desired, Key, Payload, WorkloadSettings, digest};

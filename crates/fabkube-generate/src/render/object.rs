@@ -2,7 +2,7 @@
 
 use fabkube_model::diag::Place;
 use fabkube_model::network::names;
-use fabkube_model::yaml::{self, Mapping, Value};
+use fabkube_model::yaml::{self, Value};
 use sha2::{Digest, Sha256};
 use std::ops::Range;
 

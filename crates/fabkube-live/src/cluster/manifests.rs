@@ -3,7 +3,7 @@
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_generate::crypto::FormerKeys;
 use fabkube_generate::desired::{Key, Node, ObjectKey};
-use fabkube_generate::render::{self, Object};
+use fabkube_generate::render::Object;
 use fabkube_model::network::names;
 use kube::core::{ApiResource, GroupVersionKind, Request};
 use serde_json::Value;
