@@ -134,8 +134,8 @@ fn the_bundle_neither_contains_nor_needs_private_keys() {
             project.remove(&format!("crypto-config/{}", path.display()));
         }
     }
-    let redacted = printed(&project, OPERATOR, &["--frozen", "--secrets", "redact"]);
-    assert!(parts(&redacted) == parts(&cluster));
+    let without_keys = printed(&project, OPERATOR, &["--frozen", "--secrets", "omit"]);
+    assert!(parts(&without_keys) == parts(&cluster));
 }
 
 /// Otherwise, the operator would not restart, and `kubectl rollout status` would not wait.

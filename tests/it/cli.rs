@@ -171,8 +171,8 @@ fn render_check_compares_the_output_folder() {
         ran.stdout,
         "\n-              cpu: 250m\n+              cpu: 300m\n"
     );
-    // Two peers, the Job, and the ConfigMaps with its name and with its list of nodes.
-    assert_contains!(ran.stderr, "5 files differ");
+    // Two peers, the Job, and the ConfigMap with its name and its list of nodes.
+    assert_contains!(ran.stderr, "4 files differ");
     project.ok("render --output-dir out");
 
     project.replace(
@@ -494,7 +494,8 @@ fn ejected_templates_match_built_in_ones_until_edited() {
         .lines()
         .zip(other.lines())
         // The name of the Job has a digest of all manifests.
-        .filter(|(usual, other)| usual != other && !usual.contains("sample-job-"));
+        .filter(|(usual, other)| usual != other && !usual.contains("sample-job-"))
+.filter(|(usual, _)| !usual.contains("checksum/manifest"));
     assert_eq!(
         lines.collect::<BTreeSet<_>>(),
         [(

@@ -100,9 +100,8 @@ fn endpoints(objects: &Objects, org: &str) -> String {
         .iter()
         .find(|(key, _)| key.starts_with(&name))
         .unwrap();
-    let (_, rest) = secret.split_once("endpoints.sh: ").unwrap();
-    let encoded = rest.lines().next().unwrap().trim_matches('"');
-    String::from_utf8(BASE64_STANDARD.decode(encoded).unwrap()).unwrap()
+    let secret: serde_yaml::Value = serde_yaml::from_str(secret).unwrap();
+    secret["data"]["endpoints.sh"].as_str().unwrap().to_owned()
 }
 
 #[test]

@@ -10,7 +10,7 @@ use std::sync::OnceLock;
 /// The objects of a YAML stream, in order: `Kind/name` and text.
 pub type Objects = Vec<(String, String)>;
 
-/// Leaves out the Jobs and the checksums of manifests, which change with everything else.
+/// Leaves out the Jobs, descriptions and checksums of manifests, which change with everything else.
 pub fn parsed(stream: &str) -> Objects {
     let name = |text: &str| {
         let value: serde_yaml::Value = serde_yaml::from_str(text).unwrap();
@@ -25,8 +25,14 @@ pub fn parsed(stream: &str) -> Objects {
     stream
         .split("\n---\n")
         .filter(|text| !text.is_empty() && !text.contains("\n    fabkube/job: "))
-        .map(|text| (name(text), without_lines(text, "checksum/manifest")))
+        .filter(|text| !text.contains("# Source: descriptions/"))
+        .map(|text| (name(text), without_checksum(text)))
         .collect()
+}
+
+fn without_checksum(text: &str) -> String {
+    let text = text.replace("  annotations:\n    checksum/manifest", "checksum/manifest");
+    without_lines(&text, "checksum/manifest")
 }
 
 /// The text of the object `Kind/name`.

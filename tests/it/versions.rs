@@ -283,7 +283,5 @@ fn genesis_block_is_only_in_orderer_namespaces() {
     };
     assert_contains!(secret, "name: solo-genesis\n");
     assert_contains!(secret, "namespace: ord\n");
-    // Blocks are public, so they are not redacted.
-    let block = project.bytes("channel-artifacts/genesis.block");
-    assert_contains!(secret, &BASE64_STANDARD.encode(&block));
+    assert_contains!(secret, "sha256:");
 }

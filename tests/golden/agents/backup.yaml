@@ -10,6 +10,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-91c26a282326052293be
 automountServiceAccountToken: false
 ---
 # Source: network/secret-backup.yaml.j2
@@ -41,6 +43,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-f4b7116b6d93a01d0bef
 rules:
   - apiGroups:
       - ""
@@ -144,6 +148,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-99bcbc74b38b902a041e
 rules:
   - apiGroups:
       - ""
@@ -246,6 +252,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-49a42f960f38ed5f730d
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -267,6 +275,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-a714427f48cb26e67a21
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -288,6 +298,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-0d371e22e699c686c635
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid

@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
     fabkube/job: contracts
+  annotations:
+    checksum/manifest: sha256-01cd50575d28d44f8e77
 automountServiceAccountToken: false
 ---
 # Source: agent/role.yaml.j2
@@ -26,6 +28,8 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
     fabkube/job: contracts
+  annotations:
+    checksum/manifest: sha256-f37a64c89e71c5543fb0
 rules:
   - apiGroups:
       - ""
@@ -160,6 +164,8 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
     fabkube/job: contracts
+  annotations:
+    checksum/manifest: sha256-581a61eb619e098445a7
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

@@ -10,6 +10,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-ecac6b2be4591c18e78f
 spec:
   podSelector:
     matchLabels:
@@ -38,6 +40,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-380ff00a04e2a0608f66
 spec:
   podSelector:
     matchLabels:
@@ -67,6 +71,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-7be1b69c93feb88ff841
 automountServiceAccountToken: false
 ---
 # Source: agent/serviceaccount.yaml.j2
@@ -82,6 +88,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-220f802a46307822fb1d
 automountServiceAccountToken: false
 ---
 # Source: agent/role.yaml.j2
@@ -97,6 +105,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-61c698ae30159289eddd
 rules:
   - apiGroups:
       - ""
@@ -223,6 +233,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-7cb8c757a171d953cb23
 rules:
   - apiGroups:
       - ""
@@ -261,6 +273,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-aca503d346e977d049c2
 rules:
   - apiGroups:
       - ""
@@ -383,6 +397,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-8d076c6c71bc4677e07b
 rules:
   - apiGroups:
       - ""
@@ -405,6 +421,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-42b07a8c79bbae5d1809
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -427,6 +445,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-68f6bfda4375f8d0bb99
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -449,6 +469,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-965b2be471f2783ef31b
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -471,6 +493,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-03be5961483d84693b57
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -493,6 +517,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-de615842b7ec954eb4e0
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true
@@ -518,6 +544,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-ab852da9a1d1ef2ef059
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true
@@ -543,6 +571,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-be59f7312e7399ecb44c
 spec:
   replicas: 1
   strategy:
@@ -653,6 +683,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-6ae116de80411161fe05
 spec:
   replicas: 1
   strategy:
@@ -763,6 +795,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-665b55053482451fc03e
 spec:
   groups:
     - name: ord/apart-operator
@@ -820,6 +854,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-e7515b34d1f726764b6b
 spec:
   jobLabel: app.kubernetes.io/name
   selector:
@@ -860,6 +896,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-86bf002d3500769d301d
 spec:
   groups:
     - name: org1/apart-operator
@@ -917,6 +955,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-fd09d12a40afeb56bd33
 spec:
   jobLabel: app.kubernetes.io/name
   selector:

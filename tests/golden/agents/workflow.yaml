@@ -10,6 +10,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
+  annotations:
+    checksum/manifest: sha256-f461b8b44bd55a5090c5
 automountServiceAccountToken: false
 ---
 # Source: agent/role.yaml.j2
@@ -24,6 +26,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
+  annotations:
+    checksum/manifest: sha256-e3e7c8ed1723b59839b9
 rules:
   - apiGroups:
       - ""
@@ -148,6 +152,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
+  annotations:
+    checksum/manifest: sha256-5971d4e3a004c568c6eb
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -169,6 +175,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
+  annotations:
+    checksum/manifest: sha256-45c097a582dfe6c72a75
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow

@@ -18,3 +18,4 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-d1071f3a9d5a5dc30a80

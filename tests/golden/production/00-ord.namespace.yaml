@@ -18,3 +18,4 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-8087cc31e53e01bfd11b

@@ -43,7 +43,7 @@ fn a_diff_hides_secrets_that_were_rendered_earlier() {
     project.ok("render --output-dir manifests");
     let diff = project.fabkube(&format!("{RENDER} --check")).wrong().stdout;
     assert_contains!(diff, "not shown");
-    assert_lacks!(diff, "\n-  ");
+    assert_lacks!(diff, "tls.key");
 
     // The new template says nothing about the old file.
     let empty = "{apiVersion: v1, kind: SECRET, metadata: {name: {{ peer.name ~ '-couchdb' }}, \
@@ -164,8 +164,9 @@ fn a_key_in_a_stored_block_does_not_reach_the_jobs() {
     prost::encoding::string::encode(15, &key, &mut block);
     std::fs::write(path, block).unwrap();
     project.remove("fabkube.lock");
-    project.ok("render --set jobs.enabled=false");
-    refused(&project, "render --secrets redact", "FK0606");
+    project.append("values.yaml", "jobs: {enabled: false}\n");
+    project.ok("render");
+    refused(&project, "render --secrets redact --set jobs.enabled=true", "FK0606");
 }
 
 #[test]

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: compass
     org: blue
+  annotations:
+    checksum/manifest: sha256-5893dd2248063487d96c
 spec:
   type: ClusterIP
   selector:

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: compass
     org: blue
+  annotations:
+    checksum/manifest: sha256-4cb182a29bd0de51e2fc
 data:
   20-local.ini: |
     [chttpd]

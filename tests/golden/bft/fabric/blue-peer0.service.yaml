@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: compass
     org: blue
+  annotations:
+    checksum/manifest: sha256-a7e3f4b0d5eb8f299af5
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: compass
     org: blue
+  annotations:
+    checksum/manifest: sha256-dca0c504ec6aa12f3819
 automountServiceAccountToken: false

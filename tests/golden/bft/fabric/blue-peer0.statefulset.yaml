@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: blue
   annotations:
-    checksum/manifest: "d606940bfcb3fedd5ade"
+    checksum/manifest: sha256-d606940bfcb3fedd5ade
 spec:
   replicas: 1
   podManagementPolicy: Parallel

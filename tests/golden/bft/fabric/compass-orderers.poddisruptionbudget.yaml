@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: compass
+  annotations:
+    checksum/manifest: sha256-0e2a36b5d17811b8524a
 spec:
   maxUnavailable: 1
   selector:

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: compass
     org: east
+  annotations:
+    checksum/manifest: sha256-6c5aa804cbb0137036a6
 spec:
   type: ClusterIP
   selector:

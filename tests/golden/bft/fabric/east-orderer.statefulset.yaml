@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "9c8fa855a48b00f73542"
+    checksum/manifest: sha256-9c8fa855a48b00f73542
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: compass
     org: north
+  annotations:
+    checksum/manifest: sha256-5ef3546a994f96a66709
 spec:
   type: ClusterIP
   selector:

@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "776095ab034c4ab4965b"
+    checksum/manifest: sha256-776095ab034c4ab4965b
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: compass
     org: red
+  annotations:
+    checksum/manifest: sha256-b9190ca72cc7a31f3e57
 spec:
   type: ClusterIP
   selector:

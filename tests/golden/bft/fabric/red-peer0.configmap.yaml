@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: compass
     org: red
+  annotations:
+    checksum/manifest: sha256-394d10a11e61903fceff
 data:
   20-local.ini: |
     [chttpd]

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: compass
     org: red
+  annotations:
+    checksum/manifest: sha256-9274c39409e2daf57e08
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: compass
     org: red
+  annotations:
+    checksum/manifest: sha256-3aac81f4aaabc951fbef
 automountServiceAccountToken: false

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: red
   annotations:
-    checksum/manifest: "7e24371fd0bcdde3f135"
+    checksum/manifest: sha256-7e24371fd0bcdde3f135
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: compass
     org: red
+  annotations:
+    checksum/manifest: sha256-7f4d705ea88b79822d8b
 data:
   20-local.ini: |
     [chttpd]

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: compass
     org: red
+  annotations:
+    checksum/manifest: sha256-ec45ee9261073f62164c
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: red
   annotations:
-    checksum/manifest: "95574971cae9289c2765"
+    checksum/manifest: sha256-95574971cae9289c2765
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: compass
     org: red
+  annotations:
+    checksum/manifest: sha256-40a964621b58b54591ea
 spec:
   maxUnavailable: 1
   selector:

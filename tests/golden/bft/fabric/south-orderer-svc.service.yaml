@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: compass
     org: south
+  annotations:
+    checksum/manifest: sha256-29d921da0a0999b9e8a5
 spec:
   type: ClusterIP
   selector:

@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "e79844f20c430f6e988f"
+    checksum/manifest: sha256-e79844f20c430f6e988f
 spec:
   replicas: 1
   podManagementPolicy: Parallel

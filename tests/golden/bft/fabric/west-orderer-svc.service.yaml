@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: compass
     org: west
+  annotations:
+    checksum/manifest: sha256-274adbf5ef6ece3000fb
 spec:
   type: ClusterIP
   selector:

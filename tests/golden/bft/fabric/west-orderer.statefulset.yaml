@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "069ec955531b760fbc97"
+    checksum/manifest: sha256-069ec955531b760fbc97
 spec:
   replicas: 1
   podManagementPolicy: Parallel

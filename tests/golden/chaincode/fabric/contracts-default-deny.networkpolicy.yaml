@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: contracts
+  annotations:
+    checksum/manifest: sha256-194a0856f03cadd1fbba
 spec:
   podSelector:
     matchLabels:

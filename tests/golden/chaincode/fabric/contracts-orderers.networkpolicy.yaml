@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: contracts
+  annotations:
+    checksum/manifest: sha256-8d744d5f732982146b3d
 spec:
   podSelector:
     matchLabels:

@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: contracts
+  annotations:
+    checksum/manifest: sha256-9eeaec981f06d3962b09
 spec:
   maxUnavailable: 0
   selector:

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: contracts
     org: orderer
+  annotations:
+    checksum/manifest: sha256-3f4210bad0ae6cdf00c4
 spec:
   type: ClusterIP
   selector:

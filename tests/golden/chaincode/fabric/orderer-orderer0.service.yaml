@@ -16,6 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-b1e0e0cde273308098b4
 spec:
   type: ClusterIP
   selector:

@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "51868607264ec36bba90"
+    checksum/manifest: sha256-51868607264ec36bba90
 spec:
   replicas: 1
   podManagementPolicy: Parallel

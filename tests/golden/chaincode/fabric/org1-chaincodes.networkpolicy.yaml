@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-chaincode
     app.kubernetes.io/part-of: contracts
     org: org1
+  annotations:
+    checksum/manifest: sha256-33cc6f790054c9f0afdf
 spec:
   podSelector:
     matchLabels:

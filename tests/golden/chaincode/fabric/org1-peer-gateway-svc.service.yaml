@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: contracts
     org: org1
+  annotations:
+    checksum/manifest: sha256-50b8bd1a91d9cbf9c2ef
 spec:
   type: ClusterIP
   selector:

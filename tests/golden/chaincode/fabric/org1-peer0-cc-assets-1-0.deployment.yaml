@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "e9099af968b4100dd7f2"
+    checksum/manifest: sha256-e9099af968b4100dd7f2
 spec:
   replicas: 1
   strategy:

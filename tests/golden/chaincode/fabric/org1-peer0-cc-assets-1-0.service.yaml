@@ -17,6 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-265401fec2a71af349b0
 spec:
   type: ClusterIP
   selector:

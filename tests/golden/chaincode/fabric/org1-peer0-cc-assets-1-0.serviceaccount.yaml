@@ -17,4 +17,5 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-e92cdf5f188bf54feadb
 automountServiceAccountToken: false

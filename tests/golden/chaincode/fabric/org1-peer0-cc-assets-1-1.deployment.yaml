@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "066b6e4eee8f0a31595f"
+    checksum/manifest: sha256-066b6e4eee8f0a31595f
 spec:
   replicas: 1
   strategy:

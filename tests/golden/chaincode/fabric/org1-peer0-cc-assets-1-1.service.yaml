@@ -17,6 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-37c5564d18ce6de52f15
 spec:
   type: ClusterIP
   selector:

@@ -17,4 +17,5 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-f621f49057cf5d68a456
 automountServiceAccountToken: false

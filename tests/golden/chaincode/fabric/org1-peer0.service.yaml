@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: contracts
     org: org1
+  annotations:
+    checksum/manifest: sha256-729fa61a8dee6a5e21ec
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org1
   annotations:
-    checksum/manifest: "db4fdae2c6ae44952072"
+    checksum/manifest: sha256-db4fdae2c6ae44952072
 spec:
   replicas: 1
   podManagementPolicy: Parallel

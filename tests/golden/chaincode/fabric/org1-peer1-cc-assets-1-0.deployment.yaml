@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "48ac672f06a1360e3ffb"
+    checksum/manifest: sha256-48ac672f06a1360e3ffb
 spec:
   replicas: 1
   strategy:

@@ -17,6 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-9fa35057f974c3b60da2
 spec:
   type: ClusterIP
   selector:

@@ -17,4 +17,5 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-0dbe79e07d416a59ac45
 automountServiceAccountToken: false

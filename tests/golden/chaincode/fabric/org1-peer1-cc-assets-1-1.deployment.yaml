@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "a8d214fab316df7a5d6f"
+    checksum/manifest: sha256-a8d214fab316df7a5d6f
 spec:
   replicas: 1
   strategy:

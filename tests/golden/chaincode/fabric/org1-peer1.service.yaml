@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: contracts
     org: org1
+  annotations:
+    checksum/manifest: sha256-57cfe3f1c6056f87bb38
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

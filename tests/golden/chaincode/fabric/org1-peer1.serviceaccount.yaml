@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: contracts
     org: org1
+  annotations:
+    checksum/manifest: sha256-5562981a69b5b0f46df3
 automountServiceAccountToken: false

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org1
   annotations:
-    checksum/manifest: "125f664068d9fd37373d"
+    checksum/manifest: sha256-125f664068d9fd37373d
 spec:
   replicas: 1
   podManagementPolicy: Parallel

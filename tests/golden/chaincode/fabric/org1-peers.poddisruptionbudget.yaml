@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: contracts
     org: org1
+  annotations:
+    checksum/manifest: sha256-448ce4974846dfe99bfa
 spec:
   maxUnavailable: 1
   selector:

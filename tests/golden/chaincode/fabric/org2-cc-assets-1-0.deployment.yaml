@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "81acc9dccced475ead77"
+    checksum/manifest: sha256-81acc9dccced475ead77
 spec:
   replicas: 1
   strategy:

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "9aae1e32717d4970323d"
+    checksum/manifest: sha256-9aae1e32717d4970323d
 spec:
   replicas: 1
   strategy:

@@ -17,6 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-9248a8e2aba0d4fad893
 spec:
   type: ClusterIP
   selector:

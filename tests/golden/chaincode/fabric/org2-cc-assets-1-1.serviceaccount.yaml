@@ -17,4 +17,5 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-5522d50df480cd9e3bea
 automountServiceAccountToken: false

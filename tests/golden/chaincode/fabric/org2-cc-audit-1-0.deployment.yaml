@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "5f3c100063f9a1677348"
+    checksum/manifest: sha256-5f3c100063f9a1677348
 spec:
   replicas: 1
   strategy:

@@ -17,6 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-11fc50f3185d25eeef31
 spec:
   type: ClusterIP
   selector:

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-chaincode
     app.kubernetes.io/part-of: contracts
     org: org2
+  annotations:
+    checksum/manifest: sha256-4a5ca72dfd004588c904
 spec:
   podSelector:
     matchLabels:

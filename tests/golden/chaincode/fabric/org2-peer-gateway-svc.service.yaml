@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: contracts
     org: org2
+  annotations:
+    checksum/manifest: sha256-5f4a81bb24be9a0016b9
 spec:
   type: ClusterIP
   selector:

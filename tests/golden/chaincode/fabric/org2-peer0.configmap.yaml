@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: contracts
     org: org2
+  annotations:
+    checksum/manifest: sha256-6e5f0f2721bdf31f1a88
 data:
   20-local.ini: |
     [chttpd]

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: contracts
     org: org2
+  annotations:
+    checksum/manifest: sha256-0d1f36de35312b6097de
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

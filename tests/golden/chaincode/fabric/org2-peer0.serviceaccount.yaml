@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: contracts
     org: org2
+  annotations:
+    checksum/manifest: sha256-24463a464adafc4c836c
 automountServiceAccountToken: false

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org2
   annotations:
-    checksum/manifest: "0555ad8cd09fc70e924e"
+    checksum/manifest: sha256-0555ad8cd09fc70e924e
 spec:
   replicas: 1
   podManagementPolicy: Parallel

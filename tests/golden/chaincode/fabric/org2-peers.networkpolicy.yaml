@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: contracts
     org: org2
+  annotations:
+    checksum/manifest: sha256-89bcde1b2734e9c18268
 spec:
   podSelector:
     matchLabels:

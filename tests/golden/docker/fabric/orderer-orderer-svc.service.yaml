@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: workshop
     org: orderer
+  annotations:
+    checksum/manifest: sha256-3b21da69c210996f0c44
 spec:
   type: ClusterIP
   selector:

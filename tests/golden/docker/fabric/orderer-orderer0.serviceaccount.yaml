@@ -16,4 +16,5 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-d260cc452d614cd8aa0d
 automountServiceAccountToken: false

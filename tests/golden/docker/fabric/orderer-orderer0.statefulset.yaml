@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "a16e2e630afb4fb755e3"
+    checksum/manifest: sha256-a16e2e630afb4fb755e3
 spec:
   replicas: 1
   podManagementPolicy: Parallel

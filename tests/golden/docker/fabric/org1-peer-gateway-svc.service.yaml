@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: workshop
     org: org1
+  annotations:
+    checksum/manifest: sha256-5df0bebd0cfdbb76137e
 spec:
   type: ClusterIP
   selector:

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: workshop
     org: org1
+  annotations:
+    checksum/manifest: sha256-900877c9bf0dbaed9382
 data:
   core.yaml: |
     peer:

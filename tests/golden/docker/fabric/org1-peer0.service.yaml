@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: workshop
     org: org1
+  annotations:
+    checksum/manifest: sha256-c1867a7e84bc67e43eba
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

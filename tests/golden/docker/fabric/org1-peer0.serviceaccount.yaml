@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: workshop
     org: org1
+  annotations:
+    checksum/manifest: sha256-0b50c1b04683f6cd0bff
 automountServiceAccountToken: false

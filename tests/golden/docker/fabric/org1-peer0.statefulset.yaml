@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org1
   annotations:
-    checksum/manifest: "f7cd6fce64bbf2b9c911"
+    checksum/manifest: sha256-f7cd6fce64bbf2b9c911
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org2
   annotations:
-    checksum/manifest: "04c02f82830eb0c32630"
+    checksum/manifest: sha256-04c02f82830eb0c32630
 spec:
   replicas: 1
   strategy:

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: docker
     app.kubernetes.io/part-of: workshop
     org: org2
+  annotations:
+    checksum/manifest: sha256-e2e9e515336d8b6a2000
 spec:
   podSelector:
     matchLabels:

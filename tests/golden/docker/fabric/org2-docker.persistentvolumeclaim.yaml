@@ -17,6 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-36bb295cf86785592eca
 spec:
   accessModes:
     - ReadWriteOnce

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: docker
     app.kubernetes.io/part-of: workshop
     org: org2
+  annotations:
+    checksum/manifest: sha256-3aed962eba1537610db1
 spec:
   type: ClusterIP
   selector:

@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: docker
     app.kubernetes.io/part-of: workshop
     org: org2
+  annotations:
+    checksum/manifest: sha256-5a5d0df54526f64096d2
 automountServiceAccountToken: false

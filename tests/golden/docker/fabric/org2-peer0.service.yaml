@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: workshop
     org: org2
+  annotations:
+    checksum/manifest: sha256-406397832f2b3370253c
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: workshop
     org: org2
+  annotations:
+    checksum/manifest: sha256-730769bc17569d3e92f9
 automountServiceAccountToken: false

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org2
   annotations:
-    checksum/manifest: "56028a84993e602b3be2"
+    checksum/manifest: sha256-56028a84993e602b3be2
 spec:
   replicas: 1
   podManagementPolicy: Parallel

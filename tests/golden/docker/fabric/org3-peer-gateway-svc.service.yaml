@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: workshop
     org: org3
+  annotations:
+    checksum/manifest: sha256-5add5855666e08c3a93f
 spec:
   type: ClusterIP
   selector:

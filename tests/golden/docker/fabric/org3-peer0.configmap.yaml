@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: workshop
     org: org3
+  annotations:
+    checksum/manifest: sha256-e05b337ae283209d2d51
 data:
   core.yaml: |
     peer:

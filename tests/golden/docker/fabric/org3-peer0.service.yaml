@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: workshop
     org: org3
+  annotations:
+    checksum/manifest: sha256-b23cdc1b29c0bfbeeb33
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

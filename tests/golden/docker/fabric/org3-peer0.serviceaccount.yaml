@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: workshop
     org: org3
+  annotations:
+    checksum/manifest: sha256-69433d02f5d7df935ec4
 automountServiceAccountToken: false

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org3
   annotations:
-    checksum/manifest: "a9a1d30a94165391d304"
+    checksum/manifest: sha256-a9a1d30a94165391d304
 spec:
   replicas: 1
   podManagementPolicy: Parallel

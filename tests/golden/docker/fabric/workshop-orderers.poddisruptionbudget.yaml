@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: workshop
+  annotations:
+    checksum/manifest: sha256-3acfcf6c3671b9ebd535
 spec:
   maxUnavailable: 0
   selector:

@@ -14,6 +14,8 @@ metadata:
     pod-security.kubernetes.io/audit: baseline
     pod-security.kubernetes.io/enforce: baseline
     pod-security.kubernetes.io/warn: baseline
+  annotations:
+    checksum/manifest: sha256-0b61655d224a90994004
 spec:
   limits:
     - type: Container

@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-chaincode
     app.kubernetes.io/part-of: jobs
+  annotations:
+    checksum/manifest: sha256-6adc1aa64583cca42fee
 spec:
   podSelector:
     matchLabels:

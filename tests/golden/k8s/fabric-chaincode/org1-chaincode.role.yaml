@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-chaincode
     app.kubernetes.io/part-of: jobs
     org: org1
+  annotations:
+    checksum/manifest: sha256-a56cf24e14f558354bc1
 rules:
   - apiGroups:
       - batch

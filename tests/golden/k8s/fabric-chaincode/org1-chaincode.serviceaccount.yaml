@@ -12,4 +12,6 @@ metadata:
     app.kubernetes.io/name: fabric-chaincode
     app.kubernetes.io/part-of: jobs
     org: org1
+  annotations:
+    checksum/manifest: sha256-fd4528ab691d8be4d73e
 automountServiceAccountToken: false

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: jobs
     org: org1
+  annotations:
+    checksum/manifest: sha256-ead190a2a505fd35f722
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: jobs
+  annotations:
+    checksum/manifest: sha256-96935568c5a3c63c59f6
 spec:
   podSelector:
     matchLabels:

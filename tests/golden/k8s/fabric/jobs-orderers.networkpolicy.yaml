@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: jobs
+  annotations:
+    checksum/manifest: sha256-be6d196e5bb47e9f9b18
 spec:
   podSelector:
     matchLabels:

@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: jobs
+  annotations:
+    checksum/manifest: sha256-3ab80a808938dec52276
 spec:
   maxUnavailable: 0
   selector:

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: jobs
     org: orderer
+  annotations:
+    checksum/manifest: sha256-45bbdbb1318aad0f73f1
 spec:
   type: ClusterIP
   selector:

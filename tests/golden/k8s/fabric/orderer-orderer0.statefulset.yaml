@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "3707537b3fc7da175d9d"
+    checksum/manifest: sha256-3707537b3fc7da175d9d
 spec:
   replicas: 1
   podManagementPolicy: Parallel

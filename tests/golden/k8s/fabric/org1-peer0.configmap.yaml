@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: jobs
     org: org1
+  annotations:
+    checksum/manifest: sha256-8d203a6d6992cc7448c5
 data:
   20-local.ini: |
     [chttpd]

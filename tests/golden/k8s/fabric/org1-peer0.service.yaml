@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: jobs
     org: org1
+  annotations:
+    checksum/manifest: sha256-48274dceefe5531e23aa
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: jobs
     org: org1
   annotations:
-    checksum/manifest: "e6198f2cab2c0150e516"
+    checksum/manifest: sha256-e6198f2cab2c0150e516
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: jobs
     org: org1
+  annotations:
+    checksum/manifest: sha256-c35ea2f43795f450d120
 data:
   20-local.ini: |
     [chttpd]

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: jobs
     org: org1
+  annotations:
+    checksum/manifest: sha256-1c45e0d6e810e393bdc4
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: jobs
     org: org1
   annotations:
-    checksum/manifest: "07148cc2b757c2ac55f5"
+    checksum/manifest: sha256-07148cc2b757c2ac55f5
 spec:
   replicas: 1
   podManagementPolicy: Parallel

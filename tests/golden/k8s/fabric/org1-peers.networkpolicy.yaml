@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: jobs
     org: org1
+  annotations:
+    checksum/manifest: sha256-5a3c714bed8a558e6259
 spec:
   podSelector:
     matchLabels:

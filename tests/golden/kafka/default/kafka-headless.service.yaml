@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: kafka
     app.kubernetes.io/part-of: ordered-by-kafka
+  annotations:
+    checksum/manifest: sha256-1b6f5a8cd49b3a6b0f05
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

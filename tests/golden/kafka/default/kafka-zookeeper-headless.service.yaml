@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: zookeeper
     app.kubernetes.io/part-of: ordered-by-kafka
+  annotations:
+    checksum/manifest: sha256-c30ddc105ad145126e54
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

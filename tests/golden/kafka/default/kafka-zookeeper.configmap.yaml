@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: zookeeper
     app.kubernetes.io/part-of: ordered-by-kafka
+  annotations:
+    checksum/manifest: sha256-eefdbcfd6644779b0adf
 data:
   log4j.properties: |
     log4j.rootLogger=INFO, stdout

@@ -12,4 +12,6 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: zookeeper
     app.kubernetes.io/part-of: ordered-by-kafka
+  annotations:
+    checksum/manifest: sha256-4f5ad14a6b8ab44e21be
 automountServiceAccountToken: false

@@ -13,7 +13,7 @@ metadata:
     app.kubernetes.io/name: zookeeper
     app.kubernetes.io/part-of: ordered-by-kafka
   annotations:
-    checksum/manifest: "dc0807ab0c35468c47d2"
+    checksum/manifest: sha256-dc0807ab0c35468c47d2
 spec:
   replicas: 3
   serviceName: kafka-zookeeper-headless

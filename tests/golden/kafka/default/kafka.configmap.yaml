@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: kafka
     app.kubernetes.io/part-of: ordered-by-kafka
+  annotations:
+    checksum/manifest: sha256-015af173568621f795c9
 data:
   log4j.properties: |
     log4j.rootLogger=INFO, stdout

@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: kafka
     app.kubernetes.io/part-of: ordered-by-kafka
+  annotations:
+    checksum/manifest: sha256-b8c68d73016a29be0997
 spec:
   maxUnavailable: 1
   selector:

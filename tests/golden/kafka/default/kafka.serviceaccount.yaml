@@ -12,4 +12,6 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: kafka
     app.kubernetes.io/part-of: ordered-by-kafka
+  annotations:
+    checksum/manifest: sha256-3ef40f1337bc0aba5a2f
 automountServiceAccountToken: false

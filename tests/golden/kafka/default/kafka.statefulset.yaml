@@ -13,7 +13,7 @@ metadata:
     app.kubernetes.io/name: kafka
     app.kubernetes.io/part-of: ordered-by-kafka
   annotations:
-    checksum/manifest: "c56644777ad1f17e4974"
+    checksum/manifest: sha256-c56644777ad1f17e4974
 spec:
   replicas: 3
   serviceName: kafka-headless

@@ -36,8 +36,8 @@ data:
     CERTIFICATES_CHECKSUM='c56b7b63d970872f7a10f87c7082cf5ac8771ca0279e33fec0339c2d5165ca93'
     OBSTACLE=''
   nodes: |
-    ord orderer-orderer0 orderer c3fbc6ca71364497814b
-    ord orderer-orderer1 orderer 625de184ca00617207c9
+    ord orderer-orderer0 orderer sha256-c3fbc6ca71364497814b
+    ord orderer-orderer1 orderer sha256-625de184ca00617207c9
     org1 org1-peer0 peer
     org1 org1-peer1 peer
   orderer.ord.pem: |

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
+  annotations:
+    checksum/manifest: sha256-efaa647880ccbc25db82
 rules:
   - apiGroups:
       - ""

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
+  annotations:
+    checksum/manifest: sha256-5aeda896f9b09eb3b5e5
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

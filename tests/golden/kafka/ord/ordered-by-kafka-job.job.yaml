@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-b27004ca5d
+  name: ordered-by-kafka-job-935306e87f
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -467,7 +467,7 @@ spec:
             - name: FILES
               value: /files
             - name: CHECKSUM
-              value: "cfe1e451fd035141e4989f6cc8fc5e87a170c97139f3823fa5013dcc23c04df0"
+              value: "5cec4df6d41bc9b0e054c267d8cdee65e19a9697029b5af79d7017534b3efa29"
           resources:
             requests:
               cpu: 50m

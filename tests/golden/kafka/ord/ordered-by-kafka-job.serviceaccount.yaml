@@ -12,4 +12,6 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
+  annotations:
+    checksum/manifest: sha256-3eb25abb2276c61baab1
 automountServiceAccountToken: false

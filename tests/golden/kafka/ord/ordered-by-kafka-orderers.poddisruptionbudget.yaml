@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: ordered-by-kafka
+  annotations:
+    checksum/manifest: sha256-b0790f0f91125be904ca
 spec:
   maxUnavailable: 1
   selector:

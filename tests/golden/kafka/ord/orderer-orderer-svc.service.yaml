@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: ordered-by-kafka
     org: orderer
+  annotations:
+    checksum/manifest: sha256-62864c72a222f385d824
 spec:
   type: ClusterIP
   selector:

@@ -16,4 +16,5 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-6025ab4218a03dcea5c1
 automountServiceAccountToken: false

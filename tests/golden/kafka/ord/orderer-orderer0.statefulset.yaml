@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "c3fbc6ca71364497814b"
+    checksum/manifest: sha256-c3fbc6ca71364497814b
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "625de184ca00617207c9"
+    checksum/manifest: sha256-625de184ca00617207c9
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -37,8 +37,8 @@ data:
   nodes: |
     ord orderer-orderer0 orderer
     ord orderer-orderer1 orderer
-    org1 org1-peer0 peer f8835b773649b7e085b4
-    org1 org1-peer1 peer ce4ffc22b67a09257710
+    org1 org1-peer0 peer sha256-f8835b773649b7e085b4
+    org1 org1-peer1 peer sha256-ce4ffc22b67a09257710
   orderer.ord.pem: |
     -----BEGIN CERTIFICATE-----
     MIICQjCCAemgAwIBAgIQbtCjuf6+1GJrEUiKp6icMjAKBggqhkjOPQQDAjBsMQsw

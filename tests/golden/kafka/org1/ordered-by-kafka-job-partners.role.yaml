@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
+  annotations:
+    checksum/manifest: sha256-53f5f97a60a5e580853b
 rules:
   - apiGroups:
       - ""

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-6c90394d1e
+  name: ordered-by-kafka-job-15bbed047e
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -467,7 +467,7 @@ spec:
             - name: FILES
               value: /files
             - name: CHECKSUM
-              value: "3cfa900a21e6f63203de8db70e44836cd6202fffd09b2aef5b0392f0aaaca618"
+              value: "fe7093a58e6bdf508e255866899b816bd706df19a310ad12ff5c8c27b8eded18"
           resources:
             requests:
               cpu: 50m
@@ -763,12 +763,6 @@ spec:
               }
 
               set_up_chaincodes() {
-                while read -r id package address; do
-                  [ -z "$id" ] || await "the peer at $address did not install the package $id" installs
-                done <<END
-              $INSTALLS
-              END
-
                 while IFS='|' read -r channel name version sequence init arguments \
                   endorsement validation file package endorsers kind policy; do
                   [ -n "$channel" ] || continue
@@ -790,12 +784,21 @@ spec:
               }
 
 
+              install_chaincodes() {
+                while read -r id package address; do
+                  [ -z "$id" ] || await "the peer at $address did not install the package $id" installs
+                done <<END
+              $INSTALLS
+              END
+              }
+
               set_up() {
                 export CORE_PEER_LOCALMSPID="$MSP_ID" CORE_PEER_MSPCONFIGPATH="$ADMIN/msp"
                 export CORE_PEER_TLS_ENABLED="$TLS" CORE_PEER_TLS_CLIENTAUTHREQUIRED="$TLS"
                 export CORE_PEER_TLS_ROOTCERT_FILE="$ADMIN/tls/ca.crt"
                 export CORE_PEER_TLS_CLIENTCERT_FILE="$ADMIN/tls/tls.crt" CORE_PEER_TLS_CLIENTKEY_FILE="$ADMIN/tls/tls.key"
                 join_peers
+                install_chaincodes
                 set_up_chaincodes
                 await_blocks
               }

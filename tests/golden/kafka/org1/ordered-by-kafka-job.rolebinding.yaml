@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
+  annotations:
+    checksum/manifest: sha256-146cb5cdc16eb6cc0456
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

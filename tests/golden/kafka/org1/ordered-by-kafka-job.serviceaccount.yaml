@@ -12,4 +12,6 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
+  annotations:
+    checksum/manifest: sha256-1cf0b1274187b05adb71
 automountServiceAccountToken: false

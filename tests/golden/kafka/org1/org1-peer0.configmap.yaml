@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: ordered-by-kafka
     org: org1
+  annotations:
+    checksum/manifest: sha256-35c7796ac407ef9b040f
 data:
   20-local.ini: |
     [chttpd]

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: ordered-by-kafka
     org: org1
+  annotations:
+    checksum/manifest: sha256-2ce39a815b1c8c475f10
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

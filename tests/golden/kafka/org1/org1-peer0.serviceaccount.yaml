@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: ordered-by-kafka
     org: org1
+  annotations:
+    checksum/manifest: sha256-211897ed8b4ea2bf37c4
 automountServiceAccountToken: false

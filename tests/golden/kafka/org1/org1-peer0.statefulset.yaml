@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     org: org1
   annotations:
-    checksum/manifest: "f8835b773649b7e085b4"
+    checksum/manifest: sha256-f8835b773649b7e085b4
 spec:
   replicas: 1
   podManagementPolicy: Parallel

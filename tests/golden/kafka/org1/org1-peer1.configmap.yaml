@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: ordered-by-kafka
     org: org1
+  annotations:
+    checksum/manifest: sha256-02c12a681d4ff2784468
 data:
   20-local.ini: |
     [chttpd]

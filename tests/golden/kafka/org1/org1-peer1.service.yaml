@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: ordered-by-kafka
     org: org1
+  annotations:
+    checksum/manifest: sha256-17225f3fc413ad3ca3b6
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     org: org1
   annotations:
-    checksum/manifest: "ce4ffc22b67a09257710"
+    checksum/manifest: sha256-ce4ffc22b67a09257710
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: apart
+  annotations:
+    checksum/manifest: sha256-ea99d8fd920730dd7a91
 spec:
   maxUnavailable: 1
   selector:

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: apart
     org: orderer
+  annotations:
+    checksum/manifest: sha256-484a9b6c66e165f8a00e
 spec:
   type: ClusterIP
   selector:

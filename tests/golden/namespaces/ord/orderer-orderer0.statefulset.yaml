@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "45939d70dc1825ba0a6e"
+    checksum/manifest: sha256-45939d70dc1825ba0a6e
 spec:
   replicas: 1
   podManagementPolicy: Parallel

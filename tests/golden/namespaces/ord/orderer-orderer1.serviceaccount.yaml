@@ -16,4 +16,5 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-c5b6404d16137bb0ddde
 automountServiceAccountToken: false

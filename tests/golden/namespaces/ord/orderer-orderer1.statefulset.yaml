@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "e8a7c37ffc72c099b9c1"
+    checksum/manifest: sha256-e8a7c37ffc72c099b9c1
 spec:
   replicas: 1
   podManagementPolicy: Parallel

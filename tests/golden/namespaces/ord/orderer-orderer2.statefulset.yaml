@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "62f5ccc11d12142ab917"
+    checksum/manifest: sha256-62f5ccc11d12142ab917
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: apart
     org: org1
+  annotations:
+    checksum/manifest: sha256-8becf223ed3e33a207a9
 data:
   20-local.ini: |
     [chttpd]

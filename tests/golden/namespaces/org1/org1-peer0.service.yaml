@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: apart
     org: org1
+  annotations:
+    checksum/manifest: sha256-87d280bfb79cd86e1bad
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

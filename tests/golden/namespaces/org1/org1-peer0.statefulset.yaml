@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: apart
     org: org1
   annotations:
-    checksum/manifest: "6483c6427e8b09deabf1"
+    checksum/manifest: sha256-6483c6427e8b09deabf1
 spec:
   replicas: 1
   podManagementPolicy: Parallel

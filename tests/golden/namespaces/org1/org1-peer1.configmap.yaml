@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: apart
     org: org1
+  annotations:
+    checksum/manifest: sha256-8d11280b0bc7a16a1fd6
 data:
   20-local.ini: |
     [chttpd]

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: apart
     org: org1
+  annotations:
+    checksum/manifest: sha256-3dd70cff1d7ac678b6b3
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: apart
     org: org1
   annotations:
-    checksum/manifest: "f48c20f1e25a87b36e4b"
+    checksum/manifest: sha256-f48c20f1e25a87b36e4b
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: apart
     org: org1
+  annotations:
+    checksum/manifest: sha256-9c31027961e3379bc8cd
 spec:
   maxUnavailable: 1
   selector:

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-cli
     app.kubernetes.io/part-of: trade
     org: orderer
+  annotations:
+    checksum/manifest: sha256-4ebd7db8903258c1cd0d
 data:
   core.yaml: |
     peer:

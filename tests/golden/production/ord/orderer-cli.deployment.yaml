@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: orderer
   annotations:
-    checksum/manifest: "246194b5c389a996a113"
+    checksum/manifest: sha256-246194b5c389a996a113
 spec:
   replicas: 1
   selector:

@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-cli
     app.kubernetes.io/part-of: trade
     org: orderer
+  annotations:
+    checksum/manifest: sha256-2debc56b223105d9f0d2
 automountServiceAccountToken: false

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: trade
     org: orderer
+  annotations:
+    checksum/manifest: sha256-1f5e34fafa80e3c155a1
 spec:
   type: ClusterIP
   selector:

@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "82d7442806a1bd8ae4dc"
+    checksum/manifest: sha256-82d7442806a1bd8ae4dc
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "ccb78fbddcf9c64f8234"
+    checksum/manifest: sha256-ccb78fbddcf9c64f8234
 spec:
   replicas: 1
   podManagementPolicy: Parallel

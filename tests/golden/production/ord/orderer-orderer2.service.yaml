@@ -16,6 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-a25e0dcfe17246bb4b20
 spec:
   type: ClusterIP
   selector:

@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "65d9421b6be20ff9e5a5"
+    checksum/manifest: sha256-65d9421b6be20ff9e5a5
 spec:
   replicas: 1
   podManagementPolicy: Parallel

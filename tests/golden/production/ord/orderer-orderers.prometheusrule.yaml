@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: orderer
     release: kube-prometheus-stack
+  annotations:
+    checksum/manifest: sha256-8c85749cb5a1f35d3598
 spec:
   groups:
     - name: ord/orderer-orderers

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: orderer
     release: kube-prometheus-stack
+  annotations:
+    checksum/manifest: sha256-edecc37004241c84d1cb
 spec:
   jobLabel: app.kubernetes.io/name
   selector:

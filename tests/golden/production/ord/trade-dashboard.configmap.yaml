@@ -14,6 +14,7 @@ metadata:
     grafana_dashboard: "1"
   annotations:
     kustomize.toolkit.fluxcd.io/substitute: disabled
+    checksum/manifest: sha256-3d3299b0141cb08a9f30
 data:
   trade-dashboard.json: |
     {

@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: trade
+  annotations:
+    checksum/manifest: sha256-fde38fc9ad792752067f
 spec:
   podSelector:
     matchLabels:

@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: trade
+  annotations:
+    checksum/manifest: sha256-a23179ff5ea5a717e800
 spec:
   podSelector:
     matchLabels:

@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: trade
+  annotations:
+    checksum/manifest: sha256-b88735ff403655b25893
 spec:
   maxUnavailable: 1
   selector:

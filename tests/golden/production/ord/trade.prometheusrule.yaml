@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: trade
     release: kube-prometheus-stack
+  annotations:
+    checksum/manifest: sha256-4acfcabc73a756f12a50
 spec:
   groups:
     - name: ord/trade

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-ca
     app.kubernetes.io/part-of: trade
     org: org1
+  annotations:
+    checksum/manifest: sha256-7245ec2d32fd84c387dd
 spec:
   podSelector:
     matchLabels:

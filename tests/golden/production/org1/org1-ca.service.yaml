@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-ca
     app.kubernetes.io/part-of: trade
     org: org1
+  annotations:
+    checksum/manifest: sha256-5d9be8f5c200e041e524
 spec:
   type: ClusterIP
   selector:

@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-ca
     app.kubernetes.io/part-of: trade
     org: org1
+  annotations:
+    checksum/manifest: sha256-7daa5889816ba3427d3c
 automountServiceAccountToken: false

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org1
     release: kube-prometheus-stack
+  annotations:
+    checksum/manifest: sha256-2a3ea72d5e21c47dc901
 spec:
   jobLabel: app.kubernetes.io/name
   selector:

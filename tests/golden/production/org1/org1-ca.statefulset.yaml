@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org1
   annotations:
-    checksum/manifest: "09b070bc6e1d7a62f071"
+    checksum/manifest: sha256-09b070bc6e1d7a62f071
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org1
   annotations:
-    checksum/manifest: "df101b4a380a461cb4b7"
+    checksum/manifest: sha256-df101b4a380a461cb4b7
 spec:
   replicas: 1
   selector:

@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-cli
     app.kubernetes.io/part-of: trade
     org: org1
+  annotations:
+    checksum/manifest: sha256-6ec551eb013ebc6c3f09
 automountServiceAccountToken: false

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: trade
     org: org1
+  annotations:
+    checksum/manifest: sha256-23f53193b2f509248b21
 data:
   connection.json: |
     {

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org1
+  annotations:
+    checksum/manifest: sha256-b630ebe38aa0d8385522
 spec:
   parentRefs:
     - name: edge

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org1
+  annotations:
+    checksum/manifest: sha256-62efa1cbeb6124337ddb
 spec:
   type: ClusterIP
   selector:

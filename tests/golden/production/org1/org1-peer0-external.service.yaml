@@ -15,6 +15,7 @@ metadata:
     org: org1
   annotations:
     example.com/load-balancer: internal
+    checksum/manifest: sha256-ba5a5b47979e3120b88d
 spec:
   type: LoadBalancer
   loadBalancerSourceRanges:

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org1
+  annotations:
+    checksum/manifest: sha256-129ef2c22a63ff3e07c4
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

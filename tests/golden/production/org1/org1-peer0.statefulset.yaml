@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org1
   annotations:
-    checksum/manifest: "8dfd4d4f574bce88fd7f"
+    checksum/manifest: sha256-8dfd4d4f574bce88fd7f
 spec:
   replicas: 1
   podManagementPolicy: Parallel

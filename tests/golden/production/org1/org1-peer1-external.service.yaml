@@ -15,6 +15,7 @@ metadata:
     org: org1
   annotations:
     example.com/load-balancer: internal
+    checksum/manifest: sha256-52210c3693d7457ef4e9
 spec:
   type: LoadBalancer
   loadBalancerSourceRanges:

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org1
+  annotations:
+    checksum/manifest: sha256-aef9f6fe0a2c9f296b38
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org1
   annotations:
-    checksum/manifest: "da45481fa2f6feb8f3a5"
+    checksum/manifest: sha256-da45481fa2f6feb8f3a5
 spec:
   replicas: 1
   podManagementPolicy: Parallel

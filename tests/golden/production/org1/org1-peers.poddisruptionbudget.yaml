@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org1
+  annotations:
+    checksum/manifest: sha256-d31c6b94ffbba07b82e1
 spec:
   maxUnavailable: 1
   selector:

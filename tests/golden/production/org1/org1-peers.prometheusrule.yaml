@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org1
     release: kube-prometheus-stack
+  annotations:
+    checksum/manifest: sha256-f991dc02d2160d1af16f
 spec:
   groups:
     - name: org1/org1-peers

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org1
     release: kube-prometheus-stack
+  annotations:
+    checksum/manifest: sha256-051a218a8c10b8dfb933
 spec:
   jobLabel: app.kubernetes.io/name
   selector:

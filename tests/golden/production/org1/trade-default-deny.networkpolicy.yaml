@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: trade
+  annotations:
+    checksum/manifest: sha256-0ea9b71a71c9361a2631
 spec:
   podSelector:
     matchLabels:

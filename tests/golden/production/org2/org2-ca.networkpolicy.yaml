@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-ca
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: sha256-af8e2dbac73639977648
 spec:
   podSelector:
     matchLabels:

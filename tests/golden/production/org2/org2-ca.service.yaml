@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-ca
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: sha256-d6b792ecb0914125e435
 spec:
   type: ClusterIP
   selector:

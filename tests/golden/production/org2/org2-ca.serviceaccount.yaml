@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-ca
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: sha256-22cca551648650e38a83
 automountServiceAccountToken: false

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org2
     release: kube-prometheus-stack
+  annotations:
+    checksum/manifest: sha256-5100cb3b25382d3e2e3d
 spec:
   jobLabel: app.kubernetes.io/name
   selector:

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org2
   annotations:
-    checksum/manifest: "da021a455594ea2a8808"
+    checksum/manifest: sha256-da021a455594ea2a8808
 spec:
   replicas: 1
   podManagementPolicy: Parallel

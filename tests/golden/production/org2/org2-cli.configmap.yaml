@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-cli
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: sha256-cade8728e6dcd31fb26e
 data:
   core.yaml: |
     peer:

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org2
   annotations:
-    checksum/manifest: "ec4363d28edf394d478d"
+    checksum/manifest: sha256-ec4363d28edf394d478d
 spec:
   replicas: 1
   selector:

@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-cli
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: sha256-03aaab110b8bed0433cb
 automountServiceAccountToken: false

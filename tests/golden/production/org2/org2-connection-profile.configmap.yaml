@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: sha256-718c61c4135ea5bf961a
 data:
   connection.json: |
     {

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: sha256-2ea092dec137cea66382
 spec:
   type: LoadBalancer
   externalTrafficPolicy: Local

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: sha256-08bb9530ceff1a6333e8
 spec:
   type: ClusterIP
   selector:

@@ -18,6 +18,7 @@ metadata:
     haproxy.org/ssl-passthrough: "true"
     nginx.ingress.kubernetes.io/backend-protocol: GRPCS
     nginx.ingress.kubernetes.io/ssl-passthrough: "true"
+    checksum/manifest: sha256-5187c38c989acb193c6f
 spec:
   ingressClassName: haproxy
   tls:

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: sha256-6c9b1bea18b6dc673df8
 data:
   20-local.ini: |
     [chttpd]

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: sha256-57fb0560d1d24e1d3023
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org2
   annotations:
-    checksum/manifest: "ddb6d64e020ba7bebf04"
+    checksum/manifest: sha256-ddb6d64e020ba7bebf04
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: sha256-678aa6b25e3e1b013cc3
 data:
   20-local.ini: |
     [chttpd]

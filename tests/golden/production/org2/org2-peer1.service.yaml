@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: sha256-cfbb7a652ef66376666d
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

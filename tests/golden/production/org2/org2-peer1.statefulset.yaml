@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org2
   annotations:
-    checksum/manifest: "dcd7a58986f450d9d809"
+    checksum/manifest: sha256-dcd7a58986f450d9d809
 spec:
   replicas: 1
   podManagementPolicy: Parallel

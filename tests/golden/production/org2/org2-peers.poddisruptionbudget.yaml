@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    checksum/manifest: sha256-9c1c4f80e27f00dace8d
 spec:
   maxUnavailable: 1
   selector:

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org2
     release: kube-prometheus-stack
+  annotations:
+    checksum/manifest: sha256-fffc79b10b873a93f5f4
 spec:
   groups:
     - name: org2/org2-peers

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org2
     release: kube-prometheus-stack
+  annotations:
+    checksum/manifest: sha256-e5cb68e7b9788f37d6f4
 spec:
   jobLabel: app.kubernetes.io/name
   selector:

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: sample
     org: orderer
+  annotations:
+    checksum/manifest: sha256-08cbdea59e306af2de22
 spec:
   type: ClusterIP
   selector:

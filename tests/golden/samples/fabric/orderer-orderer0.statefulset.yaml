@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "f44b947ca35c56fa520c"
+    checksum/manifest: sha256-f44b947ca35c56fa520c
 spec:
   replicas: 1
   podManagementPolicy: Parallel

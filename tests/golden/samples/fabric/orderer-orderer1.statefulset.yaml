@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "fe686cb043c728d1c7e1"
+    checksum/manifest: sha256-fe686cb043c728d1c7e1
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "80698eb14498d5ba537b"
+    checksum/manifest: sha256-80698eb14498d5ba537b
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
     org: org1
+  annotations:
+    checksum/manifest: sha256-a1b6d75e77b146971619
 data:
   20-local.ini: |
     [chttpd]

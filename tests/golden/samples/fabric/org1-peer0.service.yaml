@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
     org: org1
+  annotations:
+    checksum/manifest: sha256-80b5de1595e7d9510cac
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

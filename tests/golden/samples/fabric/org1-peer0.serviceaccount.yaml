@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
     org: org1
+  annotations:
+    checksum/manifest: sha256-56f1eb023059d42f5f32
 automountServiceAccountToken: false

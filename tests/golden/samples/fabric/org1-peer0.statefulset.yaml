@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: org1
   annotations:
-    checksum/manifest: "bfda2c8b4fb9c5369d00"
+    checksum/manifest: sha256-bfda2c8b4fb9c5369d00
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
     org: org1
+  annotations:
+    checksum/manifest: sha256-db773e999cb96402e4fc
 data:
   20-local.ini: |
     [chttpd]

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
     org: org1
+  annotations:
+    checksum/manifest: sha256-5c1312e6b53759fc6f34
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

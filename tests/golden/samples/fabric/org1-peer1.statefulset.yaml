@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: org1
   annotations:
-    checksum/manifest: "546beb31a319a010c164"
+    checksum/manifest: sha256-546beb31a319a010c164
 spec:
   replicas: 1
   podManagementPolicy: Parallel

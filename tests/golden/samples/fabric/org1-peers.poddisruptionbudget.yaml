@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
     org: org1
+  annotations:
+    checksum/manifest: sha256-1b4fcf2011c553ff6aca
 spec:
   maxUnavailable: 1
   selector:

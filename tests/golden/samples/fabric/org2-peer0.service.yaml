@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
     org: org2
+  annotations:
+    checksum/manifest: sha256-5dc971a5858b976e7580
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

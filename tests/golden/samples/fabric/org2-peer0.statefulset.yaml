@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: org2
   annotations:
-    checksum/manifest: "a0520ef5cf7aa3b0a37d"
+    checksum/manifest: sha256-a0520ef5cf7aa3b0a37d
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
     org: org2
+  annotations:
+    checksum/manifest: sha256-4545398fde64b2a8a77a
 data:
   20-local.ini: |
     [chttpd]

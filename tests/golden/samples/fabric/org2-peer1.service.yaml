@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
     org: org2
+  annotations:
+    checksum/manifest: sha256-b59674b0d56471d7d265
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
     org: org2
+  annotations:
+    checksum/manifest: sha256-6ca3e7e9e6c64a3da8ab
 automountServiceAccountToken: false

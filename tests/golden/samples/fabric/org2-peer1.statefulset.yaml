@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: org2
   annotations:
-    checksum/manifest: "575edfd8bbfd34d00f93"
+    checksum/manifest: sha256-575edfd8bbfd34d00f93
 spec:
   replicas: 1
   podManagementPolicy: Parallel

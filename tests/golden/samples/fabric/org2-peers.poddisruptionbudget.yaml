@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
     org: org2
+  annotations:
+    checksum/manifest: sha256-dda6b046756b68121d2c
 spec:
   maxUnavailable: 1
   selector:

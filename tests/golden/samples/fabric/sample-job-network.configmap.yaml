@@ -39,13 +39,13 @@ data:
     CERTIFICATES_CHECKSUM='02476a9416d8be1923f6c41af5cf47453c5699c6bf005183e09aa86ebc4a0ba4'
     OBSTACLE=''
   nodes: |
-    fabric orderer-orderer0 orderer f44b947ca35c56fa520c
-    fabric orderer-orderer1 orderer fe686cb043c728d1c7e1
-    fabric orderer-orderer2 orderer 80698eb14498d5ba537b
-    fabric org1-peer0 peer bfda2c8b4fb9c5369d00
-    fabric org1-peer1 peer 546beb31a319a010c164
-    fabric org2-peer0 peer a0520ef5cf7aa3b0a37d
-    fabric org2-peer1 peer 575edfd8bbfd34d00f93
+    fabric orderer-orderer0 orderer sha256-f44b947ca35c56fa520c
+    fabric orderer-orderer1 orderer sha256-fe686cb043c728d1c7e1
+    fabric orderer-orderer2 orderer sha256-80698eb14498d5ba537b
+    fabric org1-peer0 peer sha256-bfda2c8b4fb9c5369d00
+    fabric org1-peer1 peer sha256-546beb31a319a010c164
+    fabric org2-peer0 peer sha256-a0520ef5cf7aa3b0a37d
+    fabric org2-peer1 peer sha256-575edfd8bbfd34d00f93
   orderer.fabric.pem: |
     -----BEGIN CERTIFICATE-----
     MIICQjCCAemgAwIBAgIQVa5q1EpnlJoHUbEsndT3dDAKBggqhkjOPQQDAjBsMQsw

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-be2d536f53
+  name: sample-job-ab175ced53
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -467,7 +467,7 @@ spec:
             - name: FILES
               value: /files
             - name: CHECKSUM
-              value: "0219e56a27414fbdc4770c45df6b819198522f6a63855ee4ac6e5981207a0eaa"
+              value: "1803c3734b172293ff4312fb3c56b1fae7f19358b32f4cca3f68f8443ad0906d"
           resources:
             requests:
               cpu: 50m
@@ -775,12 +775,6 @@ spec:
               }
 
               set_up_chaincodes() {
-                while read -r id package address; do
-                  [ -z "$id" ] || await "the peer at $address did not install the package $id" installs
-                done <<END
-              $INSTALLS
-              END
-
                 while IFS='|' read -r channel name version sequence init arguments \
                   endorsement validation file package endorsers kind policy; do
                   [ -n "$channel" ] || continue
@@ -802,12 +796,21 @@ spec:
               }
 
 
+              install_chaincodes() {
+                while read -r id package address; do
+                  [ -z "$id" ] || await "the peer at $address did not install the package $id" installs
+                done <<END
+              $INSTALLS
+              END
+              }
+
               set_up() {
                 export CORE_PEER_LOCALMSPID="$MSP_ID" CORE_PEER_MSPCONFIGPATH="$ADMIN/msp"
                 export CORE_PEER_TLS_ENABLED="$TLS" CORE_PEER_TLS_CLIENTAUTHREQUIRED="$TLS"
                 export CORE_PEER_TLS_ROOTCERT_FILE="$ADMIN/tls/ca.crt"
                 export CORE_PEER_TLS_CLIENTCERT_FILE="$ADMIN/tls/tls.crt" CORE_PEER_TLS_CLIENTKEY_FILE="$ADMIN/tls/tls.key"
                 join_peers
+                install_chaincodes
                 set_up_chaincodes
                 await_blocks
               }

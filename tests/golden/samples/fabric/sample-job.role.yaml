@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: sample
     fabkube/job: sample
+  annotations:
+    checksum/manifest: sha256-c4e2d676927a62498db1
 rules:
   - apiGroups:
       - ""

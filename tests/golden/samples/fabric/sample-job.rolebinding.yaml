@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: sample
     fabkube/job: sample
+  annotations:
+    checksum/manifest: sha256-57d2850a81d190626e72
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

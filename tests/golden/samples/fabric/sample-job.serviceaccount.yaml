@@ -12,4 +12,6 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: sample
     fabkube/job: sample
+  annotations:
+    checksum/manifest: sha256-d4dfff9306ff3b8bc7e1
 automountServiceAccountToken: false

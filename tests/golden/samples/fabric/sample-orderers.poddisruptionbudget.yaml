@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: sample
+  annotations:
+    checksum/manifest: sha256-bcb448a4729168e62f26
 spec:
   maxUnavailable: 1
   selector:

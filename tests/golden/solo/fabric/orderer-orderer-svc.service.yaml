@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: solo
     org: orderer
+  annotations:
+    checksum/manifest: sha256-4cb217cd0dab3ad29fe2
 spec:
   type: ClusterIP
   selector:

@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "20dd43029a6f8618183f"
+    checksum/manifest: sha256-20dd43029a6f8618183f
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: solo
     org: org1
+  annotations:
+    checksum/manifest: sha256-ba0068d2578cf7396963
 spec:
   type: ClusterIP
   selector:

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: solo
     org: org1
+  annotations:
+    checksum/manifest: sha256-03e05157c1d39551c7fb
 data:
   core.yaml: |
     peer:

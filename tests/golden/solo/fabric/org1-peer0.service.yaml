@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: solo
     org: org1
+  annotations:
+    checksum/manifest: sha256-c51cfb2b368000584cd2
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

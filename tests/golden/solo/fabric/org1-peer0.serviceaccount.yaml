@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: solo
     org: org1
+  annotations:
+    checksum/manifest: sha256-64a4c55e12fc2f189aa9
 automountServiceAccountToken: false

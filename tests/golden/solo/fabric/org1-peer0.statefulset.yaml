@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: org1
   annotations:
-    checksum/manifest: "5879d57b99483fb44572"
+    checksum/manifest: sha256-5879d57b99483fb44572
 spec:
   replicas: 1
   podManagementPolicy: Parallel

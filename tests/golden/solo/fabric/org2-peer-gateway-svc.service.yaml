@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: solo
     org: org2
+  annotations:
+    checksum/manifest: sha256-9b6473b6d01061300785
 spec:
   type: ClusterIP
   selector:

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: solo
     org: org2
+  annotations:
+    checksum/manifest: sha256-693de2935597761caee3
 data:
   core.yaml: |
     peer:

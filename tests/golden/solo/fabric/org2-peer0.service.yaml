@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: solo
     org: org2
+  annotations:
+    checksum/manifest: sha256-31dfb9dcea233fe2bf3b
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: solo
     org: org2
+  annotations:
+    checksum/manifest: sha256-39febd42ce3e1c133267
 automountServiceAccountToken: false

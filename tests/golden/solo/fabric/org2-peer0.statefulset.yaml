@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: org2
   annotations:
-    checksum/manifest: "c338c3dd93b539c3fd97"
+    checksum/manifest: sha256-c338c3dd93b539c3fd97
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: solo
+  annotations:
+    checksum/manifest: sha256-b3f048d669ef48b9bc3d
 spec:
   maxUnavailable: 0
   selector:

@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: harbor
+  annotations:
+    checksum/manifest: sha256-bb9e0f4eaf7e344ff48a
 spec:
   maxUnavailable: 1
   selector:

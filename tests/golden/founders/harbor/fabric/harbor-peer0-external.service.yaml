@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: harbor
     org: harbor
+  annotations:
+    checksum/manifest: sha256-7d85ca09fac609f3d15a
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true

@@ -13,4 +13,6 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: harbor
     org: harbor
+  annotations:
+    checksum/manifest: sha256-16cf40b8f71f9294c6ea
 automountServiceAccountToken: false

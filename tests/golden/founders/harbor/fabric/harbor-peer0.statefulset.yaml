@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: harbor
     org: harbor
   annotations:
-    checksum/manifest: "8f1ffd0df1386231d5b6"
+    checksum/manifest: sha256-8f1ffd0df1386231d5b6
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: harbor
     org: harbor
   annotations:
-    checksum/manifest: "2cbce502a4e69a14ad5e"
+    checksum/manifest: sha256-2cbce502a4e69a14ad5e
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: harbor
     org: harbor
+  annotations:
+    checksum/manifest: sha256-bf7a4ded2009ff35abf5
 spec:
   maxUnavailable: 1
   selector:

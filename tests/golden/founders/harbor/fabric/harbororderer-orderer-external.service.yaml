@@ -16,6 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-5227d90873f9c8751bcf
 spec:
   type: LoadBalancer
   selector:

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: harbor
     org: harbororderer
+  annotations:
+    checksum/manifest: sha256-506eb8538884c5b79d67
 spec:
   type: ClusterIP
   selector:

@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "4b3cdfc7c716b8852452"
+    checksum/manifest: sha256-4b3cdfc7c716b8852452
 spec:
   replicas: 1
   podManagementPolicy: Parallel

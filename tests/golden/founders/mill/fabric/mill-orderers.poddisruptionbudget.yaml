@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: mill
+  annotations:
+    checksum/manifest: sha256-2d3b93cfc0e35fdbfc09
 spec:
   maxUnavailable: 1
   selector:

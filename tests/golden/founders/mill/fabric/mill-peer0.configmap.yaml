@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: mill
     org: mill
+  annotations:
+    checksum/manifest: sha256-de19df870f5dcac24ba8
 data:
   20-local.ini: |
     [chttpd]

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: mill
     org: mill
+  annotations:
+    checksum/manifest: sha256-e6d1a4d864e890640fe7
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: mill
     org: mill
   annotations:
-    checksum/manifest: "a5b99a578043978fbf12"
+    checksum/manifest: sha256-a5b99a578043978fbf12
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: mill
     org: mill
+  annotations:
+    checksum/manifest: sha256-25c16f120f86b4aaa0eb
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true

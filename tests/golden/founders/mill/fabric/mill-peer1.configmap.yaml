@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: mill
     org: mill
+  annotations:
+    checksum/manifest: sha256-b9a209702df66a77106e
 data:
   20-local.ini: |
     [chttpd]

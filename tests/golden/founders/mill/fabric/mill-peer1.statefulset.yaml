@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: mill
     org: mill
   annotations:
-    checksum/manifest: "38aa424c54defebc1caa"
+    checksum/manifest: sha256-38aa424c54defebc1caa
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: mill
     org: mill
+  annotations:
+    checksum/manifest: sha256-4e7bf5956183e2df712c
 spec:
   maxUnavailable: 1
   selector:

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: mill
     org: millorderer
+  annotations:
+    checksum/manifest: sha256-159c36effd7113f2f54a
 spec:
   type: ClusterIP
   selector:

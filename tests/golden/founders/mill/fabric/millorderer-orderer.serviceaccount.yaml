@@ -16,4 +16,5 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-a24d2179584dadf411b4
 automountServiceAccountToken: false

@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "3d3136908d1a4301109f"
+    checksum/manifest: sha256-3d3136908d1a4301109f
 spec:
   replicas: 1
   podManagementPolicy: Parallel

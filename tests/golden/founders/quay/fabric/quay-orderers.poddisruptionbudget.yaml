@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: quay
+  annotations:
+    checksum/manifest: sha256-a3a8d7ca59379b5d5b16
 spec:
   maxUnavailable: 1
   selector:

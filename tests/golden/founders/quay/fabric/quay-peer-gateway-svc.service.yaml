@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: quay
     org: quay
+  annotations:
+    checksum/manifest: sha256-c40477c6a190117599a9
 spec:
   type: ClusterIP
   selector:

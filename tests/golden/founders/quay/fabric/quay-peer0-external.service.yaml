@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: quay
     org: quay
+  annotations:
+    checksum/manifest: sha256-520d15a7c933e9f898f2
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: quay
     org: quay
+  annotations:
+    checksum/manifest: sha256-b8e2b157a68107ce50be
 data:
   20-local.ini: |
     [chttpd]

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: quay
     org: quay
+  annotations:
+    checksum/manifest: sha256-6b8a547baabe2e998cb6
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: quay
     org: quay
   annotations:
-    checksum/manifest: "074eebfeb2c8de213e30"
+    checksum/manifest: sha256-074eebfeb2c8de213e30
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: quay
     org: quay
+  annotations:
+    checksum/manifest: sha256-63ab12aca2bba53840f4
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: quay
     org: quay
+  annotations:
+    checksum/manifest: sha256-6ee9db7d955001e01fb8
 data:
   20-local.ini: |
     [chttpd]

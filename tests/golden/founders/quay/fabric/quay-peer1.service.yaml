@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: quay
     org: quay
+  annotations:
+    checksum/manifest: sha256-fad9a1db2bbfd52d1bac
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: quay
     org: quay
   annotations:
-    checksum/manifest: "1d6658e7f9e817876c6f"
+    checksum/manifest: sha256-1d6658e7f9e817876c6f
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: quay
     org: quay
+  annotations:
+    checksum/manifest: sha256-0ee4ccbd13800153324e
 spec:
   maxUnavailable: 1
   selector:

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: quay
     org: quayorderer
+  annotations:
+    checksum/manifest: sha256-b299b2c27972d6a4aedc
 spec:
   type: ClusterIP
   selector:

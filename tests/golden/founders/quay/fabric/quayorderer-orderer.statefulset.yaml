@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "fa067f1595b343a0ee05"
+    checksum/manifest: sha256-fa067f1595b343a0ee05
 spec:
   replicas: 1
   podManagementPolicy: Parallel

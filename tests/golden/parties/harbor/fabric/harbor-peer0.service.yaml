@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: harbor
     org: harbor
+  annotations:
+    checksum/manifest: sha256-0b1f7ce83463aa0e74d9
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: harbor
     org: harbor
   annotations:
-    checksum/manifest: "18fa079c8822aae81713"
+    checksum/manifest: sha256-18fa079c8822aae81713
 spec:
   replicas: 1
   podManagementPolicy: Parallel

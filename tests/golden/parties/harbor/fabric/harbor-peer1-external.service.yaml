@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: harbor
     org: harbor
+  annotations:
+    checksum/manifest: sha256-03148ce173b85d7c2cea
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: harbor
     org: harbor
+  annotations:
+    checksum/manifest: sha256-f4df97d9a81628c8ce53
 data:
   20-local.ini: |
     [chttpd]

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: harbor
     org: harbor
+  annotations:
+    checksum/manifest: sha256-caa3fd0eec7ba6c42c73
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: harbor
     org: harbor
   annotations:
-    checksum/manifest: "ecf7ca2da9c373f871e1"
+    checksum/manifest: sha256-ecf7ca2da9c373f871e1
 spec:
   replicas: 1
   podManagementPolicy: Parallel

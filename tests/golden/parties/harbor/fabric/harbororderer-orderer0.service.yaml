@@ -16,6 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-7832fea1e09ab4bffc9a
 spec:
   type: ClusterIP
   selector:

@@ -16,4 +16,5 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-1e1748d35801b9c531f8
 automountServiceAccountToken: false

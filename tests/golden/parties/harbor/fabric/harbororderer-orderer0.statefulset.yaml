@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "2be43e5eaedb4b0a81cd"
+    checksum/manifest: sha256-2be43e5eaedb4b0a81cd
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "f81a0d559b284d528d4f"
+    checksum/manifest: sha256-f81a0d559b284d528d4f
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -16,6 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-44264f592eb333c72d8c
 spec:
   type: ClusterIP
   selector:

@@ -16,7 +16,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: "546724ceb914b35ed14b"
+    checksum/manifest: sha256-546724ceb914b35ed14b
 spec:
   replicas: 1
   podManagementPolicy: Parallel

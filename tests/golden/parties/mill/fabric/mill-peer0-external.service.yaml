@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: mill
     org: mill
+  annotations:
+    checksum/manifest: sha256-0f833512128648a8205e
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: mill
     org: mill
   annotations:
-    checksum/manifest: "18e20d20f1f85e9a9683"
+    checksum/manifest: sha256-18e20d20f1f85e9a9683
 spec:
   replicas: 1
   podManagementPolicy: Parallel

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: mill
     org: mill
+  annotations:
+    checksum/manifest: sha256-f7b3929fcec667167cbe
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

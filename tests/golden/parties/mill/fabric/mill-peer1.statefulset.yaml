@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: mill
     org: mill
   annotations:
-    checksum/manifest: "c54864611078a2b25e8a"
+    checksum/manifest: sha256-c54864611078a2b25e8a
 spec:
   replicas: 1
   podManagementPolicy: Parallel

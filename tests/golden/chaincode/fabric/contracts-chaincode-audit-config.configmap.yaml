@@ -1,0 +1,32 @@
+---
+# Source: descriptions/configmap.yaml.j2
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: contracts-chaincode-audit-config
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: description
+    app.kubernetes.io/instance: contracts
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric
+    app.kubernetes.io/part-of: contracts
+  annotations:
+    checksum/manifest: sha256-69671847ad7d590dab45
+data:
+  audit.yaml: |
+    channels:
+      mychannel:
+        version: "1.0"
+        sequence: counted by fabkube
+        endorsementPolicy: OR('Org2MSP.peer')
+        runBy:
+          - Org2MSP
+        initRequired: false
+        initArguments:
+          - init
+        endorsementPlugin: escc
+        validationPlugin: vscc
+        collections: []
+    packages:
+      - Org2MSP installs audit_1.0 (sha256:be7db23235696e162e16edbc6009c523a2cb7925122fcaacaf6d505a501ad1f6)
