@@ -157,9 +157,6 @@ impl Args {
 
     fn write(&self, rendered: &Rendered, dir: &Path, folder: &Dir) -> anyhow::Result<()> {
         let written = output::write(&rendered.objects, folder, self.secrets.into())?;
-        if self.secrets == SecretsArg::Redact {
-            output::git::reveal_redacted(&rendered.objects, folder)?;
-        }
         report::line(format!(
             "wrote {} manifests to `{}`",
             written.files,
@@ -246,7 +243,9 @@ impl Args {
     ) -> Result<Generated, Stop> {
         let mut network = pipeline::network(project, Stage::Deployment, problems)?;
         self.decide_on_jobs(&mut network)?;
-        if !self.accept_immutable {
+        let is_preview = project.purpose == Purpose::Preview;
+        let is_only_read = is_preview && self.secrets == SecretsArg::Redact;
+        if !self.accept_immutable && !is_only_read {
             pipeline::refuse_immutable(project, &network, problems)?;
         }
         let secrets = Secrets::from(self.secrets);
@@ -270,7 +269,6 @@ impl Args {
         };
         let mut generated = pipeline::generate(options, network, problems)?;
         let accepted = generated.network.immutable_changes(&generated.previous);
-        let is_preview = project.purpose == Purpose::Preview;
         if !is_preview && !accepted.is_empty() && options.policy.generate.writes() {
             pipeline::accept_immutable(project, &accepted, problems)?;
             generated.lock = LockFile::Renewed;
@@ -281,8 +279,8 @@ impl Args {
         report::made(Path::new(""), &generated.ports);
         if is_preview && generated.lock == LockFile::Renewed {
             report::line(format!(
-                "note: what this preview has generated is kept, but not its options; settings \
-                 for the cluster belong in `{}`",
+                "note: what this preview has generated is kept, and new certificates and blocks \
+                 contain its addresses; settings for the cluster belong in `{}`",
                 project.own("values.yaml").display()
             ));
         }
@@ -322,6 +320,11 @@ impl Args {
 
         let secrets = Secrets::from(self.secrets);
         let mut objects = pipeline::manifests(&mut generated, &templates, secrets, problems)?;
+        if let Some(dir) = folder
+            && !self.check
+        {
+            output::check_purpose(&objects, dir, secrets)?;
+        }
         self.choose(&mut objects, problems)?;
         if secrets == Secrets::Redact {
             render::redact(&mut objects);
@@ -362,6 +365,12 @@ impl Args {
             next.push(format!(
                 "commit `{}` to git, and private keys only with `fabkube crypto seal`",
                 project.lock_file().display()
+            ));
+        }
+        if project.has_overrides() && self.output_dir.is_some() {
+            next.push(format!(
+                "to keep the settings of this preview, move them to `{}`",
+                project.own("values.yaml").display()
             ));
         }
         if network.built_servers().next().is_some() {

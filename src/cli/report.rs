@@ -34,9 +34,10 @@ pub fn set_environment(name: &str) {
 /// Adds `-e` to the quoted commands that need it. It comes first, because a command can end with a
 /// pipe, or with the arguments of another program.
 pub fn in_environment(mut text: Text, name: &str) -> Text {
-    // Other companies sign a proposal, in their own projects.
+    // Other companies run the first two, in their own projects.
     let independent = [
         "apply --proposal",
+        "export --channel",
         "explain",
         "init",
         "values",

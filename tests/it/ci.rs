@@ -101,9 +101,10 @@ fn real_secrets_are_never_committed_with_git() {
     run(&project, "git switch other").ok();
 
     // The other Secrets are still real.
-    project.ok(&format!("{REDACT} -s Secret/org1-peer0-tls"));
+    project.refusal(&format!("{REDACT} -s Secret/org1-peer0-tls"));
     assert_lacks!(commit(&project), "org2-peer0-tls.secret.yaml");
 
+    project.remove("manifests");
     project.ok(REDACT);
     assert_contains!(commit(&project), "org2-peer0-tls.secret.yaml");
     let before = project.tree("manifests");

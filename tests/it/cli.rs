@@ -495,7 +495,7 @@ fn ejected_templates_match_built_in_ones_until_edited() {
         .zip(other.lines())
         // The name of the Job has a digest of all manifests.
         .filter(|(usual, other)| usual != other && !usual.contains("sample-job-"))
-.filter(|(usual, _)| !usual.contains("checksum/manifest"));
+        .filter(|(usual, _)| !usual.contains("checksum/manifest"));
     assert_eq!(
         lines.collect::<BTreeSet<_>>(),
         [(

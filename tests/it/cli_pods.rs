@@ -2,7 +2,6 @@
 
 use crate::support::Project;
 use crate::variants::{Objects, changes, expect, find, parsed};
-use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::Value;
 
 /// The sample with these values instead of its own.

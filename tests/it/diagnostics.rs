@@ -22,6 +22,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::FK1020, "needs a template from another version"),
     (Code::FK1022, "needs a git repository"),
     (Code::FK1023, "needs a git repository"),
+    (Code::FK1024, "needs an earlier run"),
     (Code::FK0604, "needs a git repository"),
     (
         Code::FK0603,

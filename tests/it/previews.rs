@@ -11,7 +11,7 @@ fn a_preview_writes_nothing() {
     project.ok("crypto generate");
     let before = project.state();
     for options in [
-        "--set peer.stateDatabase=leveldb --accept-immutable",
+        "--set peer.stateDatabase=leveldb --secrets redact",
         "-f own.yaml --accept-immutable",
         "--set addressing=domain",
         "--fabric-version 2.5.15",

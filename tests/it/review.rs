@@ -82,6 +82,20 @@ fn a_redacted_folder_loses_only_its_own_stale_files() {
 }
 
 #[test]
+fn a_folder_with_other_manifests_is_refused() {
+    let project = Project::sample_with_stores();
+    project.ok("render --output-dir all/deploy --secrets omit");
+    project.write(
+        "stage/stage/a.service.yaml",
+        "---\n# Source: peer/service.yaml.j2\n",
+    );
+    for folder in ["all", "all/deploy", "stage"] {
+        let command = format!("render --output-dir {folder} --secrets redact");
+        assert_contains!(project.refusal(&command), "FK1024");
+    }
+}
+
+#[test]
 fn a_folder_to_deploy_from_has_no_digest_of_the_whole() {
     let project = Project::sample_with_stores();
     let render = "render --output-dir deploy --secrets omit";
@@ -259,7 +273,7 @@ fn check_edits(stride: usize) {
                 assert!(without != shown[0] && with != shown[1], "{file}: {path:?}");
             }
         }
-        println!(
+        eprintln!(
             "{file}: {} fields, {accepted} accepted edits, {effective} with effect",
             paths.len()
         );

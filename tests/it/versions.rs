@@ -2,7 +2,6 @@
 
 use crate::support::Project;
 use crate::variants::{Objects, changes, expect, objects_without, parsed, render};
-use base64::prelude::{BASE64_STANDARD, Engine as _};
 
 /// Renders another sample with its fixture's keys and blocks, without Secrets.
 fn of_sample(name: &str, values: &str) -> Objects {

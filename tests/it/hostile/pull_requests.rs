@@ -166,7 +166,11 @@ fn a_key_in_a_stored_block_does_not_reach_the_jobs() {
     project.remove("fabkube.lock");
     project.append("values.yaml", "jobs: {enabled: false}\n");
     project.ok("render");
-    refused(&project, "render --secrets redact --set jobs.enabled=true", "FK0606");
+    refused(
+        &project,
+        "render --secrets redact --set jobs.enabled=true",
+        "FK0606",
+    );
 }
 
 #[test]

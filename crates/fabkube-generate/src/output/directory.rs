@@ -3,6 +3,7 @@
 
 use super::stream::{MARK, document};
 use crate::render::{Object, Secrets};
+use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::{self, Dir, Mode};
 use fabkube_model::network::names;
 use serde_json::json;
@@ -52,6 +53,29 @@ fn path(object: &Object) -> PathBuf {
         Some(namespace) => Path::new(namespace).join(format!("{name}.{kind}.yaml")),
         None => PathBuf::from(format!("00-{name}.{kind}.yaml")),
     }
+}
+
+/// Fails if the folder has manifests for another network or purpose, which writing would delete or
+/// deploy with these objects.
+pub fn check_purpose(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<(), Stop> {
+    let wanted = files(objects);
+    let stale = stale(dir, &wanted)?;
+    let existing = dir.list(Path::new(""))?;
+    let mut namespaces = objects.iter().flat_map(|object| &object.namespace);
+    let content = if stale.keys().any(|path| path.iter().count() > 2) {
+        "other folders of manifests"
+    } else if !stale.is_empty() && !namespaces.any(|name| existing.contains(name)) {
+        "the manifests of another namespace"
+    } else if secrets == Secrets::Redact
+        && read_text(dir, KUSTOMIZATION.as_ref())?.starts_with(HEADER)
+    {
+        "manifests to deploy, which redacted ones cannot replace"
+    } else {
+        return Ok(());
+    };
+    let message = format!("`{}` contains {content}", dir.path(Path::new("")).display());
+    let help = "choose another `--output-dir`, or delete this folder if you no longer need it";
+    Err(Problem::new(Code::FK1024, message).help(help).into())
 }
 
 /// Writes the files of these objects, and leaves the rest of the folder as it is.

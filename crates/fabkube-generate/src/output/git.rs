@@ -4,7 +4,7 @@
 use super::directory::{files, read_text};
 use crate::render::Object;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::{self, Dir, Mode};
+use fabkube_model::fs::{Dir, Mode};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -30,24 +30,6 @@ pub fn hide_secrets(objects: &[Object], dir: &Dir) -> Result<(), Stop> {
         let text = read_text(dir, &path)?;
         if !text.ends_with(RULES) {
             dir.write(&path, (text + RULES).as_bytes(), Mode::Public)?;
-        }
-    }
-    Ok(())
-}
-
-/// Undoes [`hide_secrets`] after redacted Secrets were written, unless other Secrets are left.
-pub fn reveal_redacted(objects: &[Object], dir: &Dir) -> Result<(), fs::Error> {
-    let redacted = secret_files(objects);
-    for file in dir.walk(Path::new(""))? {
-        if file.to_string_lossy().ends_with(".secret.yaml") && !redacted.contains(&file) {
-            return Ok(());
-        }
-    }
-    for path in ignore_files(&redacted) {
-        match read_text(dir, &path)?.strip_suffix(RULES) {
-            Some("") => dir.remove(&path)?,
-            Some(own) => dir.write(&path, own.as_bytes(), Mode::Public)?,
-            None => {}
         }
     }
     Ok(())

@@ -43,8 +43,8 @@ pub fn refuse_immutable(
     for mut problem in found.iter().cloned() {
         if project.purpose == Purpose::Preview {
             problem = problem.help(
-                "to preview the manifests anyway, add `--accept-immutable`, and do not apply them \
-                 to a running network",
+                "to only read the manifests, add `--secrets redact`; to deploy this change, move it to \
+                 values.yaml, and see `fabkube explain FK0905`",
             );
         }
         problems.push(problem);

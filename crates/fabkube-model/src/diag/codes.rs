@@ -624,7 +624,7 @@ codes! {
     FK1010 Note "a first block that differs from your files"
         "A channel starts with the configuration in its first block, which fabkube writes once. Later edits\nneed an update of the running channel (`fabkube explain deploy`), or a new block if it never ran."
     FK1011 Error "an unknown or invalid environment"
-        "An environment is a folder in `environments` with a values.yaml or a fabkube.lock. `-e` takes its\nname, and not a path (`fabkube explain environments`)."
+        "An environment is a folder in `environments` with a values.yaml, a fabkube.lock or keys. `-e` takes its\nname, and not a path (`fabkube explain environments`)."
     FK1012 Error "a command that needs `-e`"
         "With several environments, only `check` works on all of them. There is no default, so that no\ncommand reaches production by mistake."
     FK1013 Error "keys outside of the environments"
@@ -645,6 +645,8 @@ codes! {
         "A .gitignore does not apply to tracked files, such as those of a folder that was committed with\n`--secrets redact`. Use one folder for reviews, and another for real Secrets."
     FK1023 Warning "redacted Secrets that git ignores"
         "Earlier versions of `fabkube init` wrote `*.secret.yaml` into .gitignore, which also hides redacted\nSecrets. Remove that line: `render` now writes a .gitignore beside real Secrets.\n`git check-ignore -v FILE` finds the rule."
+    FK1024 Error "a folder with other manifests"
+        "Each environment needs its own folder, and so do redacted manifests. Otherwise, `render` would delete\nthe other manifests, or list them in the same kustomization."
 }
 
 impl fmt::Display for Code {

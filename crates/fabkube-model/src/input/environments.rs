@@ -8,7 +8,7 @@ use crate::project::{ENVIRONMENTS, Project};
 use std::path::Path;
 
 /// Other tools use `environments` too, so only a folder with one of these counts.
-const MARKERS: [&str; 2] = ["values.yaml", "fabkube.lock"];
+const MARKERS: [&str; 3] = ["values.yaml", "fabkube.lock", "crypto-config"];
 
 /// What belongs to one network, and not to the whole project.
 const OF_NETWORK: [&str; 5] = [
@@ -131,7 +131,7 @@ fn check_nothing_is_left(project: &Project) -> Result<(), Stop> {
     let (path, help) = if project.lock_file().exists() {
         let help = format!(
             "make this network an environment too, with a NAME that has no keys yet: `mkdir -p \
-             {target} && mv -n {} {target}`",
+             {target} && mv -n {} {target}`; if `environments` belongs to another tool, rename it instead",
             paths.join(" ")
         );
         (project.lock_file(), help)

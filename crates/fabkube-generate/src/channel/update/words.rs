@@ -19,7 +19,10 @@ pub(super) fn of_group(group: &ConfigGroup, path: &[&str]) -> Mapping {
         .iter()
         .map(|(name, policy)| {
             let key = [&["/Channel"], path, &[name]].concat().join("/");
-            (key.into(), changes::policy(policy.policy.as_ref()).into())
+            (
+                key.into(),
+                wrapped(changes::policy(policy.policy.as_ref())).into(),
+            )
         })
         .collect();
     all.insert("Policies".into(), policies.into());
@@ -73,6 +76,14 @@ fn of_facts(facts: Facts) -> Value {
     } else {
         map.into()
     }
+}
+
+/// Gives each part of a long policy its own line.
+fn wrapped(policy: String) -> String {
+    if policy.len() <= 100 {
+        return policy;
+    }
+    policy.replace(", '", ",\n'").replace("), ", "),\n") + "\n"
 }
 
 fn scalar(text: &str) -> Value {
