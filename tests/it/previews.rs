@@ -23,7 +23,7 @@ fn a_preview_writes_nothing() {
     }
     assert_contains!(
         project.refusal("render -f own.yaml"),
-        "to preview the manifests anyway"
+        "to only read the manifests"
     );
     assert_contains!(project.stderr("render"), "commit `");
 }

@@ -236,6 +236,7 @@ fn check_edits(stride: usize) {
     let base = generate(&project).unwrap();
     let planned = input_of_plan(&base).unwrap();
     let shown = folders(base);
+    let mut hidden = Vec::new();
     for file in [
         "values.yaml",
         "network.yaml",
@@ -270,7 +271,9 @@ fn check_edits(stride: usize) {
             if input != planned {
                 effective += 1;
                 let [without, with] = folders(generated);
-                assert!(without != shown[0] && with != shown[1], "{file}: {path:?}");
+                if without == shown[0] || with == shown[1] {
+                    hidden.push(format!("{file}: {path:?}"));
+                }
             }
         }
         eprintln!(
@@ -280,6 +283,7 @@ fn check_edits(stride: usize) {
         assert!(effective > 0 || paths.len() < 10 * stride, "{file}");
         project.write(file, &text);
     }
+    assert_eq!(hidden, [""; 0]);
 }
 
 #[test]

@@ -49,6 +49,7 @@ fn certificate(certificate: &Certificate) -> Option<Vec<String>> {
     }
     lines.push(format!("public key: {}", certificate.key_fingerprint));
     lines.push(format!("serial: {}", hex::encode(&certificate.serial)));
+    lines.push(format!("valid from: {}", certificate.not_before.date()));
     lines.push(format!("expires: {}", certificate.not_after.date()));
     Some(lines)
 }

@@ -44,14 +44,15 @@ fn remove_checksum(object: &mut Value) {
 
 fn hide_text_files(object: &mut Value) {
     if let Value::Mapping(fields) = object
-        && let Some(Value::Mapping(files)) = fields.shift_remove("data")
+        && fields.shift_remove("data").is_some()
         && let Value::Mapping(binary) = fields
             .entry("binaryData".into())
             .or_insert(Mapping::new().into())
     {
-        for name in files.into_keys() {
-            binary.insert(name, "(follows from the other manifests)".into());
-        }
+        binary.insert(
+            "text-files".into(),
+            "(these repeat the other manifests)".into(),
+        );
     }
 }
 

@@ -320,7 +320,9 @@ impl Network {
     /// Renders the Secrets of all administrators, for Jobs that mount them.
     pub fn render_admin_secrets(&mut self) {
         for org in &mut self.orgs {
-            org.admin_secrets = AdminSecrets::All;
+            if org.admin_secrets != AdminSecrets::All {
+                org.admin_secrets = AdminSecrets::Jobs;
+            }
         }
     }
 

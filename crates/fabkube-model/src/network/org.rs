@@ -177,6 +177,8 @@ pub enum AdminSecrets {
     /// For Prometheus.
     Tls,
     All,
+    /// Both, but `apply` does not create the identity.
+    Jobs,
 }
 
 /// The signing CA of an org; its TLS CA has the same subject and `tls` before the common name.

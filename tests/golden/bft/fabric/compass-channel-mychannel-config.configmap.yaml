@@ -12,7 +12,7 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: compass
   annotations:
-    checksum/manifest: sha256-b3538a1b76c8027307d6
+    checksum/manifest: sha256-6e068c592e11813b5513
 data:
   mychannel.yaml: |
     FirstBlock: sha256:b626134523a6c75631c76f2634fdea3bd637adb86c2c4572b8ef3babdbccb817
@@ -114,7 +114,12 @@ data:
             - TLS orderer.west.example.com (expires 2036-11-17, sha256:ce6b34027c7bd5db8a63488ba8861de0…)
         Policies:
           /Channel/Orderer/Admins: MAJORITY Admins
-          /Channel/Orderer/BlockValidation: OutOf(3, 'NorthMSP orderer.north.example.com (sha256:4853829a9291a23c9e093e4c124f1111…)', 'EastMSP orderer.east.example.com (sha256:33ba0ff5b0f5a6bed4d9613cc16e34a8…)', 'SouthMSP orderer.south.example.com (sha256:838407bcef800bc42ca635b1ad392e04…)', 'WestMSP orderer.west.example.com (sha256:cef6e0abdee38ee02f7a7228d98f3472…)')
+          /Channel/Orderer/BlockValidation: |
+            OutOf(3,
+            'NorthMSP orderer.north.example.com (sha256:4853829a9291a23c9e093e4c124f1111…)',
+            'EastMSP orderer.east.example.com (sha256:33ba0ff5b0f5a6bed4d9613cc16e34a8…)',
+            'SouthMSP orderer.south.example.com (sha256:838407bcef800bc42ca635b1ad392e04…)',
+            'WestMSP orderer.west.example.com (sha256:cef6e0abdee38ee02f7a7228d98f3472…)')
           /Channel/Orderer/Readers: ANY Readers
           /Channel/Orderer/Writers: ANY Writers
         Members:
