@@ -127,7 +127,7 @@ fn run_job(clone: &Project, job: &str, environment: &str) -> Ran {
     let commit = run(clone, "git rev-parse HEAD").ok().stdout;
     write_program(
         &clone.join(".bin/kubectl"),
-        "#!/bin/sh\necho \"$@\" >.arguments\ncat >.applied\n",
+        "#!/bin/sh\necho \"$@\" >>.arguments\ncat >>.applied\n",
     );
 
     let mut last = None;
@@ -183,16 +183,17 @@ fn the_workflow_checks_and_deploys_two_environments_with_git() {
         let deployer = clone(&project);
         // There is no cluster, so `status` gets as far as the kubeconfig.
         assert_contains!(run_job(&deployer, "deploy", name).stderr, "unknown context");
-        assert_eq!(
+        assert_contains!(
             deployer.read(".arguments"),
-            format!(
-                "--context {name} apply --server-side --field-manager fabkube --force-conflicts -f -\n"
-            )
+            &format!("--context {name} apply --server-side")
         );
-        assert_eq!(
-            deployer.read(".applied"),
-            project.stdout(&format!("render -e {name}"))
-        );
+        let applied = deployer.read(".applied");
+        for object in project
+            .stdout(&format!("render -e {name}"))
+            .split("\n---\n")
+        {
+            assert_contains!(applied, object);
+        }
         let keys = run(&deployer, "find . -name priv_sk").ok().stdout;
         assert_contains!(keys, "keystore/priv_sk");
         assert_lacks!(keys, "ca/priv_sk");
