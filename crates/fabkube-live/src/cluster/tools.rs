@@ -47,14 +47,23 @@ pub(super) enum Applied {
     Unrecorded,
 }
 
-/// `None` unless Helm has applied the object, or an overlay of this very manifest.
+/// `None` unless a tool has replaced a label of the object, or applied an overlay of this very
+/// manifest.
 pub(super) fn applied(manifest: &Value, live: &Value) -> Option<Applied> {
-    if applier(live)? == HELM {
-        let mut manifest = manifest.clone();
-        let labels = manifest.pointer_mut("/metadata/labels")?.as_object_mut()?;
-        labels.insert(MANAGED_BY.to_owned(), HELM.into());
-        return Some(Applied::Known(manifest));
-    }
+    let replaced = match applier(live) {
+        Some(HELM) => MANAGED_BY,
+        Some(_) => return overlay(manifest, live),
+        // Argo CD can put the name of its application there.
+        None if !["", label(manifest, NETWORK)].contains(&label(live, NETWORK)) => NETWORK,
+        None => return None,
+    };
+    let mut manifest = manifest.clone();
+    let labels = manifest.pointer_mut("/metadata/labels")?.as_object_mut()?;
+    labels.insert(replaced.to_owned(), label(live, replaced).into());
+    Some(Applied::Known(manifest))
+}
+
+fn overlay(manifest: &Value, live: &Value) -> Option<Applied> {
     // Secrets have no checksum.
     let wanted = Some(checksum(manifest)?);
     if checksum(live) != wanted {
@@ -104,6 +113,14 @@ mod tests {
             autoscaled(&manifest, &live)["spec"]["replicas"].clone()
         };
         assert_eq!(["kube-controller-manager", "kubectl"].map(replicas), [3, 1]);
+    }
+
+    #[test]
+    fn argo_cd_may_replace_the_instance() {
+        let [manifest, live] =
+            ["net", "app"].map(|name| json!({"metadata": {"labels": {NETWORK: name}}}));
+        assert_eq!(applied(&manifest, &manifest), None);
+        assert_eq!(applied(&manifest, &live), Some(Applied::Known(live)));
     }
 
     #[test]
