@@ -356,6 +356,10 @@ impl Args {
     fn next_steps(&self, project: &Project, generated: &Generated, again: &str) -> Vec<String> {
         let network = &generated.network;
         let mut next = Vec::new();
+        // Pipelines have their own next steps.
+        if self.frozen {
+            return next;
+        }
         if network.kube_context.is_some() && self.show_only.is_empty() && self.output_dir.is_none()
         {
             next.push("apply this to the project's cluster: `kubectl apply -f -`".to_owned());
@@ -363,7 +367,7 @@ impl Args {
         next.extend(network.shared_namespace_advice(&generated.previous));
         if generated.lock == LockFile::Renewed {
             next.push(format!(
-                "commit `{}` to git, and private keys only with `fabkube crypto seal`",
+                "commit `{}` and the new files; git ignores private keys (`fabkube explain sealing`)",
                 project.lock_file().display()
             ));
         }
@@ -375,7 +379,7 @@ impl Args {
         }
         if network.built_servers().next().is_some() {
             next.push(format!(
-                "build the chaincodes' images: `fabkube chaincode build{again}`"
+                "build the chaincodes' images, unless they are up to date: `fabkube chaincode build{again}`"
             ));
         }
         if self.secrets == SecretsArg::Include

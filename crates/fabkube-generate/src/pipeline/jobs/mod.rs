@@ -154,8 +154,8 @@ fn note_old_blocks(network: &Network, starts: &[Start], problems: &mut Problems)
             first(3, facts.iter())
         );
         let help = format!(
-            "a running channel keeps its first block, and gets an update instead; only if it never \
-             ran, replace the block: {}",
+            "this is normal for a running channel, which needs an update instead (`fabkube explain \
+             deploy`); only if it never ran, replace the block: {}",
             first(3, commands.iter())
         );
         problems.push(Problem::new(Code::FK1010, message).help(help));

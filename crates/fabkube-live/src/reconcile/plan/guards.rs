@@ -114,8 +114,8 @@ fn other_channel(desired: &Desired, observed: &Observed) -> Option<Problem> {
         );
         Some(Problem::new(Code::FK0920, message).help(format!(
             "restore `channel-artifacts` and `fabkube.lock` from git; or delete `{name}.block` and \
-             its entry in `fabkube.lock`, and run `fabkube channel fetch 0 --channel {name} -o \
-             channel-artifacts/{name}.block`"
+             its entry in `fabkube.lock`, and in the folder of that file, run `fabkube channel \
+             fetch 0 --channel {name} -o channel-artifacts/{name}.block`"
         )))
     })
 }

@@ -247,7 +247,7 @@ fn report_duplicates(entries: &[(Node, Node)], code: Code, problems: &mut Proble
                     "write one `<<` with a list, where the first map wins: `<<: [*first, *second]`",
                 )
             } else {
-                problem.help("remove one of them")
+                problem.help("merge them into one, or remove one of them")
             });
         } else {
             seen.insert(text, &key.place);
