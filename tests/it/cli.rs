@@ -131,7 +131,7 @@ fn render_points_to_apply_only_without_jobs() {
 
     let without =
         |option: &str| project.stderr(&format!("render --set jobs.enabled=false {option}"));
-    assert_contains!(without("--frozen"), "restarts need `fabkube apply ");
+    assert_contains!(without(""), "restarts need `fabkube apply ");
     assert_eq!(without("--quiet"), "");
     assert_eq!(without("--secrets only"), "");
 }
