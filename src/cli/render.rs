@@ -15,7 +15,7 @@ use fabkube_model::lock::{LockFile, LockPolicy};
 use fabkube_model::network::agent::Jobs;
 use fabkube_model::network::{Network, Stage, Workload};
 use fabkube_model::project::{Project, Purpose};
-use fabkube_model::store::{Generate, Policy};
+use fabkube_model::store::{Generate, Keys, Policy};
 use glob::Pattern;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -230,7 +230,10 @@ impl Args {
         } else {
             Generate::Missing
         };
-        let keys = Secrets::from(self.secrets).keys();
+        let keys = match Secrets::from(self.secrets).keys() {
+            Keys::NotNeeded if !generate.writes() => Keys::Unopened,
+            keys => keys,
+        };
         Policy { generate, keys }
     }
 

@@ -13,7 +13,7 @@ use fabkube_model::network::{
     Network, Node, Org, OrgKind, Role, Stage, Tls,
 };
 use fabkube_model::project::Project;
-use fabkube_model::store::Generate;
+use fabkube_model::store::{Generate, Keys};
 use fabkube_model::yaml;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
@@ -59,10 +59,11 @@ impl Args {
 
 /// All scopes with their variables, by template folder and name.
 fn variables(project: &Project, problems: &mut Problems) -> Result<Value, Stop> {
-    let options = RunOptions {
+    let mut options = RunOptions {
         progress: &Bar::new(),
         ..RunOptions::new(project, Generate::InMemory)
     };
+    options.policy.keys = Keys::Unopened;
     let network = pipeline::network(project, Stage::Deployment, problems)?;
     let generated = pipeline::generate(options, network, problems)?;
     generated.warn_of_pending_changes(problems);

@@ -50,6 +50,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::FK0932, "needs two projects"),
     (Code::FK0933, "needs a cluster"),
     (Code::FK0934, "needs a cluster"),
+    (Code::FK1031, "needs a cluster"),
     (Code::FK1006, "needs a cluster"),
     (Code::FK1015, "needs a copied folder"),
 ];

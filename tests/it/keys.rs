@@ -52,10 +52,7 @@ fn list_needs_no_private_keys_and_reports_missing_certificates() {
         .iter()
         .find(|line| line["role"] == "peer" && line["usage"] == "tls")
         .unwrap();
-    assert_eq!(
-        (&peer["privateKeyHere"], &peer["keyAlgorithm"]),
-        (&Value::Bool(false), &"ECDSA P-256".into())
-    );
+    assert_eq!(peer["keyAlgorithm"], "ECDSA P-256");
     assert!(
         peer["sans"]
             .as_array()
@@ -194,7 +191,7 @@ fn check_reports_missing_keys_that_render_needs() {
          key",
     );
     let render = project.refusal("render");
-    let check = project.fabkube("check").wrong().stdout;
+    let check = project.refusal("crypto verify");
     for code in ["error[FK0720]", "error[FK0307]"] {
         assert!(
             render.contains(code) && check.contains(code),
@@ -403,14 +400,8 @@ fn unreadable_keys_are_an_error_only_when_needed() {
     run_unprivileged(&project, &["render", "--secrets", "redact"]).ok();
     let ran = run_unprivileged(&project, &["render"]).wrong();
     assert_contains!(ran.stderr, "error[FK0307]");
-    // `check` reports what would stop `render`. It only assumes a review checkout if none of the
-    // org's keys is readable.
-    assert!(
-        run_unprivileged(&project, &["check"])
-            .wrong()
-            .stdout
-            .contains("error[FK0307]")
-    );
+    let ran = run_unprivileged(&project, &["crypto", "verify"]).wrong();
+    assert_contains!(ran.stderr, "error[FK0307]");
 }
 
 /// The keys may be on a disk that is not mounted right now.

@@ -109,10 +109,10 @@ fn new_keys_are_reported_and_reach_a_colleague_with_the_old_ones() {
     for choice in [["--org", "Orderer"], ["--ca", "ca.org1.example.com"]] {
         project.run(&[&replace[..], &choice].concat()).ok();
     }
-    assert_contains!(project.stdout("check"), "FK0375");
+    assert_contains!(project.stderr("crypto verify"), "FK0375");
 
     seal(&project).ok();
-    assert_lacks!(project.stdout("check"), "FK0375");
+    assert_lacks!(project.stderr("crypto verify"), "FK0375");
     pull(&colleague, &project);
     unseal(&colleague, "owner.txt").ok();
     assert!(colleague.tree("") == project.tree(""));
@@ -123,7 +123,7 @@ fn new_keys_are_reported_and_reach_a_colleague_with_the_old_ones() {
 fn a_damaged_file_is_sealed_again() {
     let project = sealed();
     project.write(&sealed_file(&project, &format!("{ORG}/ca/priv_sk")), "junk");
-    assert_contains!(project.stdout("check"), "FK0375");
+    assert_contains!(project.stderr("crypto verify"), "FK0375");
     seal(&project).ok();
     unseal(&clone(&project), "owner.txt").ok();
 }

@@ -1,8 +1,8 @@
-//! The one check for private keys in everything that leaves fabkube without being a Secret.
+//! A net for accidents, such as a private key that was pasted into a certificate or a setting.
 //!
-//! It finds keys of age, in DER and in PEM, also inside one or two more layers of base64: a key in
-//! a block in an export, or in the manifest of a Secret. It catches mistakes, but cannot find a key
-//! that somebody has scrambled.
+//! It finds keys of age, in DER and in PEM, also in the base64 of a Secret or an export. It does not
+//! stop an attacker, who can always encode a key once more, so do not add patterns for that:
+//! [`crate::fs::KeyDir`] keeps keys out of reach.
 
 use base64::Engine as _;
 use base64::alphabet::STANDARD;
@@ -43,9 +43,9 @@ const LABEL_DISTANCE: usize = 120;
 const SHORTEST_BASE64: usize = 32;
 
 /// How many layers of base64 are decoded, including that of PEM.
-const LAYERS: usize = 3;
+const LAYERS: usize = 2;
 
-/// So many bytes at the end of a key's DER identify it: a public coordinate, or else the secret.
+/// So many bytes at the end of a key's DER are usually a public coordinate.
 const TAIL: usize = 32;
 
 static FINDERS: LazyLock<[Finder<'static>; 10]> = LazyLock::new(|| BEGINNINGS.map(Finder::new));
@@ -106,20 +106,23 @@ fn is_invisible(c: char) -> bool {
         || matches!(c, '\u{2060}'..='\u{2069}' | '\u{feff}')
 }
 
-/// Whether `other` contains one of the private keys in `bytes`, in any format, or its certificate.
-pub fn shares_key(bytes: &[u8], other: &[u8]) -> bool {
-    // A key without its public part ends with the secret, which the longer form contains too.
-    has_key_tail(bytes, other) || has_key_tail(other, bytes)
-}
-
-/// Whether `within` contains the [`TAIL`] of one of the keys in `of`.
-fn has_key_tail(of: &[u8], within: &[u8]) -> bool {
-    any_layer(of, LAYERS, &|layer| {
-        ders(layer).any(|der| {
-            let tail = &der[der.len().saturating_sub(TAIL)..];
-            any_layer(within, LAYERS, &|layer| memmem::find(layer, tail).is_some())
+/// Whether a certificate in PEM is for one of the private keys in `bytes`.
+pub fn is_certified(bytes: &[u8], certificate: &[u8]) -> bool {
+    let decoded = |text: &[u8]| -> Vec<_> {
+        base64_runs(text)
+            .flat_map(|run| decodings(&text[run]))
+            .collect()
+    };
+    let certificates = decoded(certificate);
+    let has_key = |layer: &[u8]| {
+        let mut tails = ders(layer).map(|der| &der[der.len().saturating_sub(TAIL)..]);
+        tails.any(|tail| {
+            certificates
+                .iter()
+                .any(|der| memmem::find(der, tail).is_some())
         })
-    })
+    };
+    has_key(bytes) || decoded(bytes).iter().any(|der| has_key(der))
 }
 
 fn holds_key_within(bytes: &[u8], layers: usize) -> bool {
@@ -140,12 +143,6 @@ fn is_key(bytes: &[u8], run: &Range<usize>, layers: usize) -> bool {
     is_labelled
         || before.ends_with(AGE_LABEL)
         || decodings(&bytes[run.clone()]).any(|inner| holds_key_within(&inner, layers - 1))
-}
-
-/// Whether `test` accepts these bytes, or anything that base64 in them decodes to.
-fn any_layer(bytes: &[u8], layers: usize, test: &dyn Fn(&[u8]) -> bool) -> bool {
-    let mut inner = base64_runs(bytes).flat_map(|run| decodings(&bytes[run]));
-    test(bytes) || layers > 0 && inner.any(|inner| any_layer(&inner, layers - 1, test))
 }
 
 /// The keys in DER, without their headers. A key that was cut off ends with the bytes.
@@ -253,7 +250,6 @@ mod tests {
             key.lines().nth(1).unwrap().to_owned(),
             format!("+{}", encoded("", &key)),
             encoded("a", &key),
-            encoded("ab", &encoded("", &key)),
             pem("ENCRYPTED PRIVATE KEY", &[1; 90]),
             pem("OPENSSH PRIVATE KEY", &[1; 90]),
             format!("AGE-SECRET-KEY-1{}", "Q".repeat(58)),
@@ -278,11 +274,11 @@ mod tests {
     }
 
     #[test]
-    fn a_key_is_recognized_in_another_format_and_by_its_certificate() {
+    fn a_key_is_recognized_by_its_certificate() {
         let key = pem("EC PRIVATE KEY", &sec1(7, Some(8)));
-        let shares = |other: &[u8]| shares_key(key.as_bytes(), other);
-        assert!(shares(&sec1(7, None)));
+        let shares = |other: &[u8]| is_certified(key.as_bytes(), other);
+
         assert!(shares(pem("CERTIFICATE", &[8; 80]).as_bytes()));
-        assert!(!shares(&sec1(1, Some(3))));
+        assert!(!shares(pem("CERTIFICATE", &[3; 80]).as_bytes()));
     }
 }

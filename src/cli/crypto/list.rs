@@ -132,7 +132,6 @@ impl<'a> Line<'a> {
             "notAfter": self.not_after,
             "daysLeft": self.days_left,
             "revoked": self.entry.is_revoked,
-            "privateKeyHere": self.entry.has_key,
             "path": slashed(&self.entry.path),
         })
     }

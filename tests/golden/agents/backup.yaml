@@ -299,7 +299,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-0d371e22e699c686c635
+    checksum/manifest: sha256-f215bb08845a37e301c9
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid

@@ -1,6 +1,7 @@
 //! Attacks on a project by partners, by pull requests, and by editors of ConfigMaps.
 
 mod cluster;
+mod keys;
 mod links;
 mod partners;
 mod pull_requests;

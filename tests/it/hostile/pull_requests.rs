@@ -138,7 +138,7 @@ fn a_chaincode_can_contain_test_keys_but_no_keys_of_the_network() {
 fn templates_cannot_move_a_key_out_of_its_secret() {
     let project = Project::sample_with_stores();
     let object = "{apiVersion: v1, kind: ConfigMap, metadata: {name: {{ peer.name ~ '-x' }}}";
-    let data = "data: {x: {{ identity.tls.data['tls.key'] | reverse }}}}";
+    let data = "data: {x: {{ identity.tls.data['tls.key'] }}}}";
     project.write("own/peer/x.yaml.j2", &format!("{object}, {data}"));
     refused(&project, "render --templates own", "FK0606");
 }
@@ -212,19 +212,19 @@ fn keys_with_other_names_are_reported_with_git() {
     let project = Project::sample();
     git(&project, "init");
     project.ok("crypto generate");
-    project.ok("check --deny-warnings");
+    project.ok("crypto verify --deny-warnings");
 
     let usual = CA_KEY.replace("priv_sk", "ca-key.pem");
     project.write(&usual, &project.read(CA_KEY));
     project.remove(CA_KEY);
-    project.ok("check --deny-warnings");
+    project.ok("crypto verify --deny-warnings");
 
     let renamed = CA_KEY.replace("priv_sk", "private.pem");
     project.write(&renamed, &project.read(&usual));
     project.remove(&usual);
-    assert!(refused(&project, "check --deny-warnings", "FK0604").contains(&renamed));
+    assert!(refused(&project, "crypto verify --deny-warnings", "FK0604").contains(&renamed));
     project.append("crypto-config/.gitignore", "private.pem\n");
-    project.ok("check --deny-warnings");
+    project.ok("crypto verify --deny-warnings");
 }
 
 #[test]

@@ -137,7 +137,7 @@ fn certificate_and_key(found: FoundPair, purpose: &str) -> Result<(Certificate, 
     let (certificate, key) = match found.pair {
         Pair::Whole(certificate, key) => (certificate, Some(key)),
         Pair::Certificate(certificate) => (certificate, None),
-        Pair::Missing | Pair::Key(_) | Pair::Broken => {
+        Pair::Missing | Pair::Broken => {
             return Err(Stop::Internal(format!(
                 "`{}` is missing although it was checked",
                 found.path.display()

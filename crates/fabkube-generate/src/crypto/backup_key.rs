@@ -246,6 +246,11 @@ pub fn backup_key(network: &Network, store: &Store) -> Result<Option<BackupKey>,
     Ok(read(network, store)?.map(BackupKey::of))
 }
 
+/// The public key in `backup.pub`, without checking its proofs.
+pub fn backup_recipient(store: &Store) -> Result<Option<String>, Stop> {
+    Ok(PublicFile::read(store)?.map(|public| public.recipient))
+}
+
 /// Generates the key of a project that has none.
 pub fn generate_backup_key(network: &Network, store: &Store) -> Result<BackupKey, Stop> {
     generate(network, store).map(BackupKey::of)
@@ -285,7 +290,9 @@ pub(super) fn secret(
         hmac_key: Secret::new(&recipient, "backup index", hmac_key),
         recipient,
     };
-    if policy.keys != Keys::Needed && !store.has(layout::BACKUP_KEY.as_ref())? {
+    if policy.keys == Keys::Unopened
+        || policy.keys != Keys::Needed && !store.has(layout::BACKUP_KEY.as_ref())?
+    {
         let public = PublicFile::read(store)?;
         let can_generate = policy.generate.writes() && has_admin_key(network, store)?;
         if public.is_some() || !can_generate {

@@ -22,7 +22,7 @@ pub struct Entry {
     /// Its path, even if it does not exist.
     pub path: PathBuf,
     pub certificate: Option<Certificate>,
-    pub has_key: bool,
+    pub(super) has_key: bool,
     /// Whether its holder's identity is revoked.
     pub is_revoked: bool,
 }

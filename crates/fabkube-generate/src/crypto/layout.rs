@@ -42,6 +42,9 @@ pub(super) const SEALED: &str = "sealed";
 /// The prefix of folders with old certificates and keys.
 pub(super) const RENEWED: &str = "renewed";
 
+/// The folder of a member or an org for keys that were found without their certificate.
+pub(super) const UNUSED: &str = "unused";
+
 /// Adds [`GITIGNORE`], unless the store has such a file. Call it before the first key is written.
 pub(super) fn ignore_keys(store: &Store) -> Result<(), fs::Error> {
     let path = Path::new(".gitignore");

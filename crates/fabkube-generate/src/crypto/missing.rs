@@ -8,6 +8,7 @@ use super::plan::{Member, Profile, Usage};
 use super::shape::Shape;
 use fabkube_model::diag::{Code, Place, Problem, Problems, more};
 use fabkube_model::network::Org;
+use fabkube_model::store::Keys;
 use std::path::{Path, PathBuf};
 
 /// What an org lacks.
@@ -259,6 +260,7 @@ fn obstacle(request: &Request<'_>, found: &FoundOrg, authority: Usage) -> Option
             "restore the org's own CA; or, to issue certificates with this new CA, add its \
              certificate to `cacerts` (TLS: `tlscacerts`) in the org's `msp` folder",
         )),
+        Pair::Certificate(_) if request.policy.keys == Keys::Unopened => None,
         Pair::Certificate(_) => Some(
             match pair.encrypted.as_ref().map(|path| request.store.path(path)) {
                 Some(encrypted) => Obstacle::new(
@@ -281,6 +283,6 @@ fn obstacle(request: &Request<'_>, found: &FoundOrg, authority: Usage) -> Option
                 .err()
                 .map(|reason| Obstacle::new(reason, help))
         }
-        Pair::Missing | Pair::Key(_) | Pair::Broken => None,
+        Pair::Missing | Pair::Broken => None,
     }
 }

@@ -43,11 +43,13 @@ mod trace;
 mod trust;
 mod unignored;
 mod unnamed;
+mod unused;
 mod verify;
 mod wallet;
 
 pub use backup_key::{
-    BackupKey, BackupSecret, backup_key, generate_backup_key, keeping_proofs, trust_backup_key,
+    BackupKey, BackupSecret, backup_key, backup_recipient, generate_backup_key, keeping_proofs,
+    trust_backup_key,
 };
 pub use certificate::{Certificate, KeyKind, key_fingerprint};
 pub use check::check_of_others;

@@ -146,6 +146,8 @@ impl MspFolder {
                 for file in &*files {
                     file.check(store, &dir, problems);
                 }
+            } else {
+                files.retain(|file| !guard::holds_key(&file.bytes));
             }
             files.retain(PemFile::holds_pem);
         }

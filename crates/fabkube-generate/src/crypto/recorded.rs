@@ -9,7 +9,7 @@ use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::lock::{self, OrgLock};
 use fabkube_model::network::{Org, OrgKind, Role};
 use fabkube_model::store::Store;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// Reports recorded keys that are missing. Returns the indexes of orgs without their CA, for which
@@ -39,7 +39,40 @@ pub(super) fn check(
             without_ca.insert(index);
         }
     }
+    check_shared(request, found, problems);
     Ok(without_ca)
+}
+
+/// Reports members with the key of another member, or of a CA. Orgs can share their company's CA.
+fn check_shared(request: &Request<'_>, found: &[FoundOrg], problems: &mut Problems) {
+    let mut known = BTreeMap::new();
+    for pair in found.iter().flat_map(|org| [&org.ca.pair, &org.tlsca.pair]) {
+        known.extend(pair.fingerprint().map(|key| (key, &pair.path)));
+    }
+    for (org, found) in request.network.orgs.iter().zip(found) {
+        for (member, files) in found.members_of(org) {
+            let pairs = [&files.identity, &files.tls].into_iter();
+            let own: BTreeMap<_, _> = pairs
+                .filter_map(|pair| Some((pair.fingerprint()?, &pair.path)))
+                .collect();
+            for (key, path) in own {
+                let Some(other) = known.insert(key, path) else {
+                    continue;
+                };
+                let message = format!(
+                    "`{}` has the same key as another holder",
+                    member.common_name()
+                );
+                let places = [path, other].map(|path| request.store.place(path));
+                let help = "restore the certificate that was replaced, or delete the copy to get a new key";
+                problems.push(
+                    Problem::new(Code::FK1030, message)
+                        .at_all(places)
+                        .help(help),
+                );
+            }
+        }
+    }
 }
 
 /// Returns false if a CA that the block contains is missing.

@@ -5,7 +5,7 @@ use std::fmt;
 use zeroize::Zeroizing;
 
 /// A secret value. It cannot be printed, compared or copied, and its memory is wiped. Only
-/// [`Secret::expose`] returns it, and templates do not wipe their copies. The digest is computed
+/// [`Secret::expose`] returns it, and manifests do not wipe their copies. The digest is computed
 /// from public data, so it does not need the value.
 pub struct Secret {
     digest: String,

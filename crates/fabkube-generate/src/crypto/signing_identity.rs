@@ -235,7 +235,7 @@ fn key_of(
     let keystore = dir.join("keystore");
     let mut passed_through = None;
     for path in files(store, &keystore)? {
-        let bytes = store.read_secret(&path)?;
+        let bytes = fabkube_model::fs::KeyDir::new(store).read(&path)?;
         let Some(key) = bytes.and_then(|bytes| PrivateKey::parse(bytes.expose())) else {
             continue;
         };

@@ -1,17 +1,20 @@
 //! Reports private keys that git would commit, whatever their names.
 
+use super::key::PrivateKey;
 use fabkube_model::diag::{Code, Place, Problem, Problems, count};
-use fabkube_model::fs::{self, Dir};
+use fabkube_model::fs;
 use fabkube_model::guard;
+use fabkube_model::store::Store;
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
 
 /// Adds a warning with the files in a folder that contain a key, and that git does not ignore.
-pub fn warn_of_unignored(dir: &Dir, problems: &mut Problems) {
+pub fn warn_of_unignored(store: &Store, problems: &mut Problems) {
+    let dir = store.dir();
     let keys: Vec<PathBuf> = dir
         .committable()
         .into_par_iter()
-        .filter(|file| holds_key(dir, file))
+        .filter(|file| holds_key(store, file))
         .collect();
     let Some(first) = keys.first() else { return };
 
@@ -33,9 +36,18 @@ pub fn warn_of_unignored(dir: &Dir, problems: &mut Problems) {
     );
 }
 
-/// Links do not count, because git does not commit their targets. Unreadable files are reported by
-/// the code that needs them.
-fn holds_key(dir: &Dir, file: &Path) -> bool {
-    let bytes = dir.read_secret(file).ok().flatten();
-    bytes.is_some_and(|bytes| guard::holds_key(bytes.expose())) && dir.link_text(file).is_none()
+/// Unreadable files are reported by the code that needs them.
+fn holds_key(store: &Store, file: &Path) -> bool {
+    let Some(keys) = store.keys() else {
+        // A review goes by names. An empty file only keeps its folder in git.
+        return fs::is_key_file(file)
+            && store
+                .path(file)
+                .metadata()
+                .is_ok_and(|found| found.len() > 0);
+    };
+    let bytes = keys.read(file).ok().flatten();
+    bytes.is_some_and(|bytes| {
+        guard::holds_key(bytes.expose()) || PrivateKey::parse(bytes.expose()).is_some()
+    })
 }

@@ -108,7 +108,7 @@ fn note_missing_keys(
             "a CA of `{}` has no private key here, so it cannot issue new certificates",
             org.domain
         ),
-        Keys::NotNeeded | Keys::Needed | Keys::WhereAnyAre => return,
+        Keys::NotNeeded | Keys::Needed | Keys::WhereAnyAre | Keys::Unopened => return,
     };
     let problem = Problem::new(Code::FK0344, message).at(&Place::file(dir));
     problems.push(problem.help("this is fine if the keys are kept in another place"));

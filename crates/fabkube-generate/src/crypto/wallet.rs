@@ -89,7 +89,7 @@ impl Credentials {
         let tls = Dir::named(tls)?;
         let certificate = tls.read(Path::new("tls.crt"))?.unwrap_or_default();
         let certificate = Certificate::parse(&certificate).ok();
-        let key = tls.read_secret(Path::new("tls.key"))?;
+        let key = fabkube_model::fs::KeyDir::new(&tls).read(Path::new("tls.key"))?;
         let key = key.and_then(|pem| PrivateKey::parse(pem.expose()));
         Ok(Self {
             certificate: identity.certificate().clone(),

@@ -53,6 +53,7 @@ impl Desired {
             channels: channels(network),
             other_namespaces: &other_namespaces(network) | &partner_namespaces(network),
             former_system_channel: None,
+            backup_key: None,
             allowed: network.agents.allowed.clone(),
             local: Local {
                 volumes,

@@ -44,6 +44,9 @@ pub struct Desired {
     pub other_namespaces: BTreeSet<String>,
     /// The name of the system channel, if the files no longer have it.
     pub former_system_channel: Option<String>,
+    /// The public key for backups. Agents know it only if backups are scheduled.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup_key: Option<String>,
     /// The IDs of the hazards that `operator.allow` accepts.
     pub allowed: BTreeSet<String>,
     #[serde(skip)]

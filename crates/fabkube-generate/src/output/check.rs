@@ -1,6 +1,8 @@
 //! Compares a folder of manifests with what would be rendered now. Writes nothing.
 
-use super::directory::{KUSTOMIZATION, files, is_obsolete, kustomization, read_text, stale};
+use super::directory::{
+    KUSTOMIZATION, files, is_obsolete, kustomization, read_text, read_to_compare, stale,
+};
 use super::stream::document;
 use crate::render::{Object, REDACTED, Secrets};
 use fabkube_model::fs::{self, Dir};
@@ -23,7 +25,7 @@ pub struct Differences {
 pub fn compare(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Differences, fs::Error> {
     let wanted = files(objects);
     let mut differences = compare_only(objects, dir, secrets)?;
-    let mut stale = stale(dir, &wanted)?;
+    let mut stale = stale(dir, &wanted, secrets)?;
     for (path, old) in &stale {
         differences.add(&dir.path(path), old, "", Content::of(secrets, old, None));
     }
@@ -48,7 +50,7 @@ pub fn compare_only(
 ) -> Result<Differences, fs::Error> {
     let mut differences = Differences::default();
     for (path, object) in &files(objects) {
-        let old = read_text(dir, path)?;
+        let old = read_to_compare(dir, path, secrets)?;
         let new = document(object);
         if old != new {
             let content = Content::of(secrets, &old, Some(object));

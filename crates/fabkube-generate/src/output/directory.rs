@@ -59,7 +59,7 @@ fn path(object: &Object) -> PathBuf {
 /// deploy with these objects.
 pub fn check_purpose(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<(), Stop> {
     let wanted = files(objects);
-    let stale = stale(dir, &wanted)?;
+    let stale = stale(dir, &wanted, secrets)?;
     let existing = dir.list(Path::new(""))?;
     let mut namespaces = objects.iter().flat_map(|object| &object.namespace);
     let content = if stale.keys().any(|path| path.iter().count() > 2) {
@@ -96,7 +96,7 @@ pub fn write(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Written,
     let files = files(objects);
     write_only(objects, dir)?;
     let mut left = Vec::new();
-    for (path, text) in stale(dir, &files)? {
+    for (path, text) in stale(dir, &files, secrets)? {
         if is_obsolete(&text, secrets) {
             dir.remove(&path)?;
         } else {
@@ -116,7 +116,9 @@ pub fn write(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Written,
 /// the files of nodes stay, because their channels may still need them. Those of Jobs and operators
 /// must go, because they would undo the work of their successors.
 pub(super) fn is_obsolete(text: &str, secrets: Secrets) -> bool {
-    let template = text.strip_prefix(MARK).unwrap_or_default();
+    let Some(template) = text.strip_prefix(MARK) else {
+        return false;
+    };
     let folder = template.split('/').next().unwrap_or_default();
     secrets == Secrets::Redact
         || secrets != Secrets::Only && ["agent", "job", "populate"].contains(&folder)
@@ -173,14 +175,15 @@ resources:
 pub fn stale(
     dir: &Dir,
     wanted: &BTreeMap<PathBuf, &Object>,
+    secrets: Secrets,
 ) -> Result<BTreeMap<PathBuf, String>, fs::Error> {
     let mut stale = BTreeMap::new();
     for path in dir.walk(Path::new(""))? {
         let is_manifest =
             path.extension().is_some_and(|ending| ending == "yaml") && !wanted.contains_key(&path);
         if is_manifest {
-            let text = read_text(dir, &path)?;
-            if text.starts_with(MARK) {
+            let text = read_to_compare(dir, &path, secrets)?;
+            if text.starts_with(MARK) || text == UNOPENED {
                 stale.insert(path, text);
             }
         }
@@ -190,6 +193,23 @@ pub fn stale(
 
 /// The text of a file, which is empty if the file does not exist.
 pub(super) fn read_text(dir: &Dir, path: &Path) -> Result<String, fs::Error> {
-    let bytes = dir.read(path)?.unwrap_or_default();
+    let bytes = dir.read_output(path)?.unwrap_or_default();
     Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+/// Stands in for the text of a real Secret.
+const UNOPENED: &str = "kind: Secret\n";
+
+/// Like [`read_text`]. A review does not open a real Secret.
+pub(super) fn read_to_compare(
+    dir: &Dir,
+    path: &Path,
+    secrets: Secrets,
+) -> Result<String, fs::Error> {
+    if !matches!(secrets, Secrets::Include | Secrets::Only)
+        && super::git::is_real_secret(dir, path)?
+    {
+        return Ok(UNOPENED.to_owned());
+    }
+    read_text(dir, path)
 }

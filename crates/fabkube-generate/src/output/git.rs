@@ -4,7 +4,7 @@
 use super::directory::{files, read_text};
 use crate::render::Object;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::{Dir, Mode};
+use fabkube_model::fs::{self, Dir, Mode};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -33,6 +33,13 @@ pub fn hide_secrets(objects: &[Object], dir: &Dir) -> Result<(), Stop> {
         }
     }
     Ok(())
+}
+
+/// Whether [`hide_secrets`] was called for this file, so that it is a real Secret.
+pub(super) fn is_real_secret(dir: &Dir, file: &Path) -> Result<bool, fs::Error> {
+    Ok(fs::is_key_file(file)
+        && dir.exists(file)?
+        && read_text(dir, &file.with_file_name(".gitignore"))?.ends_with(RULES))
 }
 
 /// Warns if git would take the folder without its redacted Secrets.

@@ -35,6 +35,10 @@ pub(super) fn without_packages(
     let network = &generated.network;
     let mut desired = Desired::new(network, wallets);
     add_keys(generated, &mut desired);
+    desired.backup_key = generated
+        .material
+        .backup_secret()
+        .map(|secret| secret.recipient.clone());
     let system_channel = &generated.previous.system_channel;
     if !system_channel.is_empty() && network.channel(system_channel).is_none() {
         desired.former_system_channel = Some(system_channel.clone());

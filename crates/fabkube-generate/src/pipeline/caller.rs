@@ -12,7 +12,7 @@ use std::sync::Arc;
 /// The network of a project, and the wallets of its orgs.
 pub fn wallets(project: &Project, problems: &mut Problems) -> Result<(Network, Vec<Wallet>), Stop> {
     let network = network(project, Stage::Deployment, problems)?;
-    let store = Store::open(&project.crypto_store(), Generate::Never)?;
+    let store = Store::with_keys(&project.crypto_store(), Generate::Never)?;
     let lock = lock_file::lock(project, problems)?;
     let wallets = crypto::wallets(&crypto::Request::new(&network, &store, &lock), problems)?;
     Ok((network, wallets))

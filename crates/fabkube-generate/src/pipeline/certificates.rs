@@ -21,9 +21,9 @@ pub struct Signers {
 /// Reads the keys of the project's administrators.
 pub fn administrators(project: &Project, problems: &mut Problems) -> Result<Signers, Stop> {
     let network = network(project, Stage::Keys, problems)?;
-    let store = Store::open(&project.crypto_store(), Generate::Never)?;
+    let store = Store::with_keys(&project.crypto_store(), Generate::Never)?;
     let lock = lock_file::load(project, problems)?;
-    crypto::warn_of_unignored(store.dir(), problems);
+    crypto::warn_of_unignored(&store, problems);
     let request = crypto::Request::new(&network, &store, &lock);
     Ok(Signers {
         identities: crypto::administrators(&request, problems)?,
@@ -72,14 +72,15 @@ pub fn verify(project: &Project, keys: Keys, problems: &mut Problems) -> Result<
         generate: Generate::InMemory,
         keys,
     };
-    let store = Store::open(&project.crypto_store(), policy.generate)?;
+    let store = Store::with_keys(&project.crypto_store(), policy.generate)?;
     let request = crypto::Request {
         pinned,
         rooted,
         policy,
         ..crypto::Request::new(&network, &store, &lock)
     };
-    crypto::warn_of_unignored(store.dir(), problems);
+    crypto::warn_of_unignored(&store, problems);
+    crypto::warn_of_unsealed(&store, problems)?;
     crypto::verify(&request, problems)
 }
 
@@ -174,7 +175,7 @@ pub fn unseal(
 
 /// See [`crypto::backup_key`].
 pub fn backup_key(project: &Project, network: &Network) -> Result<Option<BackupKey>, Stop> {
-    let store = Store::open(&project.crypto_store(), Generate::Never)?;
+    let store = Store::with_keys(&project.crypto_store(), Generate::Never)?;
     crypto::backup_key(network, &store)
 }
 
@@ -246,12 +247,12 @@ fn exclusively<T>(
     progress: &dyn Progress,
     change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
-    let store = Store::open(&project.crypto_store(), Generate::Missing)?;
+    let store = Store::with_keys(&project.crypto_store(), Generate::Missing)?;
     let _claim = store.claim(problems, progress)?;
     store.clean()?;
     let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
     fs::named::check_writable(&project.lock_file())?;
     let changed = change(&crypto::Request::new(network, &store, &lock), problems);
-    crypto::warn_of_unignored(store.dir(), problems);
+    crypto::warn_of_unignored(&store, problems);
     changed
 }

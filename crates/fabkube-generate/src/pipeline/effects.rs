@@ -87,6 +87,10 @@ impl<'a> Effects<'a> {
             let files = config_maps.entry(config_map).or_default();
             files.insert(format!("{name}.yaml"), yaml::to_text(&content));
         }
+        if let Some(key) = &self.bundle.desired.backup_key {
+            let files = [("whoCanReadBackups".to_owned(), key.clone())];
+            config_maps.insert(format!("{}-backup-config", network.name), files.into());
+        }
         Descriptions {
             namespace: network
                 .orgs

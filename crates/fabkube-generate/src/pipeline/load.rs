@@ -6,6 +6,7 @@ use crate::chaincode;
 use crate::channel;
 use crate::crypto;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::Dir;
 use fabkube_model::input::{self, Inputs};
 use fabkube_model::lock::Lock;
 use fabkube_model::network::{self, Addressing, Network, Stage};
@@ -23,6 +24,7 @@ pub fn network(project: &Project, stage: Stage, problems: &mut Problems) -> Resu
     problems.append(of_lock);
     let mut lock = lock?;
 
+    Dir::named(&project.crypto_store())?.check_keys_are_not_linked()?;
     let mut network = resolve(project, &inputs, &mut lock, stage, problems)?;
     if revise_servers(project, &network, &mut lock)? {
         network = resolve(project, &inputs, &mut lock, stage, problems)?;

@@ -239,7 +239,10 @@ fn provision<'a>(
         founding,
         progress,
     } = options;
-    let store = Store::open(&project.crypto_store(), policy.generate)?;
+    let store = match policy.keys {
+        Keys::Unopened => Store::open(&project.crypto_store(), policy.generate)?,
+        _ => Store::with_keys(&project.crypto_store(), policy.generate)?,
+    };
     // Keys can be generated before the other members of a channel have sent their certificates.
     if network.stage > Stage::Keys {
         channel::preflight(network, &store, options.project.hosts, problems)?;
@@ -294,7 +297,7 @@ fn provision<'a>(
         remember_ports(options, network, &lock)?;
     }
     let material = checked.generate(progress)?;
-    crypto::warn_of_unignored(store.dir(), problems);
+    crypto::warn_of_unignored(&store, problems);
     Ok(Provisioned {
         material,
         history,

@@ -1,5 +1,5 @@
 //! Does everything that `render` does, but in memory. So all problems are found before anything is
-//! written.
+//! written. Nothing here opens a private key.
 
 use super::{Founding, Generated, RunOptions, generate, manifests, note_unnamed};
 use crate::chaincode;
@@ -22,7 +22,7 @@ pub fn rehearse(
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
-    let mut generated = generate_in_memory(project, network, secrets.keys(), problems)?;
+    let mut generated = generate_in_memory(project, network, problems)?;
     manifests(&mut generated, templates, secrets, problems)
 }
 
@@ -41,7 +41,7 @@ pub fn check(
     problems: &mut Problems,
 ) -> Result<Checked, Stop> {
     let network = super::network(project, Stage::Deployment, problems)?;
-    let mut generated = generate_in_memory(project, network, Keys::WhereAnyAre, problems)?;
+    let mut generated = generate_in_memory(project, network, problems)?;
     generated
         .network
         .check_immutable(&generated.previous, problems);
@@ -60,12 +60,12 @@ pub fn check(
 fn generate_in_memory(
     project: &Project,
     network: Network,
-    keys: Keys,
+
     problems: &mut Problems,
 ) -> Result<Generated, Stop> {
     let policy = Policy {
         generate: Generate::InMemory,
-        keys,
+        keys: Keys::Unopened,
     };
     let options = RunOptions {
         policy,
@@ -84,7 +84,7 @@ pub fn images(
     problems: &mut Problems,
 ) -> Result<BTreeSet<String>, Stop> {
     let network = super::network(project, Stage::Deployment, problems)?;
-    let mut generated = generate_in_memory(project, network, Keys::NotNeeded, problems)?;
+    let mut generated = generate_in_memory(project, network, problems)?;
     let mut images = output::images(&manifests(
         &mut generated,
         templates,

@@ -5,6 +5,7 @@ mod context;
 mod ejected;
 mod engine;
 mod external_secrets;
+mod fill;
 mod filters;
 mod gitops;
 mod metadata;
@@ -30,6 +31,7 @@ use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::guard;
 use fabkube_model::network::Network;
 use fabkube_model::store::Keys;
+use rayon::prelude::*;
 use std::collections::BTreeMap;
 
 /// Begins the digest that replaces a secret value.
@@ -81,11 +83,7 @@ const LARGEST_SIZE: usize = 1024 * 1024;
 /// All objects of the network, scope by scope in the order of the model.
 pub fn render(request: &Request<'_>, problems: &mut Problems) -> Result<Vec<Object>, Stop> {
     let secrets = request.secrets;
-    let shown = Shown::from(secrets);
-    let mut objects = match (shown, request.templates.users().next()) {
-        (Shown::Values, Some(template)) => render_twice(request, template, problems)?,
-        _ => render_showing(request, shown, problems)?,
-    };
+    let mut objects = render_all(request, problems)?;
     objects.retain(|object| match secrets {
         Secrets::Include | Secrets::Redact | Secrets::External => true,
         Secrets::Omit => !object.is_secret(),
@@ -97,42 +95,18 @@ pub fn render(request: &Request<'_>, problems: &mut Problems) -> Result<Vec<Obje
     Ok(objects)
 }
 
-/// A user's template can scramble a key so that `guard` misses it. So secret values must change
-/// nothing but the data of Secrets, and no message may depend on them.
-fn render_twice(
-    request: &Request<'_>,
-    template: &Template,
-    problems: &mut Problems,
-) -> Result<Vec<Object>, Stop> {
-    let public = render_showing(request, Shown::Digests, problems)?;
-    let objects = render_showing(request, Shown::Values, &mut Problems::new()).unwrap_or_default();
-    let first_changed = public.iter().enumerate().find(|(index, object)| {
-        objects.get(*index).map(Object::public_text) != Some(object.public_text())
-    });
-    let place = match first_changed {
-        None if objects.len() == public.len() => return Ok(objects),
-        Some((_, object)) if !objects.is_empty() => object.place.clone(),
-        _ => place(template, 0),
-    };
-    let message = "your templates use a private key or a password outside of the data of a Secret";
-    let help = "put the value into `data` of a Secret, and mount that; for a checksum, use \
-                `identity.checksum`";
-    problems.push(Problem::new(Code::FK0606, message).at(&place).help(help));
-    Err(Stop::Reported)
-}
-
-fn render_showing(
-    request: &Request<'_>,
-    shown: Shown,
-    problems: &mut Problems,
-) -> Result<Vec<Object>, Stop> {
+fn render_all(request: &Request<'_>, problems: &mut Problems) -> Result<Vec<Object>, Stop> {
+    let has_values = request.secrets.keys() == Keys::Needed;
     let engine = Engine::new(request.templates)?;
-    let view = View::new(request.network, request.material, shown);
+    let view = View::new(request.network, request.material, Shown::Digests);
     let rendered = view.map_scopes(request.artifacts, request.package_ids, |scope| {
         let mut found = Problems::new();
         let mut objects = engine.render(&scope, &mut found);
         objects.iter_mut().for_each(Object::add_checksum);
-        check_no_keys(&objects, shown, &mut found);
+        let public = objects
+            .iter()
+            .filter(|object| !(has_values && object.is_secret()));
+        check_no_keys(public, &mut found);
         (objects, found)
     });
     let mut objects = Vec::new();
@@ -148,19 +122,21 @@ fn render_showing(
         }
         objects.extend(of_scope);
     }
+    let named = view.into_named();
+    if request.templates.users().next().is_some() {
+        problems.extend(objects.iter().find_map(|object| named.misplaced(object)));
+    }
+    if has_values {
+        objects.par_iter_mut().for_each(|object| named.fill(object));
+    }
     check(&objects, problems)?;
     Ok(objects)
 }
 
-/// Only Secrets contain private keys, and only if their values are shown.
-fn check_no_keys<'a>(
-    objects: impl IntoIterator<Item = &'a Object>,
-    shown: Shown,
-    problems: &mut Problems,
-) {
+/// Finds a key that was pasted into a setting or a template.
+fn check_no_keys<'a>(objects: impl IntoIterator<Item = &'a Object>, problems: &mut Problems) {
     for object in objects {
-        let may_have_keys = object.is_secret() && shown == Shown::Values;
-        if !may_have_keys && guard::holds_key(object.text().as_bytes()) {
+        if guard::holds_key(object.text().as_bytes()) {
             let what = format!("the {} `{}`", object.kind, object.name);
             problems.push(Problem::private_key(&what).at(&object.place));
         }
@@ -245,7 +221,7 @@ pub fn scopes(
     }
     // Packages can have test keys. Each file in them was checked.
     let others = objects.iter().filter(|object| !object.has_files_of_agent());
-    check_no_keys(others, Shown::Digests, problems);
+    check_no_keys(others, problems);
     check(&objects, problems)?;
     Ok(objects)
 }

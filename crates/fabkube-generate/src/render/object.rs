@@ -123,6 +123,22 @@ impl Object {
         }
     }
 
+    /// Replaces the one-line values in `data` for which `change`, given key and value, returns
+    /// another. Parsing every Secret again would be slow.
+    pub(super) fn edit_data(&mut self, change: impl Fn(&str, &str) -> Option<String>) {
+        let range = self.section("data:\n");
+        let changed = |line: &str| {
+            let (key, value) = line.trim_end().split_once(": ")?;
+            let value = change(key.trim_start(), value.trim_matches(['"', '\'']))?;
+            Some(format!("{key}: {}\n", yaml::to_text(&value.into()).trim()))
+        };
+        let lines = self.text[range.clone()].split_inclusive('\n');
+        let data: String = lines
+            .map(|line| changed(line).unwrap_or_else(|| line.to_owned()))
+            .collect();
+        self.text.replace_range(range, &data);
+    }
+
     /// Canonical YAML, ending with a newline.
     pub fn text(&self) -> &str {
         &self.text

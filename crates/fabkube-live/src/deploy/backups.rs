@@ -11,6 +11,7 @@ use fabkube_generate::desired::{Desired, Key, digest};
 use fabkube_generate::pipeline;
 use fabkube_model::diag::{Code, Problem, timestamp};
 use fabkube_model::network::{Network, backup as settings};
+use std::collections::BTreeMap;
 
 /// What a command does with the store, which decides the keys that it needs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -93,6 +94,7 @@ impl Backups {
         if self.store.key.is_none() {
             self.store.key = Some(self.first_key(user).await?);
         }
+        check_agreed(self.live()?, &self.store).await?;
         create(self.live()?, &self.store, name, user).await?;
         if let settings::Store::Folder { path } = &self.network.agents.backups.store {
             user.note(&format!(
@@ -184,6 +186,35 @@ fn check_administrators(desired: &Desired, wallets: &[Wallet]) -> Result<(), Err
     Ok(())
 }
 
+/// Fails if the records have another key than the store. Old files still have valid proofs, and
+/// kubectl replaces the CronJob's Secret without asking.
+async fn check_agreed(live: &Live, store: &Store) -> Result<(), Error> {
+    let mut records = Vec::new();
+    for namespace in live.desired.managed_namespaces() {
+        records.extend(live.cluster.notes(namespace).await?.records);
+    }
+    records
+        .retain(|(network, record)| *network == live.desired.name || record.is_of(&live.desired));
+    records.sort_by_key(|(_, record)| record.revision);
+    let mut newest = BTreeMap::new();
+    for (_, record) in records {
+        newest.extend(record.backup_key.map(|key| (record.channel, key)));
+    }
+
+    let own = store
+        .key
+        .as_ref()
+        .map(BackupKey::recipient)
+        .unwrap_or_default();
+    let Some(agreed) = newest.values().find(|agreed| **agreed != own) else {
+        return Ok(());
+    };
+    let message = format!("the key for backups has changed from {agreed} to {own}");
+    let help = "if you have replaced it, confirm that with `fabkube apply`; otherwise, find out who \
+                has changed `backup.pub`, and undo that";
+    Err(Problem::new(Code::FK1031, message).help(help).into())
+}
+
 /// The work of the CronJob: saves a backup with the keys in `secret`, and deletes all of its own
 /// but the newest `keep`.
 pub async fn scheduled_backup(
@@ -200,6 +231,7 @@ pub async fn scheduled_backup(
         .ok_or_else(|| backup::Error::Store(format!("the Secret `{secret}` has no key")))?;
     let mut store = Store::open(location, &live.desired, &Ok(live.cluster.clone())).await?;
     store.key = Some(key);
+    check_agreed(live, &store).await?;
 
     // Networks can share a store, and even a name.
     let prefix = format!("scheduled-{:.6}-", digest(&recipient));

@@ -115,7 +115,7 @@ fn assemble(
     problems: &mut Problems,
 ) -> Result<Prepared, Stop> {
     let network = &generated.network;
-    let store = Store::open(&options.project.crypto_store(), Generate::Never)?;
+    let store = Store::with_keys(&options.project.crypto_store(), Generate::Never)?;
     let keys = crypto::Request::new(network, &store, &generated.previous);
     let wallets = crypto::wallets(&keys, problems)?;
     crypto::warn_of_unsealed(&store, problems)?;
@@ -126,6 +126,9 @@ fn assemble(
         payload,
     } = bundle(&generated, &wallets, problems)?;
     payload.add_blocks(&mut desired, problems)?;
+    if desired.backup_key.is_none() {
+        desired.backup_key = crypto::backup_recipient(&store)?;
+    }
 
     let secrets = options.applied_by.secrets();
     let all = objects(&generated, &options.templates, secrets, problems)?;
@@ -242,6 +245,6 @@ pub(super) fn save_block(project: &Project, channel: &str, block: &[u8]) -> Resu
 
 /// See [`crypto::former_keys`].
 pub(super) fn former_keys(project: &Project, network: &Network) -> Result<Vec<FormerKeys>, Stop> {
-    let store = Store::open(&project.crypto_store(), Generate::Never)?;
+    let store = Store::with_keys(&project.crypto_store(), Generate::Never)?;
     crypto::former_keys(network, &store)
 }

@@ -96,8 +96,10 @@ impl Backups {
         user.note(&format!("restored `{name}`"));
 
         if fit.accepts_old_keys
-            && let Some(files) = files
+            && let Some(mut files) = files
         {
+            // An older backup needs an older key, which is not meant for new ones.
+            files.desired.backup_key = None;
             return replace_old_keys(&Target::new(files, live.cluster.clone()), user).await;
         }
         let apply = match applied_by {

@@ -36,6 +36,7 @@ pub enum Harm {
         msp_id: String,
         number: usize,
     },
+    ChangesBackupKey,
     DeletesLedgers {
         channels: Vec<String>,
     },
@@ -94,6 +95,7 @@ impl Harm {
             Self::Downgrade { .. } => "downgrade",
             Self::SharesData { .. } => "share-data",
             Self::DeletesLedgers { .. } => "delete-ledger",
+            Self::ChangesBackupKey => "backup-key",
             Self::LosesPrivateData => "lose-private-data",
             Self::KeepsState => "keep-state",
             Self::RemovesNode => "remove-node",
@@ -151,6 +153,7 @@ impl fmt::Display for Harm {
             Self::DeletesLedgers { channels } => {
                 write!(f, "deletes its ledger of `{}`", channels.join("`, `"))
             }
+            Self::ChangesBackupKey => f.write_str("changes who can read new backups"),
             Self::LosesPrivateData => f.write_str("loses the private data that no other peer has"),
             Self::KeepsState => {
                 f.write_str("forks the peer, unless you have emptied its external CouchDB")

@@ -45,6 +45,9 @@ pub struct Record {
     /// The certificates that each org has revoked, by its MSP ID. Older files may not even be able
     /// to read the channel.
     pub revoked: BTreeMap<String, BTreeSet<String>>,
+    /// The public key for backups. Once it is set, it changes only with consent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub backup_key: Option<String>,
     /// For each follower, the height of the channel when it had joined. In a busy channel,
     /// followers never have the newest block.
     pub goals: BTreeMap<String, u64>,

@@ -289,6 +289,7 @@ impl Files {
                 .collect(),
             other_namespaces: BTreeSet::new(),
             former_system_channel: None,
+            backup_key: None,
             cluster_domain: String::new(),
             allowed: BTreeSet::new(),
             local: desired::Local::default(),

@@ -80,7 +80,7 @@ codes! {
     FK0117 Note "no channel in configtx.yaml"
         "configtx.yaml has no profile for a channel, as in the folder `addOrg3` of Fabric's test-network. The\nnodes start, but join no channel until you add one."
     FK0118 Error "a path or a link that fabkube does not follow"
-        "A pull request or another company can choose paths and links, so they must stay in their folder: an\nMSP, a chaincode, `crypto-config`, the templates. Other links, and the paths of chaincodes, must\nstay in the git work tree. fabkube never writes through a link, and reads only regular files. Files\nand folders that you name on the command line can be anywhere."
+        "A pull request or another company can choose paths and links, so they must stay in their folder: an\nMSP, a chaincode, `crypto-config`, the templates. Other links, and the paths of chaincodes, must\nstay in the git work tree. The folder of keys contains no links, and no path leads to a private key.\nfabkube never writes through a link, and reads only regular files. Files\nand folders that you name on the command line can be anywhere."
     FK0201 Error "no organization in crypto-config.yaml"
         "crypto-config.yaml needs at least one org under `PeerOrgs` or `OrdererOrgs`. Check the spelling of\nthese keys, including the capital letters."
     FK0202 Error "two orgs with the same Domain"
@@ -293,8 +293,6 @@ codes! {
         "Clients cannot connect to a peer by a name that is not in its TLS certificate.\n`fabkube crypto renew --missing-sans` adds the names and keeps the key. Or set `addressing: domain`\nin values.yaml: nodes then connect by the host names in your files."
     FK0314 Error "a name that cannot be in a certificate or path"
         "fabkube uses the names in your files in certificates and as names of folders. DNS names in\ncertificates must be ASCII (write an international domain as `xn--…`), and a common name cannot\ncontain slashes."
-    FK0315 Error "an unusable private key"
-        "The file is not a private key, or there are several keys and no certificate that shows which one is\nneeded. Fabric reads unencrypted PKCS#8 and SEC1 keys."
     FK0316 Warning "a file that Fabric ignores"
         "Fabric reads every file in an MSP folder and ignores those without a PEM block. Restore the\ncertificate, or move the file away."
     FK0317 Warning "`EnableNodeOUs` differs from the existing MSP"
@@ -647,6 +645,10 @@ codes! {
         "Earlier versions of `fabkube init` wrote `*.secret.yaml` into .gitignore, which also hides redacted\nSecrets. Remove that line: `render` now writes a .gitignore beside real Secrets.\n`git check-ignore -v FILE` finds the rule."
     FK1024 Error "a folder with other manifests"
         "Each environment needs its own folder, and so do redacted manifests. Otherwise, `render` would delete\nthe other manifests, or list them in the same kustomization."
+    FK1030 Error "two holders with the same key"
+        "Each of them could act as the other, and revoking one would not stop it. If you have not copied\nthe certificate yourself, find out with `git log` who has."
+    FK1031 Error "a key for backups that nobody has agreed to"
+        "Whoever has this key can read all ledgers and private data. A pull request can bring back a key that\nhas leaked, so the cluster records the key, and only `fabkube apply` changes it, with your consent."
 }
 
 impl fmt::Display for Code {

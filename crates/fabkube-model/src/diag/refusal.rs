@@ -34,6 +34,13 @@ impl From<Refusal> for Problem {
                 "remove the link; if you need its target, move that here, or name it with an \
                  option such as `--output-dir` or `--crypto-dir`"
             }
+            Reason::KeyFile => {
+                "name a public file instead; if you have not written this path or link, find out who has"
+            }
+            Reason::LinkAmongKeys => {
+                "remove it, and find out who added it; if it is your own link to a certificate, replace \
+                 it with a copy; for keys on another disk, use `--crypto-dir`"
+            }
             Reason::Special => "remove it, or replace it with a regular file",
         };
         Problem::new(Code::FK0118, refusal.to_string())

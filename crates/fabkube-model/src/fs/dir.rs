@@ -1,8 +1,8 @@
 //! A folder that code may use, and cannot leave: neither by `..`, nor by an absolute path, nor by a
 //! link. Links within it are followed for reading, but never for writing.
 
-use super::SecretBytes;
 use super::error::{Reason, Result, failed, if_there, is_missing};
+use super::keys::{is_in_key_tree, is_key_file};
 use super::links::{self, Follow, Located, check_inside, locate};
 use cap_fs_ext::{FollowSymlinks, OpenOptionsFollowExt, OpenOptionsSyncExt};
 use cap_std::fs::{Metadata, OpenOptions};
@@ -84,17 +84,28 @@ impl Dir {
 
     /// The bytes of a regular file, or `None` if it does not exist. Lines of text end with LF, so
     /// that nothing depends on how git has checked it out.
+    /// It refuses to open a private key: see [`super::KeyDir`].
     pub fn read(&self, below: &Path) -> Result<Option<Vec<u8>>> {
+        let is_refused = |below: &Path| {
+            let path = self.real.join(below);
+            // Resolving thousands of certificates would be slow, and their folders are not links.
+            is_key_file(&path)
+                || !is_in_key_tree(below)
+                    && fs::canonicalize(&path).is_ok_and(|real| is_key_file(&real))
+        };
         let mut bytes = Vec::new();
-        Ok(self.read_into(below, &mut bytes)?.map(|()| bytes))
+        Ok(self
+            .read_into(below, &mut bytes, is_refused)?
+            .map(|()| bytes))
     }
 
-    /// Like [`Dir::read`], for a file that may contain a private key.
-    pub fn read_secret(&self, below: &Path) -> Result<Option<SecretBytes>> {
+    /// Like [`Dir::read`], for a file that the command writes or compares. It can be a Secret, but
+    /// not a link.
+    pub fn read_output(&self, below: &Path) -> Result<Option<Vec<u8>>> {
         let mut bytes = Vec::new();
-        let read = self.read_into(below, &mut bytes);
-        let bytes = SecretBytes::new(bytes);
-        Ok(read?.map(|()| bytes))
+        Ok(self
+            .read_into(below, &mut bytes, |opened| !opened.ends_with(below))?
+            .map(|()| bytes))
     }
 
     /// Fails if a file is a link to another type of file. This is for files that become public
@@ -104,17 +115,26 @@ impl Dir {
         links::check_type(below, &target.real).map_err(|reason| reason.at(&target.shown))
     }
 
-    fn read_into(&self, below: &Path, bytes: &mut Vec<u8>) -> Result<Option<()>> {
+    pub(super) fn read_into(
+        &self,
+        below: &Path,
+        bytes: &mut Vec<u8>,
+        is_refused: impl Fn(&Path) -> bool,
+    ) -> Result<Option<()>> {
         let mut options = OpenOptions::new();
         // Opening a pipe would wait for its writer.
         options.read(true).nonblock(true).follow(FollowSymlinks::No);
         let opened = self.access("read", below, |root, below| {
+            if is_refused(below) {
+                return Ok(None);
+            }
             let file = root.open_with(below, &options)?;
-            Ok((file.metadata()?, file))
+            Ok(Some((file.metadata()?, file)))
         })?;
-        let Some((metadata, file)) = opened else {
+        let Some(opened) = opened else {
             return Ok(None);
         };
+        let (metadata, file) = opened.ok_or_else(|| Reason::KeyFile.at(&self.path(below)))?;
         if !metadata.is_file() && !metadata.is_dir() {
             return Err(Reason::Special.at(&self.path(below)));
         }

@@ -40,6 +40,10 @@ pub enum Reason {
     Special,
     #[error("would contain a private key")]
     PrivateKey,
+    #[error("leads to a private key or a Secret")]
+    KeyFile,
+    #[error("is a link in the folder of keys")]
+    LinkAmongKeys,
 }
 
 impl Reason {

@@ -10,6 +10,9 @@ use std::path::Path;
 /// The bytes of a file, or `None` if it does not exist. Outside of projects, it can be a pipe.
 pub fn read(path: &Path) -> Result<Option<Vec<u8>>> {
     let located = locate(path, Follow::Inside)?;
+    if located.link.is_some() && super::is_key_file(&located.real) {
+        return Err(Reason::KeyFile.at(path));
+    }
     if located.is_shared
         && let Ok(found) = located.real.metadata()
         && !found.is_file()

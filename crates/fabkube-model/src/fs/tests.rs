@@ -35,7 +35,7 @@ fn look(dir: &Dir, path: &str) -> String {
     let path = Path::new(path);
     let mut all = vec![
         outcome(dir.read(path)),
-        outcome(dir.read_secret(path)),
+        outcome(super::KeyDir::new(dir).read(path)),
         outcome(dir.exists(path)),
         outcome(dir.is_dir(path)),
         outcome(dir.list(path)),

@@ -84,7 +84,9 @@ impl Dir {
     ) -> Result<()> {
         let path = &self.writable(file.path)?;
         file.mode.check(path, file.bytes)?;
-        if existing == Existing::Replace && self.read(file.path)?.as_deref() == Some(file.bytes) {
+        if existing == Existing::Replace
+            && self.read_output(file.path)?.as_deref() == Some(file.bytes)
+        {
             return Ok(());
         }
 

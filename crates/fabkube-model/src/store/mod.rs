@@ -8,7 +8,7 @@ mod tests;
 pub use policy::{Generate, HasKeys, Keys, Policy};
 
 use crate::diag::{Code, Place, Problem, Problems, Progress, Stop};
-use crate::fs::{self, Claim, Dir, Existing, Mode, NewFile, SecretBytes, Staging};
+use crate::fs::{self, Claim, Dir, Existing, KeyDir, Mode, NewFile, Reason, SecretBytes, Staging};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -29,6 +29,8 @@ pub enum Added {
 #[derive(Debug)]
 pub struct Store {
     dir: Dir,
+    /// Without it, the store looks like a clone without private keys.
+    keys: Option<KeyDir>,
     generate: Generate,
     /// New files, if they are not written to disk. Reads check here first.
     memory: Option<Mutex<BTreeMap<PathBuf, SecretBytes>>>,
@@ -49,9 +51,22 @@ impl Drop for Store {
 }
 
 impl Store {
-    /// The store in a folder that the user has named, which may not exist yet.
+    /// The store in a folder that the user has named, which may not exist yet. It cannot open
+    /// private keys.
     pub fn open(dir: &Path, generate: Generate) -> Result<Self, fs::Error> {
         Ok(Self::new(Dir::named(dir)?, generate))
+    }
+
+    /// Like [`Store::open`], for a command that uses or generates private keys.
+    pub fn with_keys(dir: &Path, generate: Generate) -> Result<Self, fs::Error> {
+        let mut store = Self::open(dir, generate)?;
+        store.keys = Some(KeyDir::new(&store.dir));
+        Ok(store)
+    }
+
+    /// `None` unless it comes from [`Store::with_keys`].
+    pub fn keys(&self) -> Option<&KeyDir> {
+        self.keys.as_ref()
     }
 
     /// With [`Generate::InMemory`], nothing is ever written.
@@ -59,6 +74,7 @@ impl Store {
         let memory = (generate == Generate::InMemory).then(Mutex::default);
         Self {
             dir,
+            keys: None,
             generate,
             memory,
         }
@@ -112,7 +128,18 @@ impl Store {
         {
             return Ok(Some(SecretBytes::copy_of(bytes.expose())));
         }
-        self.dir.read_secret(below)
+        if let Some(keys) = &self.keys {
+            return keys.read(below);
+        }
+        let file = match self.dir.read(below) {
+            Err(fs::Error::Refused(refusal)) if matches!(refusal.reason, Reason::KeyFile) => None,
+            read => read?.map(SecretBytes::new),
+        };
+        // The key of a company's CA can have any name. One in a certificate's file is reported.
+        Ok(file.filter(|file| {
+            let has = |label: &[u8]| memchr::memmem::find(file.expose(), label).is_some();
+            !has(b"PRIVATE KEY") || has(b"BEGIN CERT")
+        }))
     }
 
     /// The names in a folder, sorted; empty if it does not exist. Fails like [`Dir::list`].

@@ -23,12 +23,13 @@ impl Generate {
 pub enum Keys {
     /// They are part of the output, so missing keys are reported.
     Needed,
-    /// Only orgs with at least one private key need all of them (`check`, `crypto verify`). An org
+    /// Only orgs with at least one private key need all of them (`crypto verify`). An org
     /// without any belongs to another company, or this is a copy for reviews.
     WhereAnyAre,
-    /// The output does not contain them (`--secrets omit|redact`, `show`). Reviews and CI have
-    /// none.
+    /// The output does not contain them, but those that are here can sign.
     NotNeeded,
+    /// None is opened, because nobody may have reviewed the files. Throwaway CAs sign in memory.
+    Unopened,
 }
 
 impl Keys {
@@ -37,7 +38,7 @@ impl Keys {
         match (self, has_any) {
             (Keys::WhereAnyAre, HasKeys::Some) => Keys::Needed,
             (Keys::WhereAnyAre, HasKeys::None) => Keys::NotNeeded,
-            (Keys::Needed | Keys::NotNeeded, _) => self,
+            (Keys::Needed | Keys::NotNeeded | Keys::Unopened, _) => self,
         }
     }
 }

@@ -4,8 +4,8 @@ mod go_module;
 mod index;
 
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs::{Dir, slashed};
-use fabkube_model::input::sources::{Folder, is_in_key_tree};
+use fabkube_model::fs::{Dir, is_in_key_tree, slashed};
+use fabkube_model::input::sources::Folder;
 use fabkube_model::network::{Language, Lifecycle};
 use go_module::{module, unnamed};
 use std::path::{Path, PathBuf};

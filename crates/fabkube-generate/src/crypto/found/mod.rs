@@ -386,7 +386,8 @@ impl<'a> Reader<'a> {
 }
 
 /// Takes the certificate of the CA that issues: the first one that has its key here, or else the
-/// first one. A damaged file at the `expected` path always counts, so that it is reported.
+/// first one with no CA below it. A damaged file at the `expected` path always counts,
+/// so that it is reported.
 fn take_issuer(
     certificates: &mut Vec<CertificateFile>,
     keys: &[KeyFile],
@@ -401,5 +402,12 @@ fn take_issuer(
     let with_key = certificates
         .iter()
         .position(|file| keys.iter().any(|key| key.fits(file)));
-    Some(certificates.swap_remove(damaged.or(with_key).unwrap_or(0)))
+    let lowest = certificates.iter().position(|(path, read)| {
+        let mut others = certificates.iter().flat_map(|(_, other)| other);
+        path == expected
+            || read.as_ref().is_ok_and(|ca| {
+                !others.any(|other| other.issuer == ca.subject && other.subject != ca.subject)
+            })
+    });
+    Some(certificates.swap_remove(damaged.or(with_key).or(lowest).unwrap_or(0)))
 }

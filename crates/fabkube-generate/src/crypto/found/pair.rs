@@ -5,7 +5,7 @@ use crate::crypto::certificate::Certificate;
 use crate::crypto::key::{self, Fit, PrivateKey};
 use crate::crypto::layout;
 use crate::crypto::msp::PemFile;
-use fabkube_model::diag::Code;
+
 use fabkube_model::fs::SecretBytes;
 use std::path::{Path, PathBuf};
 
@@ -15,7 +15,7 @@ pub struct FoundPair {
     /// The path of the certificate, even if it does not exist.
     pub path: PathBuf,
     pub pair: Pair,
-    /// Keys of other certificates in the key's folder, if its own key is not there.
+    /// The keys in the key's folder, if none belongs to the certificate, or if that is missing.
     pub others: Vec<PathBuf>,
     /// An encrypted key in the key's folder, if its own key is not there.
     pub encrypted: Option<PathBuf>,
@@ -25,8 +25,6 @@ pub struct FoundPair {
 #[derive(Debug)]
 pub enum Pair {
     Missing,
-    /// A run was killed between the two writes, or the certificate was lost.
-    Key(PrivateKey),
     Certificate(Certificate),
     Whole(Certificate, PrivateKey),
     /// A file cannot be read; the problem has been reported.
@@ -37,26 +35,21 @@ impl FoundPair {
     pub fn certificate(&self) -> Option<&Certificate> {
         match &self.pair {
             Pair::Certificate(certificate) | Pair::Whole(certificate, _) => Some(certificate),
-            Pair::Missing | Pair::Key(_) | Pair::Broken => None,
+            Pair::Missing | Pair::Broken => None,
         }
     }
 
     /// Its private key, if that is here.
     pub fn key(&self) -> Option<&PrivateKey> {
         match &self.pair {
-            Pair::Whole(_, key) | Pair::Key(key) => Some(key),
+            Pair::Whole(_, key) => Some(key),
             Pair::Missing | Pair::Certificate(_) | Pair::Broken => None,
         }
     }
 
-    /// The fingerprint of its public key, from the private key or the certificate.
+    /// The fingerprint of its public key.
     pub fn fingerprint(&self) -> Option<String> {
-        match &self.pair {
-            Pair::Key(key) => key.fingerprint(),
-            _ => self
-                .certificate()
-                .map(|certificate| certificate.key_fingerprint.clone()),
-        }
+        Some(self.certificate()?.key_fingerprint.clone())
     }
 
     /// A pair without other keys in its folder.
@@ -75,7 +68,7 @@ impl FoundPair {
 
     /// Whether a certificate has to be generated.
     pub fn lacks_certificate(&self) -> bool {
-        matches!(self.pair, Pair::Missing | Pair::Key(_))
+        matches!(self.pair, Pair::Missing)
     }
 }
 
@@ -134,8 +127,13 @@ impl Parts {
                 FoundPair::new(path, Pair::Broken)
             }
             None => {
-                let pair = key_without_certificate(self.keys, &self.key, reader);
-                FoundPair::new(self.expected, pair)
+                let keys = self.keys.into_iter().filter(|file| {
+                    file.key.is_some() || file.is_encrypted || file.path == self.key
+                });
+                FoundPair {
+                    others: keys.map(|file| file.path).collect(),
+                    ..FoundPair::new(self.expected, Pair::Missing)
+                }
             }
         }
     }
@@ -166,36 +164,6 @@ fn with_key(path: PathBuf, certificate: Certificate, files: Vec<KeyFile>) -> Fou
             encrypted,
         },
     }
-}
-
-/// Handles keys without a certificate: a key that can sign gets a new one; any other means that the
-/// certificate was lost.
-fn key_without_certificate(
-    mut files: Vec<KeyFile>,
-    expected: &Path,
-    reader: &mut Reader<'_>,
-) -> Pair {
-    files.retain(|file| file.key.is_some() || file.is_encrypted || file.path == expected);
-    if files.is_empty() {
-        return Pair::Missing;
-    }
-    let index = files
-        .iter()
-        .position(|file| file.path == expected)
-        .or((files.len() == 1).then_some(0));
-    let key = index.and_then(|index| files.swap_remove(index).key);
-    if let Some(key) = key.filter(|key| key.public().is_some()) {
-        return Pair::Key(key);
-    }
-    reader.report(
-        Code::FK0315,
-        expected,
-        "the certificate is missing, and fabkube cannot issue a new one for this private key"
-            .to_owned(),
-        "restore the certificate and its key from a backup; if you do not need them, move the key \
-         out of the folder",
-    );
-    Pair::Broken
 }
 
 /// The remedy for an encrypted key: neither fabkube nor Fabric asks for passwords.

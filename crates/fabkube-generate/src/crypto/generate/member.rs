@@ -2,10 +2,10 @@
 
 use super::{File, Maker, NewMember, NewPairs, Sources};
 use crate::crypto::found::{self, FoundMember, FoundPair, Pair};
-use crate::crypto::layout;
 use crate::crypto::missing::{Content, PublicFile};
 use crate::crypto::msp::MspFolder;
 use crate::crypto::plan::Usage;
+use crate::crypto::{layout, unused};
 use fabkube_model::diag::Stop;
 use fabkube_model::fs::Mode;
 use fabkube_model::store::Added;
@@ -22,9 +22,12 @@ impl Maker<'_> {
         let dir = layout::member_dir(self.org, member);
         let mut files = Vec::new();
         for pair in &made.pairs {
-            if let Some(key) = &pair.key {
-                files.push(File::key(layout::key(self.org, member, pair.usage), key));
-            }
+            let found = self.found.members[made.missing.index].pair(pair.usage);
+            unused::set_aside(self.store, &dir, found)?;
+            files.push(File::key(
+                layout::key(self.org, member, pair.usage),
+                &pair.key,
+            ));
             let path = layout::certificate(self.org, member, pair.usage);
             files.push(File::public(path, &pair.certificate.pem));
         }
@@ -58,8 +61,9 @@ impl Maker<'_> {
         let index = made.missing.index;
         let member = self.members[index];
         let mut whole = |usage: Usage| {
-            let pair = made.pairs.iter_mut().find(|pair| pair.usage == usage)?;
-            let pair = Pair::Whole(pair.certificate.clone(), pair.key.take()?);
+            let position = made.pairs.iter().position(|pair| pair.usage == usage)?;
+            let pair = made.pairs.swap_remove(position);
+            let pair = Pair::Whole(pair.certificate, pair.key);
             let path = layout::certificate(self.org, member, usage);
             Some(FoundPair::new(path, pair))
         };

@@ -1,6 +1,6 @@
 //! Generates what is missing, for all orgs in parallel: first the CAs, then the folders of members,
 //! each as a whole or not at all. In an existing folder, a key is written before its certificate,
-//! so that the next run can complete what a killed run left.
+//! so that no certificate lacks its key. Only keys that this run has generated are certified.
 
 mod member;
 
@@ -13,12 +13,12 @@ use super::layout;
 use super::missing::{Missing, MissingOfMember};
 use super::msp::MspFolder;
 use super::plan::{Member, Profile, Usage};
-use super::signer;
+use super::{signer, unused};
 use fabkube_model::diag::{Progress, Stop};
 use fabkube_model::fs::{Mode, NewFile};
 use fabkube_model::lock;
-use fabkube_model::network::Org;
-use fabkube_model::store::{Added, Store};
+use fabkube_model::network::{KeyAlgorithm, Org};
+use fabkube_model::store::{Added, Generate, Store};
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
 use time::OffsetDateTime;
@@ -123,8 +123,7 @@ impl Authorities {
 /// A new pair that is not written yet.
 struct NewPair {
     usage: Usage,
-    /// `None` if the key existed before.
-    key: Option<PrivateKey>,
+    key: PrivateKey,
     certificate: Certificate,
 }
 
@@ -208,6 +207,11 @@ impl Maker<'_> {
             .collect()
     }
 
+    /// Whether throwaway keys sign in the names of the org's CAs.
+    fn is_rehearsal(&self) -> bool {
+        self.store.keys().is_none() && self.store.generate() == Generate::InMemory
+    }
+
     /// The CA that the org has, or a new one.
     fn authority(&self, authority: Usage) -> Result<Ready, Stop> {
         let found = self.found.authority(authority);
@@ -218,6 +222,10 @@ impl Maker<'_> {
                 Some(key) if is_needed => {
                     Some(Issuer::open(certificate, key).map_err(Stop::Internal)?)
                 }
+                None if is_needed && self.is_rehearsal() => {
+                    let throwaway = signer::new_key(KeyAlgorithm::Ecdsa)?;
+                    Some(Issuer::open(certificate, &throwaway).map_err(Stop::Internal)?)
+                }
                 _ => None,
             };
             return Ok(Ready {
@@ -225,19 +233,16 @@ impl Maker<'_> {
                 issuer,
             });
         }
-        let key = match found.key() {
-            Some(key) => key,
-            None => &signer::new_key(self.org.ca.key_algorithm)?,
-        };
+        unused::set_aside(self.store, &self.org.dir(), found)?;
+        let key = &signer::new_key(self.org.ca.key_algorithm)?;
         let profile = Profile::of_authority(self.org, authority);
         let pem = issue::authority(&profile, key, self.now)?;
         let dir = layout::authority_dir(self.org, authority);
-        let mut files = Vec::new();
-        if found.key().is_none() {
-            files.push(File::key(dir.join(layout::KEY), key));
-        }
         let path = layout::authority_certificate(self.org, authority);
-        files.push(File::public(path, pem.as_bytes()));
+        let files = [
+            File::key(dir.join(layout::KEY), key),
+            File::public(path, pem.as_bytes()),
+        ];
         self.add(&dir, &files)?;
         self.progress.step();
         let certificate = Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)?;
@@ -256,13 +261,8 @@ impl Maker<'_> {
         let member = self.members[missing.index];
         let mut pairs = Vec::with_capacity(missing.pairs.len());
         for &usage in &missing.pairs {
-            let found = self.found.members[missing.index].pair(usage).key();
-            let new = match found {
-                Some(_) => None,
-                None => Some(signer::new_key(member.key_algorithm())?),
-            };
-            let key = found.or(new.as_ref());
-            let public = key.and_then(PrivateKey::public).ok_or_else(|| {
+            let key = signer::new_key(member.key_algorithm())?;
+            let public = key.public().ok_or_else(|| {
                 Stop::Internal("a certificate was planned for a key that cannot sign".to_owned())
             })?;
             let issuer = authorities.get(usage).issuer.as_ref().ok_or_else(|| {
@@ -272,9 +272,12 @@ impl Maker<'_> {
             let pem = issuer.issue(&profile, public, self.now)?;
             let certificate = Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)?;
             certificate.signature.mark_valid(&issuer.certificate);
+            if self.is_rehearsal() {
+                certificate.signature.mark_rehearsed(&issuer.certificate);
+            }
             pairs.push(NewPair {
                 usage,
-                key: new,
+                key,
                 certificate,
             });
         }

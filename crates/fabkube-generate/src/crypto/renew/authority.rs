@@ -48,7 +48,7 @@ impl Renewal<'_> {
                     reissue::authority(old, key, &Profile::of_authority(org, authority), self.now)
                         .map(|new| (old, new))
                 }
-                Pair::Missing | Pair::Key(_) => Err("its certificate was not found".to_owned()),
+                Pair::Missing => Err("its certificate was not found".to_owned()),
                 Pair::Certificate(_) | Pair::Broken => {
                     Err("its private key was not found".to_owned())
                 }

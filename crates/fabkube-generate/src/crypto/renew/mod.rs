@@ -19,6 +19,7 @@ use super::missing::Obstacle;
 use super::ou_config::OuConfig;
 use super::plan::{Member, Profile, Usage};
 use super::reissue::OldNames;
+use super::signature::Signed;
 use super::{Request, recorded};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Progress, Stop, more};
 use fabkube_model::network::{NodeOus, Org, OrgKind, Role};
@@ -214,7 +215,7 @@ impl<'a> Renewal<'a> {
                 }
             };
             for job in chosen {
-                if job.old.is_issued_by(&issuer.certificate) {
+                if has_certified(&issuer.certificate, job.old) {
                     jobs.push((job, issuer.clone()));
                 } else {
                     let path = self.request.store.path(job.path);
@@ -327,6 +328,11 @@ impl<'a> Renewal<'a> {
     }
 }
 
+/// Names are not enough: anybody can forge them, with an algorithm that fabkube cannot verify.
+fn has_certified(ca: &Certificate, old: &Certificate) -> bool {
+    old.is_issued_by(ca) && old.signed_by(ca) == Signed::Yes
+}
+
 fn is_revoked(org: &FoundOrg, member: &FoundMember) -> bool {
     let key = member.identity.fingerprint();
     key.is_some_and(|key| org.revoked.has_key(&key))
@@ -382,9 +388,7 @@ fn issuer(
                 Issuer::open(certificate, key).map_err(|reason| Obstacle::new(reason, remedy))
             }
         },
-        Pair::Missing | Pair::Key(_) => {
-            Err(Obstacle::new("the CA's certificate was not found", remedy))
-        }
+        Pair::Missing => Err(Obstacle::new("the CA's certificate was not found", remedy)),
         Pair::Certificate(_) | Pair::Broken => {
             Err(Obstacle::new("the CA's private key was not found", remedy))
         }

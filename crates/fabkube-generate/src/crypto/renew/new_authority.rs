@@ -83,10 +83,14 @@ impl NewAuthorities<'_> {
                 usages,
             };
             if replacing.is_some_and(|replacing| !replacing.unfinished.is_empty()) {
+                succession.check_hsm(&found.former, problems);
                 interrupted.push(succession);
             } else if !succession.usages.is_empty() {
                 succession.check_authorities(replacing, problems);
                 succession.check_members(problems);
+                if succession.usages.contains(&Usage::Identity) {
+                    succession.check_hsm(&[], problems);
+                }
                 begun.push(succession);
             }
         }
@@ -152,6 +156,23 @@ impl<'a> Succession<'a> {
                 // See [`FormerCa::successor`]. With sealed keys, a missing one is not lost: it is
                 // withheld from this user, who must not get a CA in this way either.
                 problems.extend(open(self.store, org, found, usage).err());
+            }
+        }
+    }
+
+    /// A key in an HSM stays, so the new CA certifies it only if the old one has. After an
+    /// interruption, that can be one of the `former` ones.
+    fn check_hsm(&self, former: &[FormerCa], problems: &mut Problems) {
+        for holder in self.holders().filter(|holder| holder.member.has_hsm()) {
+            let pair = &holder.found.identity;
+            let mut known = former
+                .iter()
+                .map(|ca| &ca.certificate)
+                .chain(self.found.ca.pair.certificate());
+            if let Some(old) = pair.certificate()
+                && !known.any(|ca| super::has_certified(ca, old))
+            {
+                problems.push(super::issued_by_another(old, &self.store.path(&pair.path)));
             }
         }
     }

@@ -44,8 +44,9 @@ impl NewKeys<'_> {
         let Request { network, store, .. } = *request;
         let found = found::read(network, store, problems)?;
         recorded::check(request, &found, problems)?;
-        // This command is the remedy for a consenter's key that is lost or has changed.
-        problems.retain(|problem| problem.code != Code::FK0304);
+        // This command is the remedy for a consenter's key that is lost or has changed, and for
+        // a shared key.
+        problems.retain(|problem| !matches!(problem.code, Code::FK0304 | Code::FK1030));
         for name in self.names {
             let mut members = network.orgs.iter().flat_map(Member::all);
             if !members.any(|member| member.is_called(name)) {

@@ -8,7 +8,7 @@ use crate::crypto::key::PrivateKey;
 use crate::crypto::msp::PemFile;
 use crate::crypto::plan::{Member, Profile, Usage};
 use crate::crypto::reissue::{OldNames, with_key_of};
-use crate::crypto::{layout, signer};
+use crate::crypto::{layout, signer, unused};
 use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::Mode;
 use fabkube_model::lock::{self, Lock};
@@ -163,6 +163,8 @@ impl Holder<'_> {
     pub fn write(self, store: &Store, pairs: &[NewPair]) -> Result<(), Stop> {
         for pair in pairs {
             if let Some(key) = &pair.key {
+                let dir = layout::member_dir(self.org, self.member);
+                unused::set_aside(store, &dir, self.found.pair(pair.usage))?;
                 let path = layout::key(self.org, self.member, pair.usage);
                 // Applications take the first file in `keystore`, whatever its name.
                 match pair.usage {

@@ -28,7 +28,7 @@ fn without_node_ous_administrators_are_listed() {
 }
 
 #[test]
-fn a_key_without_a_certificate_gets_one() {
+fn a_key_without_a_certificate_is_kept_but_not_certified() {
     let case = Case::made();
     for (key, certificate) in [
         (
@@ -42,15 +42,15 @@ fn a_key_without_a_certificate_gets_one() {
         let fingerprint = key_fingerprint(&fs::testing::read(&case.path(&certificate)).unwrap());
         case.delete(&certificate);
         case.generate();
-        assert_eq!(
+        assert_ne!(
             key_fingerprint(&fs::testing::read(&case.path(&certificate)).unwrap()),
             fingerprint
         );
         assert!(case.files().values().any(|(bytes, _)| bytes == &key));
     }
-    // Orderers need it, too, because a block identifies them by this key.
+    // A block identifies an orderer by its key, so it gets no other.
     case.delete(&format!("{ORDERER}/tls/server.crt"));
-    case.generate();
+    assert_eq!(case.codes(), [Code::FK0304]);
 }
 
 #[test]

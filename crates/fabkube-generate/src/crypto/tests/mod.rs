@@ -72,7 +72,7 @@ impl Case {
     }
 
     pub fn run(&self) -> (Result<Material, Stop>, Problems) {
-        let store = Store::open(self.dir.path(), self.generate).unwrap();
+        let store = Store::with_keys(self.dir.path(), self.generate).unwrap();
         let policy = Policy {
             generate: self.generate,
             keys: self.keys,

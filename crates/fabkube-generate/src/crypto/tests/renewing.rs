@@ -9,7 +9,7 @@ fn renew(case: &Case, choice: &Choice<'_>) -> Result<Vec<Renewed>, Vec<Code>> {
         generate: Generate::Never,
         keys: case.keys,
     };
-    let store = Store::open(case.dir.path(), Generate::Missing).unwrap();
+    let store = Store::with_keys(case.dir.path(), Generate::Missing).unwrap();
     let request = Request {
         policy,
         ..Request::new(&case.network, &store, &case.lock)
@@ -159,7 +159,7 @@ fn fabkube_certificates_are_distinguished_from_cryptogen_ones() {
     let issued = |case: &Case| {
         issued(
             &case.network,
-            &Store::open(case.dir.path(), Generate::Never).unwrap(),
+            &Store::with_keys(case.dir.path(), Generate::Never).unwrap(),
         )
         .unwrap()
     };

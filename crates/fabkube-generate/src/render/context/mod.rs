@@ -7,8 +7,9 @@ mod secrets;
 
 pub use jobs::{ConfigMapData, Scripts};
 
+use super::fill::Named;
 use super::scope::{Variable, Variables, variable};
-use super::{Scope, ScopeKind, Secrets};
+use super::{Scope, ScopeKind};
 use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::{self, Material, OrgPublic};
@@ -19,25 +20,15 @@ use fabkube_model::network::{
 use rayon::prelude::*;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
 
 /// How secret and long values are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Shown {
-    /// Unchanged.
-    Values,
     /// Secret values are replaced by digests of their public parts.
     Digests,
     /// Every value of a Secret is replaced by its type.
     Placeholders,
-}
-
-impl From<Secrets> for Shown {
-    fn from(secrets: Secrets) -> Self {
-        match secrets {
-            Secrets::Include | Secrets::Only => Shown::Values,
-            Secrets::Omit | Secrets::Redact | Secrets::External => Shown::Digests,
-        }
-    }
 }
 
 /// The ConfigMaps that describe channels and chaincodes.
@@ -109,21 +100,30 @@ pub struct View<'a> {
     network: &'a Network,
     material: &'a Material,
     shown: Shown,
+    named: Mutex<Named>,
     network_variable: Variable,
     /// The variable `org` of each org.
     orgs: Vec<Variable>,
 }
 
 impl<'a> View<'a> {
-    /// `shown` decides whether variables contain secrets.
+    /// Its variables never contain a secret value.
     pub fn new(network: &'a Network, material: &'a Material, shown: Shown) -> Self {
         Self {
             network,
             material,
             shown,
+            named: Mutex::default(),
             network_variable: network_variable(network),
             orgs: network.orgs.par_iter().map(org_variable).collect(),
         }
+    }
+
+    /// The secrets that its scopes have named.
+    pub(super) fn into_named(self) -> Named {
+        self.named
+            .into_inner()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Calls `each` for all scopes of the network in parallel, and returns the results in the order
@@ -255,7 +255,7 @@ impl<'a> View<'a> {
         if org.connection_profile.is_some() {
             let (json, yaml) = match self.shown {
                 Shown::Placeholders => ("<json>".to_owned(), "<yaml>".to_owned()),
-                Shown::Values | Shown::Digests => {
+                Shown::Digests => {
                     let profile = Profile::new(self.network, org, self.material.public());
                     (profile.json(), profile.yaml())
                 }
@@ -308,7 +308,7 @@ impl<'a> View<'a> {
         for held in public.certificates(org) {
             let end = match self.shown {
                 Shown::Placeholders => json!("<seconds>"),
-                Shown::Values | Shown::Digests => {
+                Shown::Digests => {
                     json!(held.certificate.not_after.unix_timestamp())
                 }
             };

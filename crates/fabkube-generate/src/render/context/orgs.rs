@@ -106,7 +106,7 @@ impl View<'_> {
             ("username", self.public(ca.user.as_bytes())),
             ("password", self.secret(&password)),
         ]);
-        let bootstrap = json!({ "data": login, "password": self.secret_text(&password) });
+        let bootstrap = json!({ "data": login, "password": self.secret(&password) });
 
         // A new CA starts with empty databases. Whoever has the old key can derive the registrar's
         // old password, and may have registered users.

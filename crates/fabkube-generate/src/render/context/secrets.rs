@@ -2,12 +2,12 @@
 
 use super::{Shown, View};
 use crate::crypto::{IdentityPublic, MspFolder, PairKeys, PemFile, Secret, TlsPublic};
-use crate::render::REDACTED;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
+use std::sync::PoisonError;
 
 /// The content of a Secret, and how a pod mounts it as a folder.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -76,7 +76,7 @@ impl View<'_> {
     pub(super) fn checksum<T: AsRef<[u8]>>(&self, parts: impl IntoIterator<Item = T>) -> String {
         match self.shown {
             Shown::Placeholders => "<checksum>".to_owned(),
-            Shown::Values | Shown::Digests => checksum(parts),
+            Shown::Digests => checksum(parts),
         }
     }
 
@@ -113,25 +113,19 @@ impl View<'_> {
     pub(super) fn public(&self, bytes: &[u8]) -> String {
         match self.shown {
             Shown::Placeholders => "<base64>".to_owned(),
-            Shown::Values | Shown::Digests => BASE64_STANDARD.encode(bytes),
+            Shown::Digests => BASE64_STANDARD.encode(bytes),
         }
     }
 
-    /// A redacted value is not base64, so Kubernetes refuses it.
+    /// The name of a secret. Templates never get its value.
     pub(super) fn secret(&self, secret: &Secret) -> String {
         match self.shown {
-            Shown::Placeholders | Shown::Digests => self.secret_text(secret),
-            Shown::Values => BASE64_STANDARD.encode(self.secret_text(secret)),
-        }
-    }
-
-    /// A secret in a text from which a template creates a Secret.
-    pub(super) fn secret_text(&self, secret: &Secret) -> String {
-        match (self.shown, secret.expose()) {
-            (Shown::Placeholders, _) => "<secret>".to_owned(),
-            (Shown::Values, Some(value)) => value.to_owned(),
-            // `crypto` has checked that the keys exist if they are needed.
-            (Shown::Digests, _) | (Shown::Values, None) => format!("{REDACTED}{}", secret.digest()),
+            Shown::Placeholders => "<secret>".to_owned(),
+            Shown::Digests => self
+                .named
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .add(secret),
         }
     }
 }

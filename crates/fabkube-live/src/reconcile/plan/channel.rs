@@ -57,7 +57,8 @@ impl<'a> Planner<'a> {
             let undoing = view.undo_revocations(&out.record);
             all.undoes_revocations |= undoing.is_some();
             let plan = std::mem::take(&mut out.plan);
-            let plan = match undoing.or_else(|| record_step(view, &out.record)) {
+            let asking = undoing.or_else(|| view.change_backup_key(&out.record));
+            let plan = match asking.or_else(|| record_step(view, &out.record)) {
                 Some(record) => after_record(plan, record),
                 None => plan,
             };
@@ -110,6 +111,11 @@ impl<'a> Planner<'a> {
             fabric_version: oldest
                 .map(|version| version.to_string())
                 .or(before.fabric_version.clone()),
+            backup_key: self
+                .desired
+                .backup_key
+                .clone()
+                .or(before.backup_key.clone()),
             values: BTreeMap::new(),
             peers,
             ..before

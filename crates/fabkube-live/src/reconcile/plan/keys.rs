@@ -54,6 +54,24 @@ impl View<'_> {
         }
     }
 
+    /// The step that asks for consent if the `next` record has another key for backups. It counts
+    /// as a removal, so that `operator.allow` cannot permit it: a pull request can write that too.
+    pub(super) fn change_backup_key(&self, next: &Record) -> Option<Step> {
+        let recorded = self.recorded?;
+        let old = recorded.backup_key.as_ref()?;
+        let new = next.backup_key.as_ref().filter(|new| *new != old)?;
+        let action = Action::Record(Record {
+            backup_key: Some(new.clone()),
+            revision: recorded.revision.saturating_add(1),
+            ..recorded.clone()
+        });
+        let step = Step::new(action, Effect::Remove, "replace backup key", &self.name());
+        Some(Step {
+            hazards: vec![Harm::ChangesBackupKey.of(&[self.name(), old, new])],
+            ..step.because(format!("the cluster has {old}, and your files have {new}"))
+        })
+    }
+
     /// The step that asks for consent if the `next` record lacks revocations. Nodes would lose them
     /// at their next start.
     pub(super) fn undo_revocations(&self, next: &Record) -> Option<Step> {

@@ -100,6 +100,7 @@ fn desired() -> Desired {
         version: FabricVersion::new(2, 5, 16),
         other_namespaces: BTreeSet::new(),
         former_system_channel: None,
+        backup_key: None,
         cluster_domain: String::new(),
         allowed: BTreeSet::new(),
         scope: desired::Scope::default(),

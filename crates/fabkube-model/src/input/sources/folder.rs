@@ -41,58 +41,81 @@ impl Folder {
 
     /// Opens it, unless it is outside of the project's repository. It need not exist.
     pub fn open(&self) -> Result<Dir, Stop> {
-        self.project()?
+        let dir = self
+            .project()?
             .nearby(&self.path)
-            .map_err(|error| misplaced(error, &self.place))
+            .map_err(|error| misplaced(error, &self.place))?;
+        self.refuse_keys(&dir)?;
+        Ok(dir)
+    }
+
+    /// Whether a real path is in the folder of keys of any environment, or is a key or a Secret.
+    pub(super) fn is_among_keys(&self, real: &Path) -> Result<bool, fs::Error> {
+        let project = self.project()?;
+        let keys = Dir::named(&self.keys)?;
+        let mut entered = real
+            .ancestors()
+            .take_while(|dir| !project.real().starts_with(dir));
+        Ok(fs::is_in_key_tree(real)
+            || fs::is_key_file(real)
+            || entered.any(|dir| dir == keys.real() || dir.ends_with("crypto-config")))
+    }
+
+    fn refuse_keys(&self, target: &Dir) -> Result<(), Stop> {
+        if !self.is_among_keys(target.real())? {
+            return Ok(());
+        }
+        let message = format!(
+            "`{}` is among the keys or Secrets of this network",
+            target.path(Path::new("")).display()
+        );
+        let help = "give the chaincode a folder of its own: other organizations get its files";
+        Err(Problem::new(Code::FK0822, message)
+            .at(&self.place)
+            .help(help)
+            .into())
     }
 
     /// Reads a file that goes into a package or an image. `dir` is this folder, or its Go module.
     /// Fails with FK0822 if the file contains a private key, unless that is one of the test keys.
     pub fn read(&self, dir: &Dir, file: &Path) -> Result<Vec<u8>, Stop> {
+        self.refuse_keys(&dir.sub(file)?)?;
         let bytes = dir.read(file)?.unwrap_or_default();
         if !guard::holds_key(&bytes) {
             return Ok(bytes);
         }
 
         let listed = Ignored::new(&self.test_keys.join("\n"));
-        // A pull request can give the project other keys, and then call the real ones test keys.
-        let (whose, help) =
-            if is_in_key_tree(dir.sub(file)?.real()) || self.is_project_key(&bytes)? {
-                let help = "remove the file: other organizations get the chaincode's files";
-                ("a private key of this network", help.to_owned())
-            } else if listed.is_ok_and(|listed| listed.contains(file)) {
-                return Ok(bytes);
-            } else {
-                let help = format!(
-                    "remove the file; if the key is only for tests, add `testKeys: [{:?}]` to the \
+        let (whose, help) = if self.is_project_key(&bytes)? {
+            let help = "remove the file: other organizations get the chaincode's files";
+            ("a private key of this network", help.to_owned())
+        } else if listed.is_ok_and(|listed| listed.contains(file)) {
+            return Ok(bytes);
+        } else {
+            let help = format!(
+                "remove the file; if the key is only for tests, add `testKeys: [{:?}]` to the \
                      chaincode in network.yaml",
-                    glob::Pattern::escape(&fs::slashed(file))
-                );
-                ("a private key", help)
-            };
+                glob::Pattern::escape(&fs::slashed(file))
+            );
+            ("a private key", help)
+        };
         let path = dir.path(file);
         let message = format!("the chaincode's file `{}` contains {whose}", path.display());
         let problem = Problem::new(Code::FK0822, message).at(&Place::file(&path));
         Err(problem.at(&self.place).help(help).into())
     }
 
-    /// Certificates count too, because CI has no private keys to compare.
+    /// Finds a key that was copied by mistake, by its certificate.
     fn is_project_key(&self, bytes: &[u8]) -> Result<bool, fs::Error> {
         let store = Dir::named(&self.keys)?;
         for file in store.walk(Path::new(""))? {
-            let known = store.read_secret(&file)?;
-            if known.is_some_and(|known| guard::shares_key(bytes, known.expose())) {
+            let known = store.read(&file).ok().flatten();
+            if known.is_some_and(|known| guard::is_certified(bytes, &known)) {
                 return Ok(true);
             }
         }
         Ok(false)
     }
-}
-
-/// Whether a file is in a tree like cryptogen's, which must not go to other organizations.
-pub fn is_in_key_tree(file: &Path) -> bool {
-    let mut names = file.iter();
-    names.any(|name| name == "ordererOrganizations" || name == "peerOrganizations")
 }
 
 /// The problem of a path in network.yaml for which [`Dir::nearby`] has failed.

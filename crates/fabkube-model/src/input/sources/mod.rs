@@ -4,7 +4,7 @@
 mod folder;
 mod ignore;
 
-pub use folder::{Folder, is_in_key_tree, misplaced};
+pub use folder::{Folder, misplaced};
 
 use crate::diag::{Problem, Stop};
 use crate::fs::{self, Dir, slashed};
@@ -167,6 +167,7 @@ impl Context {
                 let kind = whole.symlink_metadata()?.file_type();
                 let is_project = kind.is_dir()
                     && (whole == project.real()
+                        || folder.is_among_keys(&whole)?
                         || OF_PROJECTS.iter().any(|marker| whole.join(marker).exists()));
                 if always.contains(&path) || is_project {
                     continue;

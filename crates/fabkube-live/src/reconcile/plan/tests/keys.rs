@@ -187,3 +187,26 @@ fn restored_peers_start_only_after_the_channel_has_the_new_keys() {
     assert!(starts(|_| {}));
     assert!(!starts(|world| world.files.renew("o1")));
 }
+
+#[test]
+fn only_a_person_changes_the_key_for_backups() {
+    let mut case = Case::running();
+    // Files without any key do not make the cluster forget it.
+    for key in [Some("new"), None] {
+        case.desired.backup_key = key.map(str::to_owned);
+        assert!(plan(&case.desired, &case.observed).hazards().is_empty());
+        case.plan();
+    }
+    case.desired.backup_key = Some("leaked".into());
+    let plan = plan(&case.desired, &case.observed);
+    let step = plan.ready().next().unwrap();
+    assert_eq!(step.label(), "replace backup key: one");
+
+    case.desired
+        .allowed
+        .insert(step.hazards[0].id.as_str().into());
+    let of_agent =
+        crate::reconcile::plan::Planner::new(&case.desired, &case.observed).without_a_person(plan);
+    assert_eq!(of_agent.ready().count(), 0);
+    assert_eq!(of_agent.obstacles[0].code, Code::FK0928);
+}

@@ -1,0 +1,93 @@
+//! The files with private keys. A [`Dir`] refuses to open them, whichever path or link leads there.
+//! Only a [`KeyDir`] does, and commands for review never get one.
+
+use super::error::{Reason, Result, dangling};
+use super::{Dir, SecretBytes, TEMPORARY, links};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// A folder whose private keys may be opened.
+#[derive(Clone, Debug)]
+pub struct KeyDir(Dir);
+
+impl KeyDir {
+    /// Only for a command that uses keys, and never for a path from the project's files.
+    pub fn new(dir: &Dir) -> Self {
+        Self(dir.clone())
+    }
+
+    /// Like [`Dir::read`], for any file.
+    pub fn read(&self, below: &Path) -> Result<Option<SecretBytes>> {
+        let mut bytes = Vec::new();
+        let read = self.0.read_into(below, &mut bytes, |_| false);
+        let bytes = SecretBytes::new(bytes);
+        Ok(read?.map(|()| bytes))
+    }
+}
+
+/// Whether a path is in a tree like cryptogen's.
+pub fn is_in_key_tree(path: &Path) -> bool {
+    let mut names = path.iter();
+    names.any(|name| name == "ordererOrganizations" || name == "peerOrganizations")
+}
+
+/// Whether a real path is one at which fabkube or Fabric's tools keep a private key, in any project
+/// or environment. A pull request cannot move a key, because git does not have it.
+pub fn is_key_file(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let folder = super::parent(path);
+    let is_sealed = path.extension().is_some_and(|end| end == "age");
+    let is_named = ["_sk", ".key", "-key.pem"]
+        .iter()
+        .any(|end| name.ends_with(end));
+    let is_unfinished =
+        |part: &std::ffi::OsStr| part.as_encoded_bytes().starts_with(TEMPORARY.as_bytes());
+    name == "backup.key"
+        || name.ends_with(".secret.yaml")
+        || (is_named || folder.ends_with("keystore") && !is_sealed) && is_in_key_tree(folder)
+        || path.iter().any(is_unfinished)
+}
+
+impl Dir {
+    /// Fails if a project's folder of keys is a link, or contains one, which could give a key to
+    /// another holder. A folder outside of any project is the user's own.
+    pub fn check_keys_are_not_linked(&self) -> Result<()> {
+        self.writable(Path::new(""))?;
+        if links::shared_tree(self.real()).is_none() {
+            return Ok(());
+        }
+        let mut found = Vec::new();
+        let mut pending = vec![PathBuf::new()];
+        while let Some(below) = pending.pop() {
+            // An unreadable folder is reported by the code that needs it.
+            for entry in fs::read_dir(self.real().join(&below))
+                .into_iter()
+                .flatten()
+                .flatten()
+            {
+                match entry.file_type() {
+                    Ok(kind) if kind.is_dir() => pending.push(below.join(entry.file_name())),
+                    Ok(kind) if kind.is_symlink() => found.push(below.join(entry.file_name())),
+                    _ => {}
+                }
+            }
+        }
+        let first = found.iter().filter(|link| !self.is_of_mount(link)).min();
+        let Some(link) = first.map(|link| self.path(link)) else {
+            return Ok(());
+        };
+        Err(dangling(&link).unwrap_or_else(|| Reason::LinkAmongKeys.at(&link)))
+    }
+
+    /// Kubernetes mounts a Secret as `NAME -> ..data/NAME` and `..data -> ..DATE`. These links give
+    /// no file another name.
+    fn is_of_mount(&self, link: &Path) -> bool {
+        let data = Path::new("..data");
+        let target = self.link_text(link).unwrap_or_default();
+        if link == data {
+            target.iter().count() == 1 && target.to_string_lossy().starts_with("..2")
+        } else {
+            link.iter().count() == 1 && target == data.join(link)
+        }
+    }
+}
