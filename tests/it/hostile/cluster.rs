@@ -82,3 +82,57 @@ fn a_record_cannot_widen_what_is_deleted() {
     assert_contains!(plan, "delete Secret: other/keys");
     assert_contains!(plan, "; 1 destructive");
 }
+
+#[test]
+fn a_users_copy_is_not_deleted() {
+    let secret = |name: &str, manager: &str, applied: serde_json::Value| {
+        let fields = json!({"f:metadata": {"f:labels": {"f:app.kubernetes.io/managed-by": {}}}});
+        let mut metadata = json!({
+            "name": name,
+            "uid": "new",
+            "labels": names::labels("sample", "fabric", "peer", None),
+            "managedFields": [{"manager": manager, "fieldsV1": fields}],
+        });
+        if !applied.is_null() {
+            metadata["annotations"]["kubectl.kubernetes.io/last-applied-configuration"] =
+                json!({ "metadata": applied }).to_string().into();
+        }
+        json!({ "metadata": metadata })
+    };
+    let client_side = "kubectl-client-side-apply";
+    let secrets = [
+        secret("copy-1", "kubectl-create", json!(null)),
+        secret("copy-2", client_side, json!({"uid": "old"})),
+        secret("copy-3", "fabkube", json!({"name": "original"})),
+        secret("ours-1", "fabkube", json!(null)),
+        secret("ours-2", "kubectl", json!(null)),
+        secret("ours-3", "argocd-controller", json!(null)),
+        secret("ours-4", client_side, json!({"name": "ours-4"})),
+        secret("ours-5", client_side, json!({"uid": "new"})),
+    ];
+    let server = routed_server(move |request| {
+        let path = request.split([' ', '?']).nth(1).unwrap();
+        match path.rsplit('/').take(2).collect::<Vec<_>>()[..] {
+            _ if request.starts_with("PATCH") => (200, json!({})),
+            ["secrets", "fabric"] => (200, json!({ "items": secrets })),
+            [_, "fabric"] => (200, json!({"items": []})),
+            _ => (
+                404,
+                json!({"kind": "Status", "reason": "NotFound", "code": 404}),
+            ),
+        }
+    });
+
+    let project = Project::sample_with_stores();
+    let plan = run_in(&project, &server, "{}", "plan");
+    assert!(
+        plan.contains(" 5 to remove") && !plan.contains("copy-"),
+        "{plan}"
+    );
+    let destroy = run_in(&project, &server, "{}", "destroy");
+    assert_eq!(
+        destroy.matches("stays, because it was copied").count(),
+        3,
+        "{destroy}"
+    );
+}

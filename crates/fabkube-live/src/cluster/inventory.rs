@@ -30,6 +30,8 @@ pub struct Searched<'a> {
 #[derive(Default)]
 pub struct Found<T> {
     pub objects: BTreeMap<ObjectKey, T>,
+    /// Those that a user has copied with their labels. They are never deleted.
+    pub copies: BTreeSet<ObjectKey>,
     /// The optional kinds that the user may not list, and so has probably never created.
     pub hidden_kinds: BTreeSet<&'static str>,
 }
@@ -176,6 +178,7 @@ impl Cluster {
         });
         Ok(Found {
             objects: own.collect(),
+            copies: found.copies,
             hidden_kinds: found.hidden_kinds,
         })
     }
@@ -210,8 +213,13 @@ impl Cluster {
                 items => items?,
             };
             for item in items {
-                if tools::is_deletable(&item, network) {
-                    let key = ObjectKey::new(kind, namespace, name_of(&item));
+                if !tools::is_deletable(&item, network) {
+                    continue;
+                }
+                let key = ObjectKey::new(kind, namespace, name_of(&item));
+                if tools::is_copy(&item) {
+                    found.copies.insert(key);
+                } else {
                     found.objects.insert(key, item);
                 }
             }

@@ -1,6 +1,6 @@
 //! Recognizes changes by Helm, overlays and autoscalers, so that plans do not report them.
 
-use super::labels::{MANAGED_BY, MANAGER, NETWORK, PART_OF, label, managers};
+use super::labels::{MANAGED_BY, MANAGER, NETWORK, PART_OF, is_kubectl, label, managers};
 use super::manifests::LAST_APPLIED;
 use fabkube_model::network::names;
 use serde_json::Value;
@@ -30,6 +30,39 @@ pub(super) fn is_deletable(live: &Value, network: &str) -> bool {
         }
         _ => false,
     }
+}
+
+/// Whether a user has made an object with our labels from another one. Any tool may apply the
+/// manifests, so only the traces of a copy can tell.
+pub(super) fn is_copy(live: &Value) -> bool {
+    let last = last_applied(live);
+    let differs = |field: &str| {
+        let applied = &last["metadata"][field];
+        applied
+            .as_str()
+            .is_some_and(|text| !text.is_empty() && live["metadata"][field] != text)
+    };
+    if differs("name") || differs("namespace") {
+        return true;
+    }
+    if managers(live).any(|entry| entry["manager"] == MANAGER) {
+        return false;
+    }
+    if !last.is_null() {
+        // No manifest has these, but the output of `kubectl get` does.
+        return differs("uid") || differs("creationTimestamp");
+    }
+    let field = format!("f:{MANAGED_BY}");
+    let mut labellers = managers(live)
+        .filter(|entry| entry["fieldsV1"]["f:metadata"]["f:labels"][&field].is_object())
+        .peekable();
+    labellers.peek().is_some() && labellers.all(is_by_hand)
+}
+
+/// Whether an entry of `managedFields` comes from `kubectl create`, `expose`, `label` or the like.
+fn is_by_hand(entry: &Value) -> bool {
+    let manager = entry["manager"].as_str().unwrap_or_default();
+    manager.starts_with("kubectl-") && !is_kubectl(entry)
 }
 
 /// What kubectl, Argo CD or fabkube has last applied; null if it is unknown.

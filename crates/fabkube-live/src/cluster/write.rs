@@ -197,18 +197,26 @@ impl Cluster {
         Ok(())
     }
 
-    /// Waits until a network has no pods in a namespace. Deletes those that have no owner to do so.
+    /// Waits until a network has no pods in a namespace, except those of the `kept` objects.
+    /// Deletes those that have no owner to do so.
     pub async fn wait_for_no_pods(
         &self,
         network: &str,
         namespace: &str,
+        kept: &BTreeSet<ObjectKey>,
         limit: Duration,
     ) -> Result<(), Error> {
         let pods = collection("v1", "Pod", namespace);
         let backoff = Backoff::new(limit);
         let selection = ListParams::default().labels(&selector(network));
         loop {
-            let left: Vec<objects::Data> = self.list(pods.url_path.clone(), &selection).await?;
+            let mut left: Vec<objects::Data> = self.list(pods.url_path.clone(), &selection).await?;
+            for object in kept
+                .iter()
+                .filter(|object| object.key.namespace == namespace)
+            {
+                left.retain(|pod| !is_pod_of(object, &pod.metadata.name));
+            }
             let Some(first) = left.first() else {
                 return Ok(());
             };
@@ -245,6 +253,12 @@ impl Cluster {
             deleted => deleted.map(drop),
         }
     }
+}
+
+/// Whether a pod is named after a workload.
+fn is_pod_of(workload: &ObjectKey, pod: &str) -> bool {
+    let suffixes = if workload.kind == "Deployment" { 2 } else { 1 };
+    workload.is_workload() && pod.rsplitn(suffixes + 1, '-').last() == Some(&workload.key.name)
 }
 
 /// An object's `managedFields`, with those of kubectl given to fabkube; `None` if kubectl has none.

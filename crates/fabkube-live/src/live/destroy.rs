@@ -18,6 +18,8 @@ pub enum Volumes {
 /// What a network has in the cluster. Its namespaces stay, because they can contain other things.
 pub struct Teardown {
     pub objects: Vec<ObjectKey>,
+    /// See [`Found::copies`].
+    pub copies: BTreeSet<ObjectKey>,
     /// The claims of its present and former nodes.
     pub claims: Vec<ObjectKey>,
     /// Claims that only a record assigns to it. They stay, because others may be able to edit
@@ -65,6 +67,7 @@ impl Live {
         let former = inventory.former_namespaces(desired);
         let mut teardown = Teardown {
             objects: found.objects.into_keys().collect(),
+            copies: found.copies,
             claims: Vec::new(),
             unproven_claims: Vec::new(),
             former_namespaces: former.into_iter().map(str::to_owned).collect(),
@@ -162,7 +165,7 @@ impl Live {
             self.delete_all(objects.iter()).await?;
             for namespace in &namespaces {
                 cluster
-                    .wait_for_no_pods(network, namespace, timeout)
+                    .wait_for_no_pods(network, namespace, &teardown.copies, timeout)
                     .await?;
             }
             if volumes == Volumes::Delete {

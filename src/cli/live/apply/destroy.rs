@@ -123,6 +123,16 @@ impl Args {
                 commands.kubectl(namespace, &format!("get all,secrets,pvc -l {selector}"))
             ));
         }
+        for copy in &teardown.copies {
+            let delete = format!("delete {} {}", copy.kind.to_lowercase(), copy.key.name);
+            report::error(format!(
+                "warning: the {} `{}` stays, because it was copied or created by hand\n  \
+                 help: if you do not need it, delete it with {}",
+                copy.kind,
+                copy.key.qualified(),
+                commands.kubectl(&copy.key.namespace, &delete)
+            ));
+        }
         if !teardown.hidden_kinds.is_empty() {
             report::error(format!(
                 "warning: you may not list these kinds, so any such objects stay: {}\n  \
