@@ -26,6 +26,7 @@ async function open(browser, url, options = {}) {
   // Like the file that `fabkube ui` opens, this comes from another site.
   await page.goto(`data:text/html,<meta http-equiv="refresh" content="0; url=${url}">`);
   await sees(page, "Newest transactions");
+  page.root = page.url().slice(0, -1);
   return page;
 }
 
@@ -39,9 +40,17 @@ const tests = {
     assert.equal(foreign.resume().statusCode, 403);
 
     const page = await open(browser, SMALL);
-    assert.equal(page.url(), `${origin}/`);
+    assert.equal((await stranger.goto(page.url())).status(), 403);
     const [cookie] = await page.context().cookies();
     assert.deepEqual([cookie.httpOnly, cookie.sameSite], [true, "Strict"]);
+  },
+
+  async "another port gets no cookie"(browser) {
+    const page = await open(browser, SMALL);
+    const other = http.createServer((request, response) => response.end(`cookie: ${request.headers.cookie}`)).unref();
+    await new Promise((done) => other.listen(0, "127.0.0.1", done));
+    const answer = await page.goto(`http://127.0.0.1:${other.address().port}/`);
+    assert.equal(await answer.text(), "cookie: undefined");
   },
 
   async "links lead from a conflict to its winner and its key, without the script"(browser) {
@@ -78,7 +87,7 @@ const tests = {
     const page = await open(browser, SMALL);
     for (const [path, last] of [[channel, /^0$/], [`${channel}/state?chaincode=store&prefix=box`, /^box29$/]]) {
       const names = () => page.locator("table").last().locator("td:first-child").allInnerTexts();
-      await page.goto(origin + path);
+      await page.goto(page.root + path);
       const first = await names();
       await Promise.all([page.waitForEvent("load"), page.locator("[rel=next]").click()]);
       const all = [...first, ...(await names())];
@@ -89,7 +98,7 @@ const tests = {
 
   async "hostile keys and values stay text"(browser) {
     const page = await open(browser, SMALL);
-    await page.goto(`${origin}${channel}/state?chaincode=store`);
+    await page.goto(`${page.root}${channel}/state?chaincode=store`);
     await follow(page, '<img src=x onerror="document.title=1">&\'\\u202e');
     await sees(page, "</pre><script>document.title = 1</script>");
     assert.equal(await page.locator("main img, main script").count(), 0);
@@ -101,7 +110,7 @@ const tests = {
     console.log("add a block");
     await sees(page, "Configuration");
 
-    await page.goto(origin + channel);
+    await page.goto(page.root + channel);
     console.log("go away");
     await sees(page, "Cannot read the ledger");
     console.log("return");
@@ -131,7 +140,7 @@ const tests = {
           });
         }
         for (const [name, path] of Object.entries(paths)) {
-          await page.goto(new URL(path, url).href);
+          await page.goto(page.root + path);
           const place = `${name}-${size}-${colorScheme}-${width}`;
           if (FABKUBE_SCREENSHOTS) await page.screenshot({ path: `${FABKUBE_SCREENSHOTS}/${place}.png`, fullPage: true });
           const { violations } = await page.evaluate(`${axe.source}; axe.run()`);

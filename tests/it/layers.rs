@@ -281,6 +281,7 @@ const CHANNEL: &[&str] = &[
     "config::orgs",
     "config::membership",
     "config::outline",
+    "config::signatures",
     "config::delta",
     "config::trial",
     "config::update_file",

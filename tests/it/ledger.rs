@@ -1,12 +1,13 @@
 //! The ledger browser, with the blocks that `tests/cluster/ledger record` has saved.
 
+use crate::forgery::block_after;
 use crate::support::root;
 use fabkube_live::ledger::{
     Error, Failure, Index, Ledger, Selection, Source, Summary, Transaction,
 };
 use fabkube_model::diag::Silent;
 use fabkube_model::fs::Dir;
-use fabric_proto::common::Block;
+use fabric_proto::common::{Block, Envelope};
 use fabric_proto::configtx::Config;
 use flate2::read::GzDecoder;
 use std::cell::Cell;
@@ -39,6 +40,10 @@ impl Recorded {
         });
         let mut blocks: Vec<_> = blocks.collect();
         blocks.sort_by_key(Block::number);
+        Self::of(blocks)
+    }
+
+    fn of(blocks: Vec<Block>) -> Self {
         Self {
             first: 0.into(),
             height: (blocks.len() as u64).into(),
@@ -46,6 +51,13 @@ impl Recorded {
             streamed: 0.into(),
             blocks,
         }
+    }
+
+    /// Adds a block with one transaction.
+    pub fn commit(&mut self, envelope: &Envelope, code: u8) {
+        self.blocks
+            .push(block_after(self.blocks.last().unwrap(), envelope, code));
+        self.height.set(self.blocks.len() as u64);
     }
 
     fn served(&self) -> Result<&[Block], Failure> {
@@ -93,26 +105,30 @@ impl Source for Recorded {
     async fn stream(
         &self,
         range: Range<u64>,
-        mut each: impl FnMut(Block) -> Result<(), Error>,
+        mut each: impl AsyncFnMut(Block) -> Result<(), Error>,
     ) -> Result<(), Error> {
         for number in range {
             self.streamed.set(self.streamed.get() + 1);
-            each(self.block(number).await?.unwrap())?;
+            each(self.block(number).await?.unwrap()).await?;
         }
         Ok(())
     }
 }
 
 pub fn ledger(version: &str, cache: &Path) -> Ledger<Recorded> {
+    ledger_of(Recorded::new(version).blocks, cache)
+}
+
+pub fn ledger_of(blocks: Vec<Block>, cache: &Path) -> Ledger<Recorded> {
     Ledger {
         channel: "mychannel".into(),
-        source: Recorded::new(version),
+        source: Recorded::of(blocks),
         cache: Dir::anywhere(&cache.join("cache")).unwrap(),
     }
 }
 
 fn index_file(cache: &TempDir) -> PathBuf {
-    cache.path().join("cache/mychannel.1.sqlite")
+    cache.path().join("cache/mychannel.2.sqlite")
 }
 
 fn selection(collection: Option<&str>, text: &str) -> Selection {
@@ -124,14 +140,18 @@ fn selection(collection: Option<&str>, text: &str) -> Selection {
 }
 
 /// As `key=value`.
-async fn state(ledger: &Ledger<Recorded>, collection: Option<&str>, prefix: &str) -> Vec<String> {
+pub async fn state(
+    ledger: &Ledger<Recorded>,
+    collection: Option<&str>,
+    prefix: &str,
+) -> Vec<String> {
     let read = |index: &Index| index.state(&selection(collection, prefix), None, usize::MAX);
     let entries = ledger.indexed(&Silent, read).await.unwrap().into_iter();
     let lines = entries.map(|entry| format!("{}={}", entry.key, entry.value.short(16)));
     lines.collect()
 }
 
-async fn history(ledger: &Ledger<Recorded>, key: &str) -> Vec<String> {
+pub async fn history(ledger: &Ledger<Recorded>, key: &str) -> Vec<String> {
     let read = |index: &Index| match index.key(&selection(None, key))? {
         Some(key) => index.history(&key, None, 9),
         None => Ok(Vec::new()),

@@ -37,6 +37,7 @@ mod diagnostics;
 mod docs;
 mod fabric_config;
 mod fabric_ca;
+mod forgery;
 mod gateway;
 mod environments;
 mod exposure;

@@ -1,7 +1,8 @@
 //! The pages of `fabkube ui`, with recorded blocks and an invented status.
 
+use crate::forgery::{Forgery, field, peer, put};
 use crate::ledger::{Recorded, ledger};
-use crate::support::root;
+use crate::support::{Project, root};
 use fabkube_generate::graph::{Graph, Lane, NodeBox, OrgBox};
 use fabkube_live::reconcile::history::Entry;
 use fabkube_live::reconcile::observed::Definition;
@@ -170,13 +171,25 @@ impl Monitor for Invented {
     }
 }
 
-/// The whole response.
+/// Logs in, and returns the whole response for a page.
 async fn get(server: &Server, path: &str) -> String {
     let url = server.url();
-    let (host, token) = url["http://".len()..].split_once("/?token=").unwrap();
-    let port = host.rsplit(':').next().unwrap();
-    let request =
-        format!("GET {path} HTTP/1.0\r\nHost: {host}\r\nCookie: fabkube-{port}={token}\r\n\r\n");
+    let (host, query) = url["http://".len()..].split_once('/').unwrap();
+    let login = request(host, &format!("/{query}"), "").await;
+    let (_, cookie) = login.split_once("set-cookie: ").unwrap();
+    let (cookie, rest) = cookie.split_once("; Path=").unwrap();
+    let (root, _) = rest.split_once("/;").unwrap();
+    assert!(root.len() > 20, "other ports would get the cookie");
+    let page = request(host, &format!("{root}{path}"), cookie).await;
+    assert_eq!(
+        page.matches("=\"/").count(),
+        page.matches(&format!("=\"{root}")).count()
+    );
+    page
+}
+
+async fn request(host: &str, path: &str, cookie: &str) -> String {
+    let request = format!("GET {path} HTTP/1.0\r\nHost: {host}\r\nCookie: {cookie}\r\n\r\n");
     let mut stream = TcpStream::connect(host).await.unwrap();
     stream.write_all(request.as_bytes()).await.unwrap();
     let mut response = String::new();
@@ -224,6 +237,53 @@ async fn every_transaction_and_page_renders_without_the_markup_of_others() {
         () = server.serve(&site, &network) => {}
         () = visit => {}
     }
+}
+
+#[tokio::test]
+async fn other_pages_answer_while_a_huge_transaction_is_read() {
+    let project = Project::sample_with_stores();
+    let network = Invented(vec![2, 2]);
+    let mut site = network.site(project.path());
+    let stranger = peer(&project, 2);
+    let writes: Vec<_> = (0..30_200).flat_map(|n| put(&n.to_string(), "x")).collect();
+    let mut forgery = Forgery {
+        sender: &stranger,
+        endorsers: vec![&stranger],
+        sets: field(2, [0xff]),
+    };
+    let source = &mut site.ledgers[0].source;
+    source.commit(&forgery.envelope(|_| Vec::new()), 0);
+    let path = format!("/channels/mychannel/blocks/{}/0", source.height.get());
+    forgery.sets = field(2, writes);
+    source.commit(&forgery.envelope(|_| Vec::new()), 0);
+    let server = Server::bind(0).await.unwrap();
+
+    let visit = async {
+        let page = get(&server, &path).await;
+        assert_contains!(page, "30,000 more");
+        assert_contains!(page, "Invalid signature");
+        loop {
+            let page = get(&server, "/channels/mychannel/state?chaincode=store").await;
+            if !page.contains("Reading the ledger") {
+                assert_contains!(page, "cannot read these valid transactions");
+                break;
+            }
+        }
+    };
+    // On a blocked thread, there would be only one answer between two steps of the work.
+    let mut answers = 0;
+    let others = async {
+        loop {
+            get(&server, "/style.css").await;
+            answers += 1;
+        }
+    };
+    tokio::select! {
+        () = server.serve(&site, &network) => {}
+        () = others => {}
+        () = visit => {}
+    }
+    assert!(answers > 20, "{answers}");
 }
 
 /// The script prints what the peer should do. With `FABKUBE_SCREENSHOTS=FOLDER`, it also saves

@@ -66,14 +66,16 @@ pub fn holds_key(bytes: &[u8]) -> bool {
 /// A text with `<private key>` in place of each key.
 pub fn redact(text: &str) -> Cow<'_, str> {
     let bytes = text.as_bytes();
-    let mut keys: Vec<_> = base64_runs(bytes)
-        .filter(|run| is_key(bytes, run, LAYERS))
-        .collect();
-    let mut redacted = Cow::Borrowed(text);
-    while let Some(run) = keys.pop() {
-        redacted.to_mut().replace_range(run, "<private key>");
+    let mut redacted = String::new();
+    let mut end = 0;
+    for run in base64_runs(bytes).filter(|run| is_key(bytes, run, LAYERS)) {
+        redacted.extend([&text[end..run.start], "<private key>"]);
+        end = run.end;
     }
-    redacted
+    match end {
+        0 => text.into(),
+        _ => (redacted + &text[end..]).into(),
+    }
 }
 
 /// Makes untrusted text safe to show: removes private keys, and escapes invisible characters.

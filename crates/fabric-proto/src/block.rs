@@ -30,11 +30,16 @@ pub struct ValidationCode(pub i32);
 
 impl ValidationCode {
     pub const VALID: Self = Self(0);
+    pub const NIL_ENVELOPE: Self = Self(1);
+    pub const BAD_PAYLOAD: Self = Self(2);
+    pub const BAD_COMMON_HEADER: Self = Self(3);
+    pub const BAD_CREATOR_SIGNATURE: Self = Self(4);
     pub const DUPLICATE_TXID: Self = Self(9);
     pub const ENDORSEMENT_POLICY_FAILURE: Self = Self(10);
     pub const MVCC_READ_CONFLICT: Self = Self(11);
     pub const PHANTOM_READ_CONFLICT: Self = Self(12);
     pub const NOT_VALIDATED: Self = Self(254);
+    pub const INVALID_OTHER_REASON: Self = Self(255);
 }
 
 impl Default for ValidationCode {
@@ -98,6 +103,15 @@ pub fn last_stored_block(mut files: &[u8]) -> Option<(u64, Vec<u8>)> {
     Some(last)
 }
 
+/// A signature that nobody may have checked: Fabric ignores wrong ones if the others suffice.
+#[derive(Clone, Debug)]
+pub struct ClaimedSignature {
+    pub signer: SerializedIdentity,
+    pub bytes: Vec<u8>,
+    /// The part of the signed message that names the signer.
+    header: Vec<u8>,
+}
+
 /// A transaction in a block. Parts that it does not have, or that cannot be decoded, are empty.
 #[derive(Clone, Debug, Default)]
 pub struct BlockTransaction {
@@ -110,16 +124,29 @@ pub struct BlockTransaction {
     pub chaincode: String,
     /// The function, and then its arguments.
     pub arguments: Vec<Vec<u8>>,
-    /// Its endorsers, or those who have signed the update of a configuration.
-    pub signers: Vec<SerializedIdentity>,
+    /// Its endorsements, or the signatures on the update of a configuration.
+    pub signatures: Vec<ClaimedSignature>,
+    /// What all of these cover.
+    pub signed: Vec<u8>,
     /// What the chaincode returned.
     pub result: Vec<u8>,
     pub effects: Effects,
     pub event: Option<ChaincodeEvent>,
     pub code: ValidationCode,
+    /// Whether a peer has accepted it, although it cannot be decoded. Its effects are then unknown.
+    pub is_unreadable: bool,
 }
 
 impl BlockTransaction {
+    /// The message that one of its signatures must fit.
+    pub fn message_of(&self, signature: &ClaimedSignature) -> Vec<u8> {
+        if self.is_config {
+            [&signature.header[..], &self.signed].concat()
+        } else {
+            [&self.signed[..], &signature.header].concat()
+        }
+    }
+
     /// Fills in the fields, up to the first part that cannot be decoded.
     fn read(&mut self, envelope: &Envelope) -> Result<()> {
         let payload = decode::<Payload>(&envelope.payload)?;
@@ -129,12 +156,12 @@ impl BlockTransaction {
         self.time = channel.timestamp.unwrap_or_default().seconds;
         self.is_config = channel.r#type == HEADER_TYPE_CONFIG;
         let creator = decode::<SignatureHeader>(&header.signature_header)?.creator;
-        self.creator = decode::<SerializedIdentity>(&creator)?;
+        self.creator = decode(&creator).unwrap_or_default();
         if self.is_config {
             return self.read_update(&payload);
         }
         if channel.r#type != HEADER_TYPE_ENDORSER_TRANSACTION {
-            return Ok(());
+            return required(None, "known type");
         }
 
         let action = endorsed_action(&payload)?;
@@ -142,12 +169,16 @@ impl BlockTransaction {
         self.arguments = arguments(&action).unwrap_or_default();
 
         let action = required(action.action, "endorsement")?;
-        for endorsement in &action.endorsements {
-            self.signers
-                .extend(decode::<SerializedIdentity>(&endorsement.endorser));
+        for endorsement in action.endorsements {
+            self.signatures.push(ClaimedSignature {
+                signer: decode(&endorsement.endorser).unwrap_or_default(),
+                bytes: endorsement.signature,
+                header: endorsement.endorser,
+            });
         }
+        self.signed = action.proposal_response_payload;
 
-        let outcome = outcome(&action.proposal_response_payload)?;
+        let outcome = outcome(&self.signed)?;
         // Peers validate this name, but not the one in the input.
         self.chaincode = outcome.chaincode_id.unwrap_or_default().name;
         self.result = outcome.response.unwrap_or_default().payload;
@@ -158,15 +189,20 @@ impl BlockTransaction {
     }
 
     fn read_update(&mut self, payload: &Payload) -> Result<()> {
-        let update = required(
-            decode::<ConfigEnvelope>(&payload.data)?.last_update,
-            "update",
-        )?;
+        // A genesis block has none.
+        let update = decode::<ConfigEnvelope>(&payload.data)?
+            .last_update
+            .unwrap_or_default();
         let update = decode::<ConfigUpdateEnvelope>(&decode::<Payload>(&update.payload)?.data)?;
         for signature in update.signatures {
-            let signer = decode::<SignatureHeader>(&signature.signature_header)?.creator;
-            self.signers.push(decode::<SerializedIdentity>(&signer)?);
+            let header = decode::<SignatureHeader>(&signature.signature_header).unwrap_or_default();
+            self.signatures.push(ClaimedSignature {
+                signer: decode(&header.creator).unwrap_or_default(),
+                bytes: signature.signature,
+                header: signature.signature_header,
+            });
         }
+        self.signed = update.config_update;
         Ok(())
     }
 }
@@ -287,8 +323,8 @@ impl Block {
             if let Some(&code) = codes.get(index) {
                 transaction.code = ValidationCode(code.into());
             }
-            // Blocks also contain malformed transactions, which their code marks as invalid.
-            let _ = transaction.read(&decode(bytes).unwrap_or_default());
+            let read = transaction.read(&decode(bytes).unwrap_or_default());
+            transaction.is_unreadable = read.is_err() && transaction.code == ValidationCode::VALID;
             transactions.push(transaction);
         }
         transactions

@@ -8,7 +8,10 @@ use crate::lenient::decode;
 use crate::policies::SignaturePolicyEnvelope;
 use prost::Message;
 use sha2::{Digest, Sha256};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Longer names of chaincodes and collections are abbreviated, because each key repeats them.
+const LONGEST_NAME: usize = 128;
 
 /// The place of a transaction in a ledger. It is also the version of the keys that it has written.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
@@ -33,6 +36,7 @@ pub struct StateKey {
 pub struct Effects {
     pub reads: Vec<Read>,
     pub ranges: Vec<RangeRead>,
+    /// One for each key, in the order of the keys.
     pub writes: Vec<Write>,
 }
 
@@ -54,7 +58,7 @@ pub struct RangeRead {
     /// If not, the chaincode has stopped at `end`, which is then part of the range.
     pub is_exhausted: bool,
     /// The keys that it has found; `None` if there were so many that only their hash is known.
-    pub found: Option<Vec<Vec<u8>>>,
+    pub found: Option<BTreeSet<Vec<u8>>>,
     /// Covers the keys that it has found, and their versions.
     pub digest: [u8; 32],
 }
@@ -131,9 +135,11 @@ impl Effects {
     /// `core/ledger/kvledger/txmgmt/rwsetutil`, IsKVWriteDelete and IsKVWriteHashDelete).
     pub fn decode(results: &[u8]) -> Result<Self> {
         let mut all = Self::default();
+        let mut writes = BTreeMap::<_, Operations>::new();
         for sets in decode::<TxReadWriteSet>(results)?.ns_rwset {
+            let chaincode = abbreviated(&sets.namespace);
             let key = |collection: &str, key: Vec<u8>| StateKey {
-                chaincode: sets.namespace.clone(),
+                chaincode: chaincode.clone(),
                 collection: collection.to_owned(),
                 key,
             };
@@ -143,18 +149,20 @@ impl Effects {
                 all.read(key("", name.into()), version);
             }
             for query in public.range_queries_info {
-                all.ranges.push(RangeRead::new(&sets.namespace, query));
+                all.ranges.push(RangeRead::new(&chaincode, query));
             }
             for write in public.writes {
                 let is_put = !write.is_delete && !write.value.is_empty();
-                all.write(key("", write.key.into()), is_put.then_some(write.value));
+                let operations = writes.entry(key("", write.key.into())).or_default();
+                operations.write(is_put.then_some(write.value));
             }
             for write in public.metadata_writes {
-                all.write_metadata(key("", write.key.into()), write.entries);
+                let operations = writes.entry(key("", write.key.into())).or_default();
+                operations.write_metadata(write.entries);
             }
 
             for set in &sets.collection_hashed_rwset {
-                let name = &set.collection_name;
+                let name = &abbreviated(&set.collection_name);
                 let hashed = decode::<HashedRwSet>(&set.hashed_rwset)?;
                 for read in hashed.hashed_reads {
                     all.read(key(name, read.key_hash), read.version);
@@ -163,25 +171,19 @@ impl Effects {
                     let hash = write.value_hash;
                     let is_put =
                         !write.is_delete && !hash.is_empty() && *hash != *Sha256::digest([]);
-                    all.write(key(name, write.key_hash), is_put.then_some(hash));
+                    let operations = writes.entry(key(name, write.key_hash)).or_default();
+                    operations.write(is_put.then_some(hash));
                 }
                 for write in hashed.metadata_writes {
-                    all.write_metadata(key(name, write.key_hash), write.entries);
+                    let operations = writes.entry(key(name, write.key_hash)).or_default();
+                    operations.write_metadata(write.entries);
                 }
             }
         }
 
-        // One write for each key. Later ones win.
-        all.writes.sort_by(|one, other| one.key.cmp(&other.key));
-        all.writes.dedup_by(|later, earlier| {
-            let is_same = later.key == earlier.key;
-            if is_same && later.update == Update::Keep {
-                earlier.policy = later.policy.take();
-            } else if is_same {
-                earlier.update = later.update.clone();
-            }
-            is_same
-        });
+        for (key, operations) in writes {
+            all.writes.push(operations.into_write(key));
+        }
         Ok(all)
     }
 
@@ -192,25 +194,77 @@ impl Effects {
         });
         self.reads.push(Read { key, version });
     }
+}
 
-    fn write(&mut self, key: StateKey, value: Option<Vec<u8>>) {
-        self.writes.push(Write {
-            key,
-            update: value.map_or(Update::Delete, Update::Put),
-            policy: None,
-        });
+/// All that one transaction does to one key. Peers add up a flag for each operation, so that
+/// repeated ones turn into others: two puts change only the metadata, and two deletions delete
+/// nothing (fabric `core/ledger/kvledger/txmgmt/validation/tx_ops.go`).
+#[derive(Default)]
+struct Operations {
+    flags: u8,
+    value: Option<Vec<u8>>,
+    policy: Vec<u8>,
+}
+
+impl Operations {
+    const PUT: u8 = 1;
+    const PUT_METADATA: u8 = 2;
+    const DELETE_METADATA: u8 = 4;
+    const DELETE: u8 = 8;
+
+    fn add(&mut self, flag: u8) {
+        self.flags = self.flags.wrapping_add(flag);
+    }
+
+    fn write(&mut self, value: Option<Vec<u8>>) {
+        if value.is_none() {
+            return self.add(Self::DELETE);
+        }
+        self.add(Self::PUT);
+        self.value = value;
     }
 
     /// The entries replace all metadata of the key.
-    fn write_metadata(&mut self, key: StateKey, entries: Vec<KvMetadataEntry>) {
+    fn write_metadata(&mut self, entries: Vec<KvMetadataEntry>) {
+        if entries.is_empty() {
+            return self.add(Self::DELETE_METADATA);
+        }
+        self.add(Self::PUT_METADATA);
         let mut entries = entries.into_iter();
         let policy = entries.rfind(|entry| entry.name == "VALIDATION_PARAMETER");
-        self.writes.push(Write {
-            key,
-            update: Update::Keep,
-            policy: Some(policy.unwrap_or_default().value),
-        });
+        self.policy = policy.unwrap_or_default().value;
     }
+
+    fn into_write(self, key: StateKey) -> Write {
+        let has = |flags| self.flags & flags != 0;
+        let put = self.value.map_or(Update::Keep, Update::Put);
+        let (update, policy) = if has(Self::DELETE) {
+            (Update::Delete, None)
+        } else if !has(!Self::PUT) {
+            (put, None)
+        } else if has(Self::PUT) && has(Self::PUT_METADATA | Self::DELETE_METADATA) {
+            (put, Some(self.policy))
+        } else {
+            (Update::Keep, Some(self.policy))
+        };
+        Write {
+            key,
+            update,
+            policy,
+        }
+    }
+}
+
+/// Different names stay different.
+fn abbreviated(name: &str) -> String {
+    if name.len() <= LONGEST_NAME {
+        return name.to_owned();
+    }
+    let mut short = format!("{name:.16}…");
+    for byte in Sha256::digest(name) {
+        short += &format!("{byte:02x}");
+    }
+    short
 }
 
 /// Decodes [`Write::policy`]; `None` if it is empty or invalid.

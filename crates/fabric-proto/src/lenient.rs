@@ -3,24 +3,25 @@
 //! Go's protobuf skips a field whose wire type is wrong, and prost fails. With such a field, a
 //! client could hide from readers what its valid transaction has written.
 
-use crate::Result;
-use prost::Message;
+use crate::common::Timestamp;
+use crate::schema::{Declared, Kind, Label, Major, Schema};
+use crate::{Error, Result};
 use prost::encoding::{decode_varint, encode_varint};
 
 /// Deeper than the messages of a transaction are nested.
-const DEEPEST: usize = 8;
+const DEEPEST: usize = 64;
 
-/// Decodes a message without the fields that do not fit it.
-pub(crate) fn decode<M: Message + Default>(bytes: &[u8]) -> Result<M> {
-    M::decode(bytes).or_else(|error| {
-        let fits = |field: &[u8]| M::decode(field).is_ok();
-        Ok(M::decode(&*fitting(bytes, &fits, 0).ok_or(error)?)?)
-    })
+/// Decodes a message without the fields that do not fit it. Maps stay empty, because nothing in a
+/// transaction's maps is shown.
+pub(crate) fn decode<M: Declared>(bytes: &[u8]) -> Result<M> {
+    let damaged = || Error::Malformed(format!("its `{}` is damaged", M::schema().name));
+    let kept = fitting(bytes, M::schema(), DEEPEST).ok_or_else(damaged)?;
+    Ok(M::decode(&*kept)?)
 }
 
-/// The fields for which `fits` holds. Of a nested message, it keeps the parts for which it holds.
-fn fitting(mut bytes: &[u8], fits: &dyn Fn(&[u8]) -> bool, depth: usize) -> Option<Vec<u8>> {
-    let mut kept = Vec::new();
+/// The fields that the schema has with the same wire type, down to this many `levels`.
+fn fitting(mut bytes: &[u8], schema: &Schema, levels: usize) -> Option<Vec<u8>> {
+    let mut kept = Vec::with_capacity(bytes.len());
     let mut open_groups = 0usize;
     while !bytes.is_empty() {
         let start = bytes;
@@ -41,32 +42,44 @@ fn fitting(mut bytes: &[u8], fits: &dyn Fn(&[u8]) -> bool, depth: usize) -> Opti
             _ => return None,
         };
         let content = bytes.split_off(..length)?;
-        let field = &start[..start.len() - bytes.len()];
 
-        if open_groups > 0 {
+        match kind_of(schema, key) {
             // Fabric's messages have no groups.
-        } else if fits(field) {
-            kept.extend(field);
-        } else if key & 7 == 2 && depth < DEEPEST && fits(&wrapped(key, &[])) {
-            let parts = fitting(content, &|part| fits(&wrapped(key, part)), depth + 1)?;
-            kept.extend(wrapped(key, &parts));
+            _ if open_groups > 0 => {}
+            None => {}
+            Some(Kind::Message(inner)) => {
+                let parts = fitting(content, inner(), levels.checked_sub(1)?)?;
+                encode_varint(key, &mut kept);
+                encode_varint(parts.len() as u64, &mut kept);
+                kept.extend_from_slice(&parts);
+            }
+            Some(_) => kept.extend_from_slice(&start[..start.len() - bytes.len()]),
         }
     }
     Some(kept)
 }
 
-/// Encodes a length-delimited field.
-fn wrapped(key: u64, content: &[u8]) -> Vec<u8> {
-    let mut field = Vec::new();
-    encode_varint(key, &mut field);
-    encode_varint(content.len() as u64, &mut field);
-    [&field, content].concat()
+/// The type of the field with this number and wire type. A field that Fabric has removed can
+/// contain anything.
+fn kind_of(schema: &Schema, key: u64) -> Option<Kind> {
+    let mut fields = schema.fields.iter();
+    let field = fields.find(|field| u64::from(field.number) == key >> 3)?;
+    let (kind, wire_type) = match field.kind {
+        Kind::Bool | Kind::Int32 | Kind::Int64 | Kind::Uint32 | Kind::Uint64 | Kind::Enum(_) => {
+            (field.kind, 0)
+        }
+        Kind::Timestamp => (Kind::Message(Timestamp::schema), 2),
+        Kind::Tree => return None,
+        kind => (kind, 2),
+    };
+    (key & 7 == wire_type && field.is_in(Major::V3) && field.label != Label::Map).then_some(kind)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::common::Payload;
+    use prost::Message;
 
     #[test]
     fn fields_of_the_wrong_type_are_skipped_at_each_level() {

@@ -33,7 +33,7 @@ impl Events {
                 self.name, caller.channel
             ));
             caller
-                .follow(first..u64::MAX, |block| print(self.lines(&block)))
+                .follow(first..u64::MAX, async |block| print(self.lines(&block)))
                 .await
         })
     }
@@ -41,6 +41,13 @@ impl Events {
     fn lines(&self, block: &Block) -> String {
         let mut lines = String::new();
         for transaction in block.transactions() {
+            if transaction.is_unreadable {
+                report::error(format!(
+                    "warning: cannot read the valid transaction {}.{}, which may have an event",
+                    block.number(),
+                    transaction.height.index
+                ));
+            }
             if transaction.code == ValidationCode::VALID
                 && transaction.chaincode == self.name
                 && let Some(event) = transaction.event

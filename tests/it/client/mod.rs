@@ -97,6 +97,19 @@ impl<'a> Scenario<'a> {
         assert!(mismatches.is_empty(), "{mismatches}");
     }
 
+    /// Only the steps up to a committed chaincode, with Fabric 2.5 or later.
+    pub async fn deploy(version: &str, real: &dyn Nodes) {
+        let scenario = Scenario {
+            version,
+            tape: &Tape::default(),
+            real: Some(real),
+            mismatches: RefCell::default(),
+        };
+        scenario.join_peers(&scenario.create_channel().await).await;
+        scenario.operations().await;
+        scenario.lifecycle().await;
+    }
+
     fn is_legacy(&self) -> bool {
         self.version.starts_with("1.")
     }

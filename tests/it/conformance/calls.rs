@@ -38,15 +38,15 @@ async fn the_client_works_with_mutual_tls() {
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum Security {
+pub enum Security {
     Plain,
     Tls,
     Mutual,
 }
 
-struct Network {
+pub struct Network {
     cluster: Cluster,
-    project: Project,
+    pub project: Project,
     wallets: Vec<Wallet>,
     security: Security,
     tape: Tape,
@@ -136,7 +136,7 @@ fn replace_keys(project: &Project, user: &str, kind: Key<'_>) {
 }
 
 impl Network {
-    fn start(version: &str, security: Security) -> Self {
+    pub fn start(version: &str, security: Security) -> Self {
         let project = project(version, security);
         let (mut cluster, chaincode) = lifecycle::lay_out(&project, &programs(), Peers::All);
         if version.starts_with("1.") {

@@ -29,6 +29,7 @@ mod lifecycle;
 mod manifests;
 mod net;
 mod network;
+mod odd_transactions;
 mod operations;
 mod parties;
 mod pod;

@@ -2,6 +2,7 @@
 
 mod cluster;
 mod keys;
+mod ledgers;
 mod links;
 mod partners;
 mod pull_requests;

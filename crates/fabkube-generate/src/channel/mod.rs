@@ -16,6 +16,7 @@ pub use config::membership::Membership;
 pub use config::orgs::KnownRoots;
 pub use config::outline::Outline;
 pub use config::policy::{endorsement, endorsement_rule, msp_ids, signature_rule};
+pub use config::signatures::{Verdict, certificate_of, verdicts};
 pub use config::update_file::Wrapping;
 pub use encode::creation::{AnchorsOf, ArtifactFile, anchor_peers, channel_creation, without_time};
 pub use encode::definition::{as_base64, definition, definition_digest, instantiation};

@@ -1,7 +1,7 @@
 //! Parses certificates.
 
 use super::armor;
-use super::signature::{Signature, Signed};
+use super::signature::{Signature, Signed, has_high_s};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
@@ -325,7 +325,9 @@ impl Certificate {
     /// Whether its key has signed one of Fabric's messages, which are hashed with SHA-256 for every
     /// curve.
     pub fn has_signed(&self, message: &[u8], signature: &[u8]) -> bool {
-        Signature::of_message(message, &self.key_kind, signature).made_by(self) == Signed::Yes
+        !has_high_s(&self.key_kind, signature)
+            && Signature::of_message(message, &self.key_kind, signature).made_by(self)
+                == Signed::Yes
     }
 
     /// Whether the key of that certificate signed it; names are not compared.

@@ -131,3 +131,17 @@ impl Signature {
         })
     }
 }
+
+/// Whether an ECDSA signature has the larger of its two valid forms, which Fabric refuses (fabric
+/// `bccsp/sw/ecdsa.go`).
+pub(super) fn has_high_s(key: &KeyKind, der: &[u8]) -> bool {
+    match key {
+        KeyKind::Ecdsa(curve) if curve == "P-256" => {
+            p256::ecdsa::Signature::from_der(der).is_ok_and(|read| read.normalize_s().is_some())
+        }
+        KeyKind::Ecdsa(_) => {
+            p384::ecdsa::Signature::from_der(der).is_ok_and(|read| read.normalize_s().is_some())
+        }
+        _ => false,
+    }
+}

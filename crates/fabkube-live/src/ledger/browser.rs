@@ -4,10 +4,10 @@
 use super::conflict::Search;
 use super::explanation::Explanation;
 use super::index::Index;
-use super::policy;
 use super::source::{Error, Source};
 use super::transaction::{Summary, Transaction};
 use super::value::Value;
+use super::{aside, policy};
 use fabkube_generate::channel;
 use fabkube_model::diag::{Progress, first};
 use fabkube_model::fs::Dir;
@@ -15,7 +15,7 @@ use fabric_proto::common::Block;
 use fabric_proto::configtx::Config;
 use fabric_proto::{BlockTransaction, Height, ValidationCode};
 use std::ops::Range;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// How far the search for a conflict goes back, in blocks.
@@ -51,6 +51,27 @@ pub struct Located {
     pub transaction: BlockTransaction,
 }
 
+impl Located {
+    fn within(block: Block, is_it: impl Fn(&BlockTransaction) -> bool) -> Option<Self> {
+        let transaction = block.transactions().into_iter().find(is_it)?;
+        Some(Self { block, transaction })
+    }
+
+    /// The previous value for each write. Empty unless the index in this file has the block and
+    /// all before it.
+    fn values_before(&self, file: &Path) -> Result<Vec<Option<Value>>, Error> {
+        let index = Index::open(file, self.block.number())?;
+        if !index.has(&self.block)? || index.first()? > 0 || index.doubt()?.is_some() {
+            return Ok(Vec::new());
+        }
+        let values = self.transaction.effects.writes.iter().map(|write| {
+            let value = index.value_before(&write.key, self.transaction.height)?;
+            Ok(value.map(|value| Value::of(&write.key, &value)))
+        });
+        values.collect()
+    }
+}
+
 impl<S: Source> Ledger<S> {
     /// One block.
     pub async fn block(&self, number: u64) -> Result<Block, Error> {
@@ -74,10 +95,7 @@ impl<S: Source> Ledger<S> {
         }
         if id.len() >= ID_LENGTH {
             return match self.locate(id).await? {
-                Some(found) => {
-                    self.describe(&found.block, &found.transaction, progress)
-                        .await
-                }
+                Some(found) => self.describe(found, progress).await,
                 None => Err(self.unknown(id).await),
             };
         }
@@ -97,8 +115,8 @@ impl<S: Source> Ledger<S> {
         let Some(block) = self.source.block_with(id).await? else {
             return Ok(None);
         };
-        let found = block.transactions().into_iter().find(|one| one.id == id);
-        Ok(found.map(|transaction| Located { block, transaction }))
+        let id = id.to_owned();
+        Ok(aside(move || Located::within(block, |one| one.id == id)).await)
     }
 
     async fn unknown(&self, id: &str) -> Error {
@@ -119,29 +137,51 @@ impl<S: Source> Ledger<S> {
         progress: &dyn Progress,
     ) -> Result<Transaction, Error> {
         let block = self.block(height.block).await?;
-        let all = block.transactions();
-        let Some(found) = all.iter().find(|transaction| transaction.height == height) else {
+        let found = aside(move || Located::within(block, |one| one.height == height));
+        let Some(found) = found.await else {
             let message = format!("block {} has no transaction {}", height.block, height.index);
             return Err(Error::Unknown(message));
         };
-        self.describe(&block, found, progress).await
+        self.describe(found, progress).await
     }
 
     async fn describe(
         &self,
-        block: &Block,
-        transaction: &BlockTransaction,
+        found: Located,
         progress: &dyn Progress,
     ) -> Result<Transaction, Error> {
-        let mut described = Transaction::new(transaction);
+        let config = self.config_before(&found.block).await?.unwrap_or_default();
+        // The previous values are optional, so the index is not built for them.
+        let has_index = self.cache.exists(&self.file()).unwrap_or(false);
+        let file = self.cache.real().join(self.file());
+        let (mut described, found, config) = aside(move || {
+            let mut described = Transaction::new(&found.transaction, &config);
+            if has_index && let Ok(before) = found.values_before(&file) {
+                for (written, before) in described.writes.iter_mut().zip(before) {
+                    written.before = Some(before);
+                }
+            }
+            (described, found, config)
+        })
+        .await;
+
+        let block = found.block;
+        let transaction = &found.transaction;
+        if transaction.is_config
+            && let Some(old) = &config.channel_group
+            && let Some(new) = block.config().ok().and_then(|config| config.channel_group)
+        {
+            let changes = channel::between(old, &new);
+            described.changes = changes.iter().map(channel::Change::as_in_plan).collect();
+        }
         match transaction.code {
             ValidationCode::MVCC_READ_CONFLICT | ValidationCode::PHANTOM_READ_CONFLICT => {
                 described.explanation = Some(self.conflict(block, transaction).await?);
             }
             // Any older transaction can have given a key a policy of its own.
             ValidationCode::ENDORSEMENT_POLICY_FAILURE => {
-                let config = self.config_at(block).await?.unwrap_or_default();
-                let explain = |index: &Index| policy::explain(transaction, &config, index);
+                let explain =
+                    |index: &Index| policy::explain(transaction, &described, &config, index);
                 described.explanation = Some(self.indexed(progress, explain).await?);
             }
             ValidationCode::DUPLICATE_TXID => {
@@ -152,81 +192,51 @@ impl<S: Source> Ledger<S> {
             }
             _ => {}
         }
-        if transaction.is_config {
-            described.changes = self.changes(block).await?;
-        }
-        // The previous values are optional, so the index is not built for them.
-        let before = self.values_before(block, transaction).unwrap_or_default();
-        for (written, before) in described.writes.iter_mut().zip(before) {
-            written.before = Some(before);
-        }
         Ok(described)
     }
 
-    async fn conflict(
-        &self,
-        block: &Block,
-        loser: &BlockTransaction,
-    ) -> Result<Explanation, Error> {
+    async fn conflict(&self, block: Block, loser: &BlockTransaction) -> Result<Explanation, Error> {
         let mut search = Search::new(loser);
-        let mut found = search.look_at(&block.transactions());
+        let mut found = search.look_at(&aside(move || block.transactions()).await);
         let mut depth = 0;
         while found.is_none()
             && !search.is_over()
             && depth < SEARCH_DEPTH.min(loser.height.block)
             && let Some(block) = self.source.block(loser.height.block - depth - 1).await?
         {
-            found = search.look_at(&block.transactions());
+            found = search.look_at(&aside(move || block.transactions()).await);
             depth += 1;
         }
         Ok(found.unwrap_or_else(|| search.give_up(depth)))
     }
 
-    async fn config_at(&self, block: &Block) -> Result<Option<Config>, Error> {
-        let Ok(number) = block.last_config() else {
+    /// The configuration by which a block was judged, if it is known.
+    async fn config_before(&self, block: &Block) -> Result<Option<Config>, Error> {
+        let number = match block.last_config() {
+            _ if block.number() == 0 => None,
+            Ok(number) if number == block.number() => self.last_config(number - 1).await?,
+            number => number.ok(),
+        };
+        let Some(number) = number else {
             return Ok(None);
         };
+        if let Some(block) = self.source.block(number).await? {
+            return Ok(block.config().ok());
+        }
+        // Peers that began from a snapshot lack that block, but it may still be in force.
+        let current = self.source.config().await?;
+        let newest = self.source.height().await?.saturating_sub(1);
+        Ok((self.last_config(newest).await? == Some(number)).then_some(current))
+    }
+
+    async fn last_config(&self, number: u64) -> Result<Option<u64>, Error> {
         let block = self.source.block(number).await?;
-        Ok(block.and_then(|block| block.config().ok()))
-    }
-
-    /// What a config block has changed; nothing if the configuration before it is unknown.
-    async fn changes(&self, block: &Block) -> Result<Vec<String>, Error> {
-        if let Some(number) = block.number().checked_sub(1)
-            && let Some(previous) = self.source.block(number).await?
-            && let Some(old) = self.config_at(&previous).await?
-            && let Some(old) = old.channel_group
-            && let Some(new) = block.config().ok().and_then(|config| config.channel_group)
-        {
-            let changes = channel::between(&old, &new);
-            return Ok(changes.iter().map(channel::Change::as_in_plan).collect());
-        }
-        Ok(Vec::new())
-    }
-
-    /// The previous value for each write. Empty unless the index has this block and all before it.
-    fn values_before(
-        &self,
-        block: &Block,
-        transaction: &BlockTransaction,
-    ) -> Result<Vec<Option<Value>>, Error> {
-        if !self.cache.exists(&self.file())? {
-            return Ok(Vec::new());
-        }
-        let index = Index::open(&self.cache.real().join(self.file()), block.number())?;
-        if !index.has(block)? || index.first()? > 0 {
-            return Ok(Vec::new());
-        }
-        let values = transaction.effects.writes.iter().map(|write| {
-            let value = index.value_before(&write.key, transaction.height)?;
-            Ok(value.map(|value| Value::of(&write.key, &value)))
-        });
-        values.collect()
+        Ok(block.and_then(|block| block.last_config().ok()))
     }
 
     /// The number in the name changes with the tables.
     fn file(&self) -> PathBuf {
-        format!("{}.1.sqlite", self.channel).into()
+        format!("{}.2.sqlite", self.channel).into()
     }
 
     /// About how many blocks the index lacks, if the ledger has this height.
@@ -290,20 +300,25 @@ impl<S: Source> Ledger<S> {
         let mut batch = Vec::new();
         let mut bytes = 0;
         let mut saved = Instant::now();
-        let add = |block: Block| {
+        let add = async |block: Block| {
             progress.step();
             bytes += block.size();
             batch.push(block);
             if bytes > BATCH_BYTES || saved.elapsed() > BATCH_TIME {
-                index.append(&std::mem::take(&mut batch), first)?;
+                self.append(std::mem::take(&mut batch), first).await?;
                 bytes = 0;
                 saved = Instant::now();
             }
             Ok(())
         };
         self.source.stream(next..height, add).await?;
-        index.append(&batch, first)?;
+        self.append(batch, first).await?;
         Ok(index)
+    }
+
+    async fn append(&self, blocks: Vec<Block>, first: u64) -> Result<(), Error> {
+        let index = self.open(first)?;
+        aside(move || index.append(&blocks, first)).await
     }
 
     /// The oldest block that the peers have.

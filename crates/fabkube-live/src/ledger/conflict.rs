@@ -10,6 +10,9 @@ use super::transaction::Summary;
 use fabric_proto::{BlockTransaction, Height, RangeRead, StateKey, Update, ValidationCode, Write};
 use std::collections::BTreeMap;
 
+/// Only this many range queries are examined, because each is compared with each write.
+const MOST_RANGES: usize = 100;
+
 /// A search for the cause of `MVCC_READ_CONFLICT` or `PHANTOM_READ_CONFLICT`.
 pub(super) struct Search<'a> {
     loser: &'a BlockTransaction,
@@ -86,7 +89,7 @@ impl<'a> Search<'a> {
 
     fn phantom(&self, write: &Write) -> Option<Explanation> {
         let was_found = |range: &RangeRead| Some(range.found.as_ref()?.contains(&write.key.key));
-        let range = self.ranges.iter().find(|range| {
+        let range = self.ranges.iter().take(MOST_RANGES).find(|range| {
             range.contains(&write.key)
                 && (matches!(write.update, Update::Put(_)) || was_found(range) != Some(false))
         })?;
@@ -112,6 +115,12 @@ impl<'a> Search<'a> {
                 "it read a version of a key that the ledger does not have: private data has \
                  expired, or the state of an endorser was altered",
                 "repeat the call; `fabkube status` finds peers that have forked",
+            );
+        }
+        if self.ranges.len() > MOST_RANGES {
+            return Explanation::new(
+                format!("one of its {} range queries was stale", self.ranges.len()),
+                "repeat the call; if this is frequent, read fewer ranges in calls that write",
             );
         }
         Explanation::new(

@@ -25,3 +25,9 @@ pub use key::{Key, Selection};
 pub use source::{Error, Failure, Source};
 pub use transaction::{BlockSummary, Identity, Summary, Transaction};
 pub use value::{Format, Value};
+
+/// Runs work whose size a partner chooses on another thread, so that `ui` keeps answering.
+pub(crate) async fn aside<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    let result = tokio::task::spawn_blocking(work).await;
+    result.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()))
+}

@@ -5,7 +5,8 @@ use super::explanation::Explanation;
 use super::index::Index;
 use super::key::Key;
 use super::source::Error;
-use fabkube_generate::channel::{endorsement_rule, signature_rule};
+use super::transaction::Transaction;
+use fabkube_generate::channel::{Verdict, endorsement_rule, signature_rule};
 use fabkube_model::diag::first;
 use fabkube_model::network::{Principal, PrincipalRole, Rule};
 use fabric_proto::configtx::Config;
@@ -19,15 +20,25 @@ const MOST_KEYS: usize = 1000;
 /// Explains `ENDORSEMENT_POLICY_FAILURE`, with the policies and the `config` of that time.
 pub(super) fn explain(
     transaction: &BlockTransaction,
+    described: &Transaction,
     config: &Config,
     index: &Index,
 ) -> Result<Explanation, Error> {
+    let mut claimed = described.claimed_signers.iter();
+    if claimed.any(|signer| signer.signature == Verdict::Unverified) {
+        return Ok(Explanation::new(
+            "it does not meet its endorsement policy, and fabkube cannot verify all endorsements",
+            "the peers' logs have the details",
+        ));
+    }
+    let signers = described.signers.iter();
+    let orgs: &BTreeSet<_> = &signers.map(|signer| &*signer.msp_id).collect();
     if index.first()? > 0 {
         return Ok(Explanation::new(
             format!(
                 "{}, which does not meet its endorsement policy; the peers began from a snapshot, \
                  so that policy is unknown",
-                endorsed(transaction)
+                endorsed(orgs)
             ),
             "use `--org` with an organization that has all blocks",
         ));
@@ -46,16 +57,16 @@ pub(super) fn explain(
     }
 
     for key in keys {
-        if let Some(explanation) = explain_key(key, transaction, config, index)? {
+        if let Some(explanation) = explain_key(key, transaction, orgs, config, index)? {
             return Ok(explanation);
         }
     }
     Ok(Explanation::new(
         format!(
             "{}, but peers did not accept enough of these endorsements",
-            endorsed(transaction)
+            endorsed(orgs)
         ),
-        "check whether an endorser's certificate was revoked or has the wrong role; the peers' \
+        "check whether an endorser's certificate has the wrong role; the peers' \
          logs have the details",
     ))
 }
@@ -64,11 +75,12 @@ pub(super) fn explain(
 fn explain_key(
     key: &StateKey,
     transaction: &BlockTransaction,
+    orgs: &BTreeSet<&str>,
     config: &Config,
     index: &Index,
 ) -> Result<Option<Explanation>, Error> {
     let Some(own) = index.policy_before(key, transaction.height)? else {
-        return inherited(key, transaction, config, index);
+        return inherited(key, transaction, orgs, config, index);
     };
     let name = Key::new(key).name_in(&transaction.chaincode);
     let found = if own.height.block == transaction.height.block {
@@ -78,9 +90,9 @@ fn explain_key(
             ..Explanation::new(message, "repeat the call")
         })
     } else if let Some(rule) = key_policy(&own.policy).as_ref().and_then(signature_rule) {
-        unmet(transaction, &format!("the key `{name}`"), &rule)
+        unmet(orgs, &format!("the key `{name}`"), &rule)
     } else {
-        return inherited(key, transaction, config, index);
+        return inherited(key, transaction, orgs, config, index);
     };
     let key = Some(Key::new(key));
     Ok(found.map(|found| Explanation { key, ..found }))
@@ -90,6 +102,7 @@ fn explain_key(
 fn inherited(
     key: &StateKey,
     transaction: &BlockTransaction,
+    orgs: &BTreeSet<&str>,
     config: &Config,
     index: &Index,
 ) -> Result<Option<Explanation>, Error> {
@@ -99,7 +112,7 @@ fn inherited(
             msp_id: msp_id.to_owned(),
             role: PrincipalRole::Member,
         });
-        return Ok(unmet(transaction, &collection, &rule));
+        return Ok(unmet(orgs, &collection, &rule));
     }
 
     let definition = index.definition(&key.chaincode, transaction.height)?;
@@ -116,15 +129,13 @@ fn inherited(
         ),
     };
     let rule = policy.and_then(|policy| endorsement_rule(config, &policy));
-    Ok(rule.and_then(|rule| unmet(transaction, &owner, &rule)))
+    Ok(rule.and_then(|rule| unmet(orgs, &owner, &rule)))
 }
 
 /// `None` if the endorsers' organizations satisfy the rule.
-fn unmet(transaction: &BlockTransaction, owner: &str, rule: &Rule) -> Option<Explanation> {
-    let signs = |principal: &Principal| {
-        let mut signers = transaction.signers.iter();
-        principal.role.is_of_peers() && signers.any(|signer| signer.mspid == principal.msp_id)
-    };
+fn unmet(orgs: &BTreeSet<&str>, owner: &str, rule: &Rule) -> Option<Explanation> {
+    let signs =
+        |principal: &Principal| principal.role.is_of_peers() && orgs.contains(&*principal.msp_id);
     if rule.holds(&signs) {
         return None;
     }
@@ -145,7 +156,7 @@ fn unmet(transaction: &BlockTransaction, owner: &str, rule: &Rule) -> Option<Exp
         ..Explanation::new(
             format!(
                 "{}, which does not meet the endorsement policy of {owner}",
-                endorsed(transaction)
+                endorsed(orgs)
             ),
             "let the client collect the missing endorsements; Fabric's gateway does this \
              automatically",
@@ -153,10 +164,9 @@ fn unmet(transaction: &BlockTransaction, owner: &str, rule: &Rule) -> Option<Exp
     })
 }
 
-fn endorsed(transaction: &BlockTransaction) -> String {
-    let orgs = transaction.signers.iter().map(|signer| &signer.mspid);
-    match orgs.collect::<BTreeSet<_>>() {
-        orgs if orgs.is_empty() => "nobody endorsed it".to_owned(),
-        orgs => format!("it was endorsed by {}", first(10, orgs.iter())),
+fn endorsed(orgs: &BTreeSet<&str>) -> String {
+    if orgs.is_empty() {
+        return "nobody endorsed it".to_owned();
     }
+    format!("it was endorsed by {}", first(10, orgs.iter()))
 }

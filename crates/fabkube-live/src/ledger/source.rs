@@ -49,6 +49,6 @@ pub trait Source {
     async fn stream(
         &self,
         range: Range<u64>,
-        each: impl FnMut(Block) -> Result<(), Error>,
+        each: impl AsyncFnMut(Block) -> Result<(), Error>,
     ) -> Result<(), Error>;
 }

@@ -4,10 +4,10 @@ use super::conflict;
 use super::explanation::Explanation;
 use super::key::Key;
 use super::value::Value;
-use fabkube_generate::channel::signature_rule;
-use fabkube_generate::crypto::Certificate;
+use fabkube_generate::channel::{Verdict, certificate_of, signature_rule, verdicts};
 use fabkube_model::guard::cut;
 use fabric_proto::common::Block;
+use fabric_proto::configtx::Config;
 use fabric_proto::msp::SerializedIdentity;
 use fabric_proto::{BlockTransaction, Height, Update, ValidationCode, Write, key_policy};
 use serde::Serialize;
@@ -18,19 +18,21 @@ use time::format_description::well_known::Rfc3339;
 /// Invalid transactions can have names and IDs of any length.
 const LONGEST_NAME: usize = 200;
 
-/// A sender or a signer. Any CA can issue any name, so only the MSP ID is proven.
+/// A sender or a signer. Any CA can issue any name, so a valid signature proves only the MSP ID.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Identity {
     pub msp_id: String,
     /// The common name; empty without a certificate.
     pub name: String,
+    pub signature: Verdict,
 }
 
 impl Identity {
-    fn new(identity: &SerializedIdentity) -> Self {
-        let certificate = Certificate::parse(&identity.id_bytes);
+    fn new(identity: &SerializedIdentity, signature: Verdict) -> Self {
+        let certificate = certificate_of(identity);
         Self {
+            signature,
             msp_id: cut(&identity.mspid, LONGEST_NAME),
             name: certificate.map_or(String::new(), |found| cut(&found.common_name, LONGEST_NAME)),
         }
@@ -39,10 +41,32 @@ impl Identity {
 
 impl fmt::Display for Identity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // The mark comes first, where no name can push it out of sight.
+        f.write_str(match self.signature {
+            _ if self.msp_id.is_empty() && self.name.is_empty() => "",
+            Verdict::Valid => "",
+            Verdict::Invalid => "(invalid signature) ",
+            Verdict::Unverified => "(not verified) ",
+        })?;
         match &*self.name {
             "" => f.write_str(&self.msp_id),
             name => write!(f, "{}/{name}", self.msp_id),
         }
+    }
+}
+
+/// Peers check the sender's signature right after the headers, so their code tells the result
+/// (fabric `core/common/validation`, ValidateTransaction). They do not check a genesis block.
+pub(super) fn verdict_on_sender(code: ValidationCode, height: Height) -> Verdict {
+    match code {
+        ValidationCode::BAD_CREATOR_SIGNATURE => Verdict::Invalid,
+        ValidationCode::NIL_ENVELOPE
+        | ValidationCode::BAD_PAYLOAD
+        | ValidationCode::BAD_COMMON_HEADER
+        | ValidationCode::NOT_VALIDATED
+        | ValidationCode::INVALID_OTHER_REASON => Verdict::Unverified,
+        _ if height.block == 0 => Verdict::Unverified,
+        _ => Verdict::Valid,
     }
 }
 
@@ -60,6 +84,8 @@ pub struct Summary {
     /// `VALID`, `MVCC_READ_CONFLICT` and so on.
     pub validity: String,
     pub is_config: bool,
+    /// Whether it is valid, but fabkube cannot decode all of it.
+    pub is_unreadable: bool,
     pub chaincode: String,
     pub function: String,
 }
@@ -71,9 +97,13 @@ impl Summary {
             id: cut(&transaction.id, LONGEST_NAME),
             height: transaction.height,
             time: rfc3339(transaction.time),
-            sender: Identity::new(&transaction.creator),
+            sender: Identity::new(
+                &transaction.creator,
+                verdict_on_sender(transaction.code, transaction.height),
+            ),
             validity: transaction.code.to_string(),
             is_config: transaction.is_config,
+            is_unreadable: transaction.is_unreadable,
             chaincode: cut(&transaction.chaincode, LONGEST_NAME),
             function: function.map_or(String::new(), |name| Value::new(name).short(80)),
         }
@@ -132,6 +162,8 @@ pub struct Transaction {
     pub result: Option<Value>,
     /// Its endorsers, or those who have signed the update of the configuration.
     pub signers: Vec<Identity>,
+    /// Those whom it names as signers, but whose signature is invalid or cannot be verified.
+    pub claimed_signers: Vec<Identity>,
     pub reads: Vec<Read>,
     /// Its range queries, for people.
     pub ranges: Vec<String>,
@@ -176,8 +208,12 @@ pub struct Event {
 }
 
 impl Transaction {
-    /// Describes a transaction without looking at the rest of the ledger.
-    pub(super) fn new(transaction: &BlockTransaction) -> Self {
+    /// Describes a transaction with only the configuration before its block.
+    pub(super) fn new(transaction: &BlockTransaction, config: &Config) -> Self {
+        let (signers, claimed_signers) = (transaction.signatures.iter())
+            .zip(verdicts(transaction, config))
+            .map(|(signature, verdict)| Identity::new(&signature.signer, verdict))
+            .partition(|signer| signer.signature == Verdict::Valid);
         let effects = &transaction.effects;
         // Peers add a read of the chaincode's definition to each call.
         let reads = effects.reads.iter().filter(|read| {
@@ -191,7 +227,8 @@ impl Transaction {
                 .then(|| Explanation::of_code(transaction.code)),
             arguments: arguments.map(|argument| Value::new(argument)).collect(),
             result: (!transaction.result.is_empty()).then(|| Value::new(&transaction.result)),
-            signers: transaction.signers.iter().map(Identity::new).collect(),
+            signers,
+            claimed_signers,
             reads: reads
                 .map(|read| Read {
                     key: Key::new(&read.key),

@@ -100,7 +100,7 @@ impl Caller {
     pub async fn follow<E: From<Failure>>(
         &self,
         mut range: std::ops::Range<u64>,
-        mut each: impl FnMut(Block) -> Result<(), E>,
+        mut each: impl AsyncFnMut(Block) -> Result<(), E>,
     ) -> Result<(), E> {
         let mut seen = Instant::now();
         let mut missing = None;
@@ -124,7 +124,7 @@ impl Caller {
                 match block {
                     Ok(block) if block.number() < range.start => {}
                     Ok(block) => {
-                        each(block)?;
+                        each(block).await?;
                         range.start += 1;
                         missing = None;
                     }

@@ -104,7 +104,7 @@ impl Source for Peers {
     async fn stream(
         &self,
         mut range: Range<u64>,
-        mut each: impl FnMut(Block) -> Result<(), ledger::Error>,
+        mut each: impl AsyncFnMut(Block) -> Result<(), ledger::Error>,
     ) -> Result<(), ledger::Error> {
         let current = self.current.borrow().clone();
         if let Some(blocks) = current.map(|peer| peer.blocks(&self.caller.channel)) {
@@ -112,7 +112,7 @@ impl Source for Peers {
             while !range.is_empty()
                 && let Some(Ok(block)) = blocks.next().await
             {
-                each(block)?;
+                each(block).await?;
                 range.start += 1;
             }
         }

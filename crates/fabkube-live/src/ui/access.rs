@@ -1,20 +1,24 @@
 //! Who may see the pages. They run beside private keys, so the rules are those of Jupyter.
 
 use http::header::{COOKIE, HOST};
-use http::{Method, Request};
+use http::{Method, Request, Uri};
 use rand_core::{OsRng, RngCore};
 use sha2::{Digest, Sha256};
 
 /// The secret of one run. It cannot be printed.
 pub(super) struct Guard {
     token: String,
+    /// The random start of all paths. Browsers send a cookie to all ports of a host, but only for
+    /// its path, which other servers do not know.
+    root: String,
     port: u16,
 }
 
 /// The verdict on a request.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Access {
-    Granted,
+    /// With its address below the root.
+    Granted(Uri),
     /// Its URL has the token, which it exchanges for a cookie.
     Login,
     NoToken,
@@ -23,14 +27,23 @@ pub(super) enum Access {
     NotGet,
 }
 
+fn random(length: usize) -> String {
+    let mut bytes = vec![0; length];
+    OsRng.fill_bytes(&mut bytes);
+    hex::encode(bytes)
+}
+
 impl Guard {
     pub fn new(port: u16) -> Self {
-        let mut token = [0; 24];
-        OsRng.fill_bytes(&mut token);
         Self {
-            token: hex::encode(token),
+            token: random(24),
+            root: format!("/{}", random(12)),
             port,
         }
+    }
+
+    pub fn root(&self) -> &str {
+        &self.root
     }
 
     /// The address of the first page, with the token.
@@ -38,10 +51,10 @@ impl Guard {
         format!("http://127.0.0.1:{}/?token={}", self.port, self.token)
     }
 
-    /// The value of `Set-Cookie`. Browsers share cookies between ports, so the name has the port.
+    /// The value of `Set-Cookie`.
     pub fn cookie(&self) -> String {
-        let Self { token, port } = self;
-        format!("fabkube-{port}={token}; Path=/; HttpOnly; SameSite=Strict")
+        let Self { token, root, .. } = self;
+        format!("fabkube={token}; Path={root}/; HttpOnly; SameSite=Strict")
     }
 
     pub fn check<B>(&self, request: &Request<B>) -> Access {
@@ -53,10 +66,9 @@ impl Guard {
         let is_own_host = ["127.0.0.1", "localhost"].into_iter().any(|name| {
             hosts == [format!("{name}:{}", self.port)] || (self.port == 80 && hosts == [name])
         });
-        let name = format!("fabkube-{}=", self.port);
         let mut cookies = header(COOKIE)
             .flat_map(|line| line.split(';'))
-            .filter_map(|cookie| cookie.trim().strip_prefix(&name));
+            .filter_map(|cookie| cookie.trim().strip_prefix("fabkube="));
         let pairs = request.uri().query().unwrap_or_default().split('&');
         let mut given = pairs.filter_map(|pair| pair.strip_prefix("token="));
 
@@ -66,11 +78,18 @@ impl Guard {
             Access::NotGet
         } else if given.any(|token| self.is_token(token)) {
             Access::Login
-        } else if cookies.any(|token| self.is_token(token)) {
-            Access::Granted
+        } else if cookies.any(|token| self.is_token(token))
+            && let Some(uri) = self.below_root(request.uri())
+        {
+            Access::Granted(uri)
         } else {
             Access::NoToken
         }
+    }
+
+    fn below_root(&self, uri: &Uri) -> Option<Uri> {
+        let rest = uri.path_and_query()?.as_str().strip_prefix(&self.root)?;
+        rest.parse().ok()
     }
 
     /// Compares digests, so that the time that it takes reveals nothing about the token.
@@ -86,7 +105,7 @@ mod tests {
     #[test]
     fn a_request_needs_the_host_and_the_token() {
         let guard = Guard::new(8080);
-        let cookie = format!("a=b; fabkube-8080={}", guard.token);
+        let cookie = format!("a=b; fabkube={}", guard.token);
         let check = |method: &str, host: &str, path: &str, cookie: &str| {
             let request = Request::builder().method(method).uri(path);
             guard.check(
@@ -98,12 +117,15 @@ mod tests {
             )
         };
         let own = "localhost:8080";
-        assert_eq!(check("GET", own, "/events", &cookie), Access::Granted);
-        assert_eq!(check("GET", own, &guard.url(), ""), Access::Login);
+        let events = format!("{}/events", guard.root);
         assert_eq!(
-            check("GET", own, "/?token=", "fabkube-8080="),
-            Access::NoToken
+            check("GET", own, &events, &cookie),
+            Access::Granted(Uri::from_static("/events"))
         );
+        assert_eq!(check("GET", own, &events, ""), Access::NoToken);
+        assert_eq!(check("GET", own, "/events", &cookie), Access::NoToken);
+        assert_eq!(check("GET", own, &guard.url(), ""), Access::Login);
+        assert_eq!(check("GET", own, "/?token=", "fabkube="), Access::NoToken);
         assert_eq!(check("POST", own, "/", &cookie), Access::NotGet);
         for host in [
             "localhost",

@@ -44,8 +44,10 @@ pub(super) struct View {
 pub(super) struct Html(Environment<'static>);
 
 impl Html {
-    pub fn new() -> Self {
+    /// `root` begins the path of each link.
+    pub fn new(root: &str) -> Self {
         let mut environment = Environment::new();
+        environment.add_global("root", Value::from_safe_string(root.to_owned()));
         environment.set_loader(|name| {
             let found = TEMPLATES.iter().find(|(known, _)| *known == name);
             Ok(found.map(|(_, text)| (*text).to_owned()))

@@ -4,7 +4,8 @@ use super::Site;
 use super::html::View;
 use super::watch::Watcher;
 use crate::ledger::{
-    BlockSummary, Error, Index, Key, Ledger, Selection, Source, Summary, parse_height,
+    BlockSummary, Error, Index, Key, Ledger, Selection, Source, Summary, Transaction, aside,
+    parse_height,
 };
 use fabkube_generate::channel::{Outline, endorsement_rule, signature_rule};
 use fabkube_model::diag::Silent;
@@ -18,6 +19,9 @@ use time::OffsetDateTime;
 
 /// The rows on one page.
 const ROWS: u32 = 25;
+
+/// The page of a transaction has this many entries of each list.
+const ENTRIES: usize = 200;
 
 /// The overview has this many transactions, from at most this many channels.
 const NEWEST: usize = 8;
@@ -82,6 +86,22 @@ fn paged<T: Serialize>(mut rows: Vec<T>) -> Value {
     let has_more = rows.len() > ROWS as usize;
     rows.truncate(ROWS as usize);
     json!({"rows": rows, "hasMore": has_more})
+}
+
+/// A transaction with the start of each list, and the number of further entries.
+fn shortened(mut transaction: Transaction) -> Value {
+    fn shorten<T>(list: &mut Vec<T>) -> usize {
+        list.drain(ENTRIES.min(list.len())..).len()
+    }
+
+    let more = json!({
+        "arguments": shorten(&mut transaction.arguments),
+        "signers": shorten(&mut transaction.signers),
+        "claimedSigners": shorten(&mut transaction.claimed_signers),
+        "reads": shorten(&mut transaction.reads) + shorten(&mut transaction.ranges),
+        "writes": shorten(&mut transaction.writes),
+    });
+    json!({"transaction": transaction, "more": more})
 }
 
 impl<S: Source> Pages<'_, S> {
@@ -153,7 +173,8 @@ impl<S: Source> Pages<'_, S> {
             }
             ["blocks", number] => {
                 let number = number.parse().map_err(|_| unknown_page())?;
-                let block = BlockSummary::new(&ledger.block(number).await?);
+                let block = ledger.block(number).await?;
+                let block = aside(move || BlockSummary::new(&block)).await;
                 let height = ledger.source.height().await?;
                 view("block", json!({"block": block, "height": height}))
             }
@@ -162,7 +183,7 @@ impl<S: Source> Pages<'_, S> {
                 // With an up-to-date index, the page also shows the values before the writes.
                 self.indexed(ledger, |_| Ok(json!({}))).await?;
                 let transaction = ledger.transaction(height, &Silent).await?;
-                view("transaction", json!({"transaction": transaction}))
+                view("transaction", aside(move || shortened(transaction)).await)
             }
             ["state"] => view("chaincode", self.chaincode(ledger, query).await?),
             ["history"] => view("history", self.history(ledger, query).await?),
@@ -170,13 +191,15 @@ impl<S: Source> Pages<'_, S> {
         })
     }
 
-    /// `{value, first}` with the first block that it covers, or why the index is not ready.
+    /// `{value, first, doubt}` with the first block that it covers, or why the index is not ready.
     async fn indexed(
         &self,
         ledger: &Ledger<S>,
         read: impl Fn(&Index) -> Result<Value, Error>,
     ) -> Result<Value, Error> {
-        let read = |index: &Index| Ok(json!({"value": read(index)?, "first": index.first()?}));
+        let read = |index: &Index| {
+            Ok(json!({"value": read(index)?, "first": index.first()?, "doubt": index.doubt()?}))
+        };
         let found = self.watcher.indexed(ledger, read).await?;
         Ok(found.unwrap_or_else(|progress| progress))
     }
@@ -315,7 +338,7 @@ async fn newest_of<S: Source>(ledger: &Ledger<S>) -> Result<Vec<Summary>, Error>
         && let Some(number) = numbers.next()
         && let Some(block) = ledger.source.block(number).await?
     {
-        let transactions = block.transactions();
+        let transactions = aside(move || block.transactions()).await;
         newest.extend(transactions.iter().rev().take(NEWEST).map(Summary::new));
     }
     Ok(newest)

@@ -5,7 +5,7 @@ use super::html::Html;
 use super::pages::{Page, Pages};
 use super::watch::Watcher;
 use super::{Monitor, Site};
-use crate::ledger::Source;
+use crate::ledger::{Source, aside};
 use futures_util::StreamExt;
 use futures_util::stream::{self, FuturesUnordered};
 use http::header::{CONTENT_TYPE, LOCATION, SET_COOKIE};
@@ -19,6 +19,7 @@ use hyper_util::rt::TokioIo;
 use std::convert::Infallible;
 use std::io;
 use std::net::Ipv4Addr;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
@@ -63,17 +64,18 @@ const HEADERS: [(&str, &str); 5] = [
 pub struct Server {
     listener: TcpListener,
     guard: Guard,
-    html: Html,
+    html: Arc<Html>,
 }
 
 impl Server {
     /// Port 0 is any free one.
     pub async fn bind(port: u16) -> io::Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?;
+        let guard = Guard::new(listener.local_addr()?.port());
         Ok(Self {
-            guard: Guard::new(listener.local_addr()?.port()),
+            html: Html::new(guard.root()).into(),
             listener,
-            html: Html::new(),
+            guard,
         })
     }
 
@@ -130,11 +132,12 @@ impl Server {
         request: &Request<Incoming>,
         pages: &Pages<'_, S>,
     ) -> Response<Body> {
-        match self.guard.check(request) {
-            Access::Granted => {}
+        let root = self.guard.root();
+        let uri = match self.guard.check(request) {
+            Access::Granted(uri) => uri,
             // After a redirect from another site, browsers would withhold the cookie.
             Access::Login => {
-                let page = response(StatusCode::OK, HTML, forward("/"));
+                let page = response(StatusCode::OK, HTML, forward(&format!("{root}/")));
                 return with_header(page, SET_COOKIE, &self.guard.cookie());
             }
             Access::NoToken => {
@@ -146,25 +149,29 @@ impl Server {
             Access::NotGet => {
                 return refusal(StatusCode::METHOD_NOT_ALLOWED, "Only GET is allowed.");
             }
-        }
+        };
 
-        let path = request.uri().path();
+        let path = uri.path();
         if let Some((_, kind, text)) = ASSETS.iter().find(|(known, ..)| *known == path) {
             return response(StatusCode::OK, kind, (*text).to_owned());
         }
         if path == "/events" {
             return events(pages.watcher.subscribe());
         }
-        let frame = pages.frame(request.uri());
-        match pages.page(request.uri()).await {
+        let frame = pages.frame(&uri);
+        match pages.page(&uri).await {
             Page::Redirect(location) => {
                 let empty = response(StatusCode::SEE_OTHER, HTML, String::new());
-                with_header(empty, LOCATION, &location)
+                with_header(empty, LOCATION, &format!("{root}{location}"))
             }
-            Page::Html(view) => match self.html.render(&view, &frame) {
-                Ok(html) => response(view.status, HTML, html),
-                Err(error) => refusal(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string()),
-            },
+            Page::Html(view) => {
+                let templates = self.html.clone();
+                let status = view.status;
+                match aside(move || templates.render(&view, &frame)).await {
+                    Ok(html) => response(status, HTML, html),
+                    Err(error) => refusal(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string()),
+                }
+            }
         }
     }
 }

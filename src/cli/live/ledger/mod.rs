@@ -112,7 +112,7 @@ impl Command {
                 let height = caller.height().await?;
                 let end = if *follow { u64::MAX } else { height };
                 print(common.output.heading())?;
-                let show = |block: Block| {
+                let show = async |block: Block| {
                     common
                         .output
                         .print(block.transactions().iter().map(Summary::new))
@@ -249,14 +249,19 @@ fn unknown(what: &str, name: &str, known: &[String]) -> Problem {
     ))
 }
 
-/// Reads the index of the caller's ledger, and warns if it lacks older blocks.
+/// Reads the index of the caller's ledger, and warns if it lacks anything.
 async fn indexed<T>(
     caller: Caller,
     read: impl Fn(&Index) -> Result<T, ledger::Error>,
 ) -> anyhow::Result<T> {
-    let read = |index: &Index| Ok((read(index)?, index.first()?));
+    let read = |index: &Index| Ok((read(index)?, index.first()?, index.doubt()?));
     let found = open(caller)?.indexed(&Bar::new(), read).await;
-    let (value, first) = found.map_err(explained)?;
+    let (value, first, doubt) = found.map_err(explained)?;
+    if let Some(doubt) = doubt {
+        report::error(format!(
+            "warning: {doubt}\n  help: ask the chaincode with `fabkube chaincode query`"
+        ));
+    }
     if first > 0 {
         report::error(format!(
             "warning: this covers only the blocks from {first} on, because the peers began from a \

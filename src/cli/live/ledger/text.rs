@@ -31,7 +31,9 @@ pub fn blocks_row(summary: &Summary) -> String {
         &summary.label(),
         &summary.sender.to_string(),
         &summary.chaincode,
-        if summary.is_config {
+        if summary.is_unreadable {
+            "(unreadable)"
+        } else if summary.is_config {
             "(configuration)"
         } else {
             &summary.function
@@ -131,6 +133,9 @@ pub fn transaction(transaction: &Transaction) -> String {
     };
     let mut text = format!("transaction {name:.200}: {}\n", summary.validity);
     text.extend(transaction.explanation.iter().map(explanation));
+    if summary.is_unreadable {
+        text += "  fabkube cannot read all of it, so it may have done more than this shows\n";
+    }
 
     text += "\n";
     for (name, fact) in facts(transaction) {
@@ -158,7 +163,6 @@ pub fn transaction(transaction: &Transaction) -> String {
 /// Who called what, and when: the texts with their labels.
 fn facts(transaction: &Transaction) -> Vec<(&'static str, String)> {
     let summary = &transaction.summary;
-    let signers = transaction.signers.iter().map(ToString::to_string);
     let signed = if summary.is_config {
         "signed by"
     } else {
@@ -168,10 +172,18 @@ fn facts(transaction: &Transaction) -> Vec<(&'static str, String)> {
         ("place", place(summary.height)),
         ("time", summary.time.clone()),
         ("sender", summary.sender.to_string()),
-        (signed, first(usize::MAX, signers)),
+    ];
+    // A name can contain a comma, so each gets its own line.
+    for signer in &transaction.signers {
+        facts.push((signed, signer.to_string()));
+    }
+    for signer in &transaction.claimed_signers {
+        facts.push(("also names", signer.to_string()));
+    }
+    facts.extend([
         ("chaincode", summary.chaincode.clone()),
         ("function", summary.function.clone()),
-    ];
+    ]);
     for argument in &transaction.arguments {
         facts.push(("argument", short(argument)));
     }

@@ -8,5 +8,6 @@ pub mod membership;
 pub mod orgs;
 pub mod outline;
 pub mod policy;
+pub mod signatures;
 pub mod trial;
 pub mod update_file;

@@ -1,6 +1,6 @@
 //! Adds blocks to an index.
 
-use super::keys::checksum;
+use super::keys::{checksum, searchable};
 use super::{BLOCK, Index, integer, position};
 use crate::ledger::source::Error;
 use crate::ledger::transaction::Summary;
@@ -51,8 +51,8 @@ impl<'a> Inserts<'a> {
         Ok(Self {
             index,
             block: prepare("INSERT INTO blocks VALUES (?, ?, ?, ?)")?,
-            transaction: prepare("INSERT INTO transactions VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)")?,
-            write: prepare("INSERT INTO writes VALUES (?, ?, ?, ?, ?, ?, ?, ?)")?,
+            transaction: prepare("INSERT INTO transactions VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")?,
+            write: prepare("INSERT INTO writes VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)")?,
             counts: prepare(
                 "INSERT INTO counts SELECT ?1, time, msp_id, chaincode, sum(code = 0), sum(code != 0)
                  FROM transactions WHERE position >= ?1 * ?2 GROUP BY time, msp_id, chaincode",
@@ -90,6 +90,7 @@ impl<'a> Inserts<'a> {
             summary.is_config,
             summary.chaincode,
             summary.function,
+            summary.is_unreadable,
         ])?;
         Ok(())
     }
@@ -109,13 +110,15 @@ impl<'a> Inserts<'a> {
                 kept.as_deref()
             }
         };
+        let key = searchable(&write.key.key);
         self.write.execute(params![
             write.key.chaincode,
             write.key.collection,
-            write.key.key,
+            key,
             position(height),
             write.update == Update::Keep,
             checksum(&write.key.key, position(height), value),
+            (key != write.key.key).then_some(&write.key.key),
             value.and(write.policy.as_ref()),
             value,
         ])?;

@@ -8,9 +8,13 @@ use crate::ledger::value::Value;
 use fabric_proto::{Height, StateKey, StoredDefinition};
 use rusqlite::{OptionalExtension, Row, params};
 use serde::Serialize;
+use sha2::{Digest, Sha256};
 
 /// Peers note under this key that `Init` was called. Chaincodes do not see it.
 const INITIALIZED: &str = "\0\u{10ffff}initialized";
+
+/// In bytes. See [`searchable`].
+const LONGEST_KEY: usize = 4096;
 
 /// The writes of one key before a position.
 const OF_KEY: &str =
@@ -55,6 +59,23 @@ pub(super) fn checksum(key: &[u8], position: i64, value: Option<&[u8]>) -> u32 {
         hasher.update(part);
     }
     hasher.finalize()
+}
+
+/// SQLite reads a whole key for each comparison, so one huge key would slow down the search for
+/// all others. A digest replaces its end.
+pub(super) fn searchable(key: &[u8]) -> Vec<u8> {
+    if key.len() <= LONGEST_KEY {
+        return key.to_vec();
+    }
+    [&key[..LONGEST_KEY], &Sha256::digest(key)].concat()
+}
+
+/// Whether private data is gone at this age in blocks. Peers purge it with block
+/// `written + blockToLive + 1` (fabric `core/ledger/pvtdatapolicy/btlpolicy.go`).
+fn has_expired(definition: &StoredDefinition, collection: &str, age: u64) -> bool {
+    let config = definition.collection(collection);
+    let lifetime = config.map_or(0, |config| config.block_to_live);
+    lifetime > 0 && age.saturating_sub(1) > lifetime
 }
 
 impl Stored {
@@ -122,19 +143,17 @@ impl Index {
 
         // With `max`, SQLite takes the other columns from the same row.
         let mut statement = self.database.prepare(
-            "SELECT key, max(position), value, checksum FROM writes
+            "SELECT ifnull(long_key, key), max(position), value, checksum FROM writes
              WHERE chaincode = ? AND collection = ? AND key >= ? AND key < ? AND position < ?
              GROUP BY key ORDER BY key",
         )?;
         let mut entries = Vec::new();
         for collection in &collections {
-            let config = definition.collection(collection);
-            let lifetime = config.map_or(0, |config| config.block_to_live);
             for prefix in selection.prefixes() {
-                let end = [&prefix[..], &[0xff; 33]].concat();
-                let mut start = prefix;
+                let mut start = searchable(&prefix);
+                let end = [&start[..], &[0xff; 33]].concat();
                 if *collection == after.collection && !after.key.is_empty() {
-                    start = start.max([&after.key[..], &[0]].concat());
+                    start = start.max([searchable(&after.key), vec![0]].concat());
                 }
                 let mut rows =
                     statement.query(params![chaincode, collection, start, end, self.end()])?;
@@ -142,10 +161,9 @@ impl Index {
                     && let Some(row) = rows.next()?
                 {
                     let Stored { key, height, value } = Stored::read(row)?;
-                    // Peers purge it with block `written + blockToLive + 1` (fabric
-                    // `core/ledger/pvtdatapolicy/btlpolicy.go`).
-                    let has_expired = lifetime > 0 && self.height - 1 - height.block > lifetime;
-                    if has_expired || key == INITIALIZED.as_bytes() {
+                    if has_expired(&definition, collection, self.height - height.block)
+                        || key == INITIALIZED.as_bytes()
+                    {
                         continue;
                     }
                     let Some(value) = value else { continue };
@@ -171,10 +189,11 @@ impl Index {
             Some(_) => (selection.prefixes(), &[0xff; 33][..]),
             None => (selection.public_keys().into(), &[][..]),
         };
-        let query = "SELECT key FROM writes WHERE chaincode = ? AND collection = ?
-                     AND key BETWEEN ? AND ? AND position < ? LIMIT 1";
+        let query = "SELECT ifnull(long_key, key) FROM writes WHERE chaincode = ?
+                     AND collection = ? AND key BETWEEN ? AND ? AND position < ? LIMIT 1";
         let collection = selection.collection.clone().unwrap_or_default();
         for start in candidates {
+            let start = searchable(&start);
             let end = [&start, padding].concat();
             let values = params![selection.chaincode, collection, start, end, self.end()];
             let found = self.database.query_row(query, values, |row| row.get(0));
@@ -201,10 +220,16 @@ impl Index {
         let key = key.stored();
         let end = before.map_or(i64::MAX, position).min(self.end());
         let mut statement = self.database.prepare(&format!(
-            "SELECT key, position, value, checksum {OF_KEY} AND NOT is_kept
+            "SELECT ifnull(long_key, key), position, value, checksum {OF_KEY} AND NOT is_kept
              ORDER BY position DESC LIMIT ?"
         ))?;
-        let values = params![key.chaincode, key.collection, key.key, end, most];
+        let values = params![
+            key.chaincode,
+            key.collection,
+            searchable(&key.key),
+            end,
+            most
+        ];
         let changes = statement.query_and_then(values, |row| {
             let Stored { height, value, .. } = Stored::read(row)?;
             Ok(Change {
@@ -241,11 +266,30 @@ impl Index {
         before: Height,
     ) -> Result<Option<Vec<u8>>, Error> {
         let mut statement = self.database.prepare(&format!(
-            "SELECT key, position, value, checksum {OF_KEY} ORDER BY position DESC LIMIT 1"
+            "SELECT ifnull(long_key, key), position, value, checksum {OF_KEY}
+             ORDER BY position DESC LIMIT 1"
         ))?;
-        let values = params![key.chaincode, key.collection, key.key, position(before)];
+        let values = params![
+            key.chaincode,
+            key.collection,
+            searchable(&key.key),
+            position(before)
+        ];
         let last = statement.query_and_then(values, Stored::read)?.next();
-        Ok(last.transpose()?.and_then(|stored| stored.value))
+        let Some(stored) = last.transpose()? else {
+            return Ok(None);
+        };
+        let age = before.block.saturating_sub(stored.height.block);
+        if !key.collection.is_empty()
+            && has_expired(
+                &self.definition(&key.chaincode, before)?,
+                &key.collection,
+                age,
+            )
+        {
+            return Ok(None);
+        }
+        Ok(stored.value)
     }
 
     /// A policy lasts until it is replaced, or its key is deleted.
@@ -258,7 +302,12 @@ impl Index {
             "SELECT position, policy {OF_KEY} AND (policy IS NOT NULL OR value IS NULL)
              ORDER BY position DESC LIMIT 1"
         );
-        let values = params![key.chaincode, key.collection, key.key, position(before)];
+        let values = params![
+            key.chaincode,
+            key.collection,
+            searchable(&key.key),
+            position(before)
+        ];
         let last = self.database.query_row(&query, values, |row| {
             let height = height(row.get(0)?);
             let policy: Option<Vec<u8>> = row.get(1)?;

@@ -10,7 +10,8 @@ pub use keys::{Change, Entry};
 
 use super::activity::{Activity, BlockCount, Count, Group};
 use super::source::Error;
-use super::transaction::{Identity, Summary, rfc3339};
+use super::transaction::{Identity, Summary, rfc3339, verdict_on_sender};
+use fabkube_model::diag::first;
 use fabric_proto::common::Block;
 use fabric_proto::{Height, ValidationCode};
 use rusqlite::{Connection, OptionalExtension, Row, params};
@@ -18,24 +19,26 @@ use std::path::Path;
 use std::time::Duration;
 
 /// A `position` is a [`Height`] as one number. A `value` is NULL after a deletion. A write that
-/// changes only the key's `policy` repeats the value, and has `is_kept`.
+/// changes only the key's `policy` repeats the value, and has `is_kept`. `long_key` is NULL unless
+/// `key` is abbreviated.
 const TABLES: &str = "
     CREATE TABLE IF NOT EXISTS blocks (
         number INTEGER PRIMARY KEY, hash BLOB, codes BLOB, commit_hash BLOB);
     CREATE TABLE IF NOT EXISTS transactions (
         position INTEGER PRIMARY KEY, id TEXT, time INTEGER, msp_id TEXT, sender TEXT,
-        code INTEGER, is_config INTEGER, chaincode TEXT, function TEXT);
+        code INTEGER, is_config INTEGER, chaincode TEXT, function TEXT, is_unreadable INTEGER);
+    CREATE INDEX IF NOT EXISTS unreadable ON transactions (position) WHERE is_unreadable;
     CREATE INDEX IF NOT EXISTS ids ON transactions (id);
     CREATE INDEX IF NOT EXISTS invalid ON transactions (position) WHERE code != 0;
     CREATE TABLE IF NOT EXISTS counts (
         block INTEGER, time INTEGER, msp_id TEXT, chaincode TEXT, valid INTEGER, invalid INTEGER);
     CREATE TABLE IF NOT EXISTS writes (
         chaincode TEXT, collection TEXT, key BLOB, position INTEGER,
-        is_kept INTEGER, checksum INTEGER, policy BLOB, value BLOB,
-        PRIMARY KEY (chaincode, collection, key, position)) WITHOUT ROWID;";
+        is_kept INTEGER, checksum INTEGER, long_key BLOB, policy BLOB, value BLOB,
+        PRIMARY KEY (chaincode, collection, key, position));";
 
 const SUMMARIES: &str = "SELECT position, id, time, msp_id, sender, code, is_config, chaincode, \
-                         function FROM transactions";
+                         function, is_unreadable FROM transactions";
 
 /// More than any block has transactions: Fabric's messages have at most 100 MB.
 const BLOCK: i64 = 1 << 24;
@@ -84,11 +87,13 @@ fn summary(row: &Row<'_>) -> rusqlite::Result<Summary> {
         sender: Identity {
             msp_id: row.get(3)?,
             name: row.get(4)?,
+            signature: verdict_on_sender(ValidationCode(row.get(5)?), height(row.get(0)?)),
         },
         validity: ValidationCode(row.get(5)?).to_string(),
         is_config: row.get(6)?,
         chaincode: row.get(7)?,
         function: row.get(8)?,
+        is_unreadable: row.get(9)?,
     })
 }
 
@@ -97,8 +102,8 @@ impl Index {
     pub(super) fn open(file: &Path, height: u64) -> Result<Self, Error> {
         let database = Connection::open(file)?;
         database.busy_timeout(Duration::from_secs(60))?;
-        // In KiB. It holds the changes of a whole batch, so that readers wait only for its commit.
-        database.execute_batch("PRAGMA cache_size = -32768")?;
+        // In KiB. The changes of a batch stay in it, so that readers wait only for the commit.
+        database.execute_batch("PRAGMA cache_size = -32768; PRAGMA cache_spill = OFF")?;
         database.execute_batch(TABLES)?;
         Ok(Self { database, height })
     }
@@ -157,6 +162,25 @@ impl Index {
         let end = before.map_or(i64::MAX, position).min(self.end());
         let rows = statement.query_map(params![end, most], summary)?;
         Ok(rows.collect::<Result<_, _>>()?)
+    }
+
+    /// Why state and history may differ from those of the peers, if they may.
+    pub fn doubt(&self) -> Result<Option<String>, Error> {
+        let query = "SELECT position FROM transactions WHERE is_unreadable AND position < ?
+                     ORDER BY position";
+        let mut statement = self.database.prepare(query)?;
+        let places = statement.query_map([self.end()], |row| {
+            let Height { block, index } = height(row.get(0)?);
+            Ok(format!("{block}.{index}"))
+        })?;
+        let places = places.collect::<Result<Vec<_>, _>>()?;
+        Ok((!places.is_empty()).then(|| {
+            format!(
+                "keys and values may differ from those of the peers, because fabkube cannot read \
+                 these valid transactions: {}",
+                first(10, places.iter())
+            )
+        }))
     }
 
     /// At most `most` blocks before block `before`, the newest first.

@@ -3,6 +3,7 @@
 
 const main = document.querySelector("main");
 const offline = document.getElementById("offline");
+const eventsUrl = new URL("events", document.currentScript.src);
 let events;
 let newest;
 let isLoading = false;
@@ -40,7 +41,7 @@ async function refresh() {
 function connect() {
   events?.close();
   if (document.hidden) return;
-  events = new EventSource("/events");
+  events = new EventSource(eventsUrl);
   events.onmessage = (event) => {
     offline.hidden = true;
     newest = event.data;

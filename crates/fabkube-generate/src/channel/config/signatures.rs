@@ -1,0 +1,92 @@
+//! Checks the signatures in a transaction against the MSPs of its channel.
+
+use super::orgs::{all_orgs, msp_of, msp_version};
+use crate::crypto::{Certificate, ChannelMsp, KeyKind};
+use fabric_proto::BlockTransaction;
+use fabric_proto::block::ClaimedSignature;
+use fabric_proto::configtx::{Config, ConfigGroup};
+use fabric_proto::configuration::Capabilities;
+use fabric_proto::msp::SerializedIdentity;
+use memchr::memmem;
+use serde::Serialize;
+use std::collections::BTreeMap;
+
+/// Each signature covers the whole content, so the work for one transaction needs limits.
+const MOST_SIGNATURES: usize = 1000;
+const MOST_BYTES: usize = 256 << 20;
+
+/// Whether somebody has really signed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Verdict {
+    Valid,
+    /// The signature is wrong, or the MSP does not accept the certificate.
+    Invalid,
+    /// The MSPs are unknown, the identity is of an unusual kind, or there are too many signatures.
+    #[default]
+    Unverified,
+}
+
+/// One verdict for each of a transaction's signatures, by the configuration before its block.
+pub fn verdicts(transaction: &BlockTransaction, config: &Config) -> Vec<Verdict> {
+    let mut verdicts = vec![Verdict::Unverified; transaction.signatures.len()];
+    let Some(root) = &config.channel_group else {
+        return verdicts;
+    };
+    let configs: Vec<_> = all_orgs(root).filter_map(msp_of).collect();
+    let msps: BTreeMap<_, _> = configs
+        .iter()
+        .map(|msp| (&msp.name, ChannelMsp::new(msp, msp_version(root))))
+        .collect();
+    let most = MOST_SIGNATURES.min(MOST_BYTES / transaction.signed.len().max(1));
+    for (verdict, signature) in verdicts.iter_mut().zip(&transaction.signatures).take(most) {
+        let msp = msps.get(&signature.signer.mspid);
+        *verdict = check(signature, &transaction.message_of(signature), msp, root);
+    }
+    verdicts
+}
+
+fn check(
+    signature: &ClaimedSignature,
+    message: &[u8],
+    msp: Option<&ChannelMsp<'_>>,
+    root: &ConfigGroup,
+) -> Verdict {
+    let Some(certificate) = certificate_of(&signature.signer) else {
+        return Verdict::Unverified;
+    };
+    let is_supported = match &certificate.key_kind {
+        KeyKind::Ecdsa(curve) if ["P-256", "P-384"].contains(&&**curve) => true,
+        KeyKind::Ecdsa(_) => return Verdict::Unverified,
+        KeyKind::Ed25519 => root
+            .value::<Capabilities>("Capabilities")
+            .is_some_and(|found| found.capabilities.contains_key("V3_0")),
+        KeyKind::Rsa(_) | KeyKind::Other(_) => false,
+    };
+    if is_supported
+        && !certificate.is_ca
+        && msp.is_some_and(|msp| !msp.roles(&certificate).is_empty())
+        && certificate.has_signed(message, &signature.bytes)
+    {
+        Verdict::Valid
+    } else {
+        Verdict::Invalid
+    }
+}
+
+/// The certificate of an identity. Fabric takes the first PEM block that Go can read, whatever its
+/// label. So of several blocks, the first must be plain, or it could be a decoy.
+pub fn certificate_of(identity: &SerializedIdentity) -> Option<Certificate> {
+    const BEGIN: &[u8] = b"-----BEGIN CERTIFICATE-----\n";
+    const END: &[u8] = b"\n-----END CERTIFICATE-----\n";
+
+    let mut pem = &identity.id_bytes[..];
+    if let Some(second) = memmem::find_iter(pem, "-----BEGIN").nth(1) {
+        pem = &pem[..second];
+        let mut body = pem.strip_prefix(BEGIN)?.strip_suffix(END)?.iter();
+        if !body.all(|byte| byte.is_ascii_alphanumeric() || b"+/=\n".contains(byte)) {
+            return None;
+        }
+    }
+    Certificate::parse(pem).ok()
+}

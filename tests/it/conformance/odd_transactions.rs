@@ -1,0 +1,180 @@
+//! A real peer commits random transactions that no SDK would build. After each round, the state in
+//! fabkube's index must equal what the chaincode reads. `FABKUBE_SEED` selects other transactions.
+
+use super::calls::{Network, Security};
+use super::client::CHANNEL;
+use super::programs::{programs_from, say, version};
+use crate::client::{Nodes, Scenario};
+use crate::forgery::{self, Forgery, Impostor, field, pair, put};
+use crate::generated::Dice;
+use crate::ledger::{Recorded, ledger_of, state};
+use fabkube_live::ledger::{Index, Ledger};
+use fabkube_model::diag::Silent;
+use fabric_client::{Invocation, Orderer, Peer};
+use fabric_proto::Signer;
+use futures_util::StreamExt;
+use futures_util::future::join_all;
+use sha2::{Digest, Sha256};
+
+const USER: &str = "Admin@org2";
+const ROUNDS: usize = 16;
+
+/// Each transaction of a round has its own key, so that they do not affect each other.
+const KEYS: usize = 50;
+
+#[tokio::test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
+async fn the_state_equals_that_of_the_peer() {
+    let version = version(&programs_from(2, 5));
+    let network = Network::start(&version, Security::Tls);
+    Scenario::deploy(&version, &network).await;
+    // As a member of the collection, it would wait for private data that does not exist.
+    network.stop("org1-peer0");
+    let user = network.signer(USER);
+    let peer = Peer::new(network.endpoint("org2-peer0", "grpc", USER), user.clone());
+    let orderer = Orderer::new(network.endpoint("orderer", "grpc", USER), user.clone());
+    let [first, second] = [1, 2].map(|org| forgery::peer(&network.project, org));
+    let impostor = Impostor {
+        shown: first.identity(),
+        key: &second,
+    };
+
+    let honest = usize::try_from(peer.height(CHANNEL).await.unwrap()).unwrap();
+    let source = peer.blocks(CHANNEL);
+    let mut stream = source.follow(0).map(Result::unwrap);
+    let mut blocks: Vec<_> = stream.by_ref().take(honest).collect().await;
+    let seed = std::env::var("FABKUBE_SEED").map_or(1, |seed| seed.parse().unwrap());
+    let dice = &mut Dice::new(seed);
+    let mut valid = 0;
+    for _ in 0..ROUNDS {
+        let mut envelopes = Vec::new();
+        for key in 0..KEYS {
+            let mut endorsers: Vec<&dyn Signer> = vec![&first, &second];
+            for _ in 0..dice.below(3) {
+                endorsers.insert(dice.below(3), &impostor);
+            }
+            let forgery = Forgery {
+                sender: &*user,
+                endorsers,
+                sets: sets(dice, &key.to_string()),
+            };
+            envelopes.push(forgery.envelope(|_| junk(dice)));
+        }
+        let answers = join_all(envelopes.iter().map(|one| orderer.broadcast(one))).await;
+        let mut committed = Vec::new();
+        while committed.len() < answers.iter().flatten().count() {
+            let block = stream.next().await.unwrap();
+            committed.extend(block.transactions());
+            blocks.push(block);
+        }
+
+        let ledger = ledger_of(blocks.clone(), network.project.path());
+        compare(&ledger, &peer, &*user).await;
+        for transaction in committed.iter().filter(|one| one.code.0 == 0) {
+            let shown = ledger.transaction(transaction.height, &Silent).await;
+            assert_eq!(shown.unwrap().signers.len(), 2, "{transaction:?}");
+            valid += 1;
+        }
+    }
+    say(&format!(
+        "conformance: Fabric {version}: {valid} of {} odd transactions are valid",
+        ROUNDS * KEYS
+    ));
+    assert!(valid >= 500);
+}
+
+async fn compare(ledger: &Ledger<Recorded>, peer: &Peer, user: &dyn Signer) {
+    let ask = async |arguments: &[&[u8]]| {
+        let proposal = Invocation::new(CHANNEL, "store", arguments).sign(user);
+        peer.endorse(&proposal.unwrap()).await.unwrap().result
+    };
+    assert_eq!(ledger.indexed(&Silent, Index::doubt).await.unwrap(), None);
+
+    let all: Vec<[String; 2]> = serde_json::from_slice(&ask(&[b"all"]).await).unwrap();
+    let expected = all.iter().map(|[key, value]| {
+        format!(
+            "{key}={}",
+            String::from_utf8(hex::decode(value).unwrap()).unwrap()
+        )
+    });
+    let mut expected: Vec<_> = expected.collect();
+    for key in (0..KEYS).map(|key| key.to_string()) {
+        let answer = ask(&[b"hash", b"prices", key.as_bytes()]).await;
+        let hash: String = serde_json::from_slice(&answer).unwrap();
+        if !hash.is_empty() {
+            let key = hex::encode(Sha256::digest(key));
+            expected.push(format!("prices sha256:{key:.12}=sha256:{hash:.16}…"));
+        }
+    }
+    let mut shown = state(ledger, None, "").await;
+    shown.sort();
+    expected.sort();
+    assert_eq!(shown, expected);
+}
+
+/// Random operations on one public and one private key.
+fn sets(dice: &mut Dice, key: &str) -> Vec<u8> {
+    let mut public = operations(dice, key.as_bytes(), 3, |value| value.into());
+    if dice.one_in(8) {
+        // So many that the peer's flags overflow.
+        public.extend(put(key, "again").repeat([8, 16, 17, 255, 256][dice.below(5)]));
+    }
+    // Only the sets are damaged, because the peer must still commit the transaction.
+    if dice.one_in(20) {
+        public.push([0x1a, 0x1b, 0x1c, 0x1f][dice.below(4)]);
+    }
+    let mut sets = field(2, public);
+    for _ in 0..dice.below(3) {
+        let hashed = operations(dice, &Sha256::digest(key), 2, |value| {
+            Sha256::digest(value).to_vec()
+        });
+        sets.extend(field(3, [pair("prices", hashed), junk(dice)].concat()));
+    }
+    sets
+}
+
+/// Writes in the field with this number, and writes of metadata in the next.
+fn operations(dice: &mut Dice, key: &[u8], number: u8, stored: fn(&str) -> Vec<u8>) -> Vec<u8> {
+    const ACCEPT_ALL: [u8; 4] = [0x12, 2, 0x12, 0];
+
+    let mut all = junk(dice);
+    for _ in 0..=dice.below(4) {
+        let value = field(3, stored(&format!("v{}", dice.below(1_000_000))));
+        let (number, content) = match dice.below(14) {
+            0 => (number, vec![0x10, 1]),
+            1 => (number, field(3, stored(""))),
+            2 => (number, [value, vec![0x10, 0x82, 0]].concat()),
+            // `is_delete` as bytes, the value as a number, and `is_purge` without `is_delete`.
+            3 => (
+                number,
+                [value, field(2, [1]), vec![0x18, 1, 0x20, 1]].concat(),
+            ),
+            4 => (number, [field(3, stored("replaced")), value].concat()),
+            5 => (number + 1, Vec::new()),
+            6 => (number + 1, field(2, junk(dice))),
+            7 => (
+                number + 1,
+                field(2, pair("VALIDATION_PARAMETER", ACCEPT_ALL)),
+            ),
+            _ => (number, value),
+        };
+        all.extend(field(number, [field(1, key), content, junk(dice)].concat()));
+    }
+    all
+}
+
+/// Often nothing; otherwise a field that is unknown or mistyped.
+fn junk(dice: &mut Dice) -> Vec<u8> {
+    let number = u8::try_from(dice.below(7)).unwrap() + 1;
+    let tag = number << 3;
+    match dice.below(300) {
+        0..10 => vec![tag | 5, 1, 2, 3, 4],
+        10..20 => vec![tag | 1, 1, 2, 3, 4, 5, 6, 7, 8],
+        20..30 => [vec![tag | 3], field(1, "in a group"), vec![tag | 4]].concat(),
+        30..35 => [[tag | 3; 150], [tag | 4; 150]].concat(),
+        35..45 => field(5, [0xff]),
+        45..50 => field(number + 8, [0xff]),
+        50..55 => vec![0xf8, 0xff, 0xff, 0xff, 0x8f, 0, 0x80, 0],
+        _ => Vec::new(),
+    }
+}
