@@ -60,7 +60,6 @@ pub fn check(
 fn generate_in_memory(
     project: &Project,
     network: Network,
-
     problems: &mut Problems,
 ) -> Result<Generated, Stop> {
     let policy = Policy {

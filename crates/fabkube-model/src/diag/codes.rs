@@ -44,7 +44,7 @@ macro_rules! codes {
 // of a running network. Retired, never use again: FK0116, FK0228, FK0229, FK0246, FK0262, FK0267,
 // FK0294, FK0298, FK0299, FK0339, FK0340, FK0361, FK0711, FK0712, FK0713, FK0714, FK0715, FK0717,
 // FK0724, FK0742, FK0743, FK0750, FK0751, FK0752, FK0753, FK0780, FK0807, FK0820, FK0821, FK0825,
-// FK0902.
+// FK0902, FK0315.
 // 02xx is full, so new rules about the network take the next free number from FK1001 on.
 codes! {
     FK0101 Error "invalid YAML"

@@ -5,7 +5,6 @@ use crate::crypto::certificate::Certificate;
 use crate::crypto::key::{self, Fit, PrivateKey};
 use crate::crypto::layout;
 use crate::crypto::msp::PemFile;
-
 use fabkube_model::fs::SecretBytes;
 use std::path::{Path, PathBuf};
 
