@@ -176,7 +176,7 @@ fn a_pull_request_cannot_give_the_key_of_a_ca_to_a_user() {
     // Nor through a link, where the keys are.
     let link = project.join(ORG).join("users/Eve");
     std::os::unix::fs::symlink("../ca", link).unwrap();
-    assert!(seal(&project).ok().stderr.contains("sealed 0 keys"));
+    assert_contains!(seal(&project).wrong().stderr, "FK0118");
 }
 
 #[test]

@@ -309,13 +309,13 @@ fn reviews_open_no_private_key_with_strace() {
             link(
                 &project.join("values.yaml"),
                 "manifests/fabric/org1-peer0-msp.secret.yaml",
-            )
+            );
         },
         |project| {
             link(
                 &project.join("channel-artifacts/mychannel.block"),
                 format!("../{CA_KEY}"),
-            )
+            );
         },
     ];
     for (index, attack) in attacks.iter().enumerate() {

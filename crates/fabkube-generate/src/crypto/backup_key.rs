@@ -294,6 +294,13 @@ pub(super) fn secret(
         || policy.keys != Keys::Needed && !store.has(layout::BACKUP_KEY.as_ref())?
     {
         let public = PublicFile::read(store)?;
+        if public.is_none()
+            && policy.keys == Keys::Unopened
+            && policy.generate == Generate::InMemory
+        {
+            let throwaway = x25519::Identity::generate().to_public();
+            return Ok(Some(secret(throwaway.to_string(), None)));
+        }
         let can_generate = policy.generate.writes() && has_admin_key(network, store)?;
         if public.is_some() || !can_generate {
             return Ok(public.map(|public| secret(public.recipient, None)));

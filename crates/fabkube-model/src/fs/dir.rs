@@ -183,7 +183,12 @@ impl Dir {
 
     fn metadata(&self, below: &Path) -> Result<Option<Metadata>> {
         self.access("access", below, |root, below| {
-            match root.symlink_metadata(below)? {
+            // For a longer path, cap-std opens the file itself, and that can be a private key.
+            let found = match below.parent().zip(below.file_name()) {
+                Some((parent, name)) => root.open_dir(parent)?.symlink_metadata(name),
+                None => root.symlink_metadata(below),
+            };
+            match found? {
                 link if link.is_symlink() => Err(io::Error::other("it is a link")),
                 metadata => Ok(metadata),
             }
