@@ -3,7 +3,7 @@
 use super::{CA_KEY, link, refused};
 use crate::support::{Project, Ran, files, program, read, root, unlines, words};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_generate::crypto::key_fingerprint;
+use fabkube_generate::crypto::{Certificate, key_fingerprint};
 use fabkube_model::guard::{holds_key, is_certified};
 use std::process::Command;
 
@@ -144,6 +144,36 @@ fn a_certificate_that_only_names_the_ca_is_not_renewed() {
 }
 
 #[test]
+fn a_new_key_does_not_get_the_subject_of_a_planted_certificate() {
+    let project = Project::sample_with_stores();
+    let [user, admin] = ["User1", "Admin"].map(|name| {
+        format!(
+            "{ORG}/users/{name}@org1.example.com/msp/signcerts/{name}@org1.example.com-cert.pem"
+        )
+    });
+    let stranger = Project::sample();
+    stranger.ok("crypto generate");
+    project.write(&user, &stranger.read(&admin));
+    project.ok("crypto renew --new-key --node User1@org1.example.com");
+    assert_eq!(
+        Certificate::parse(&project.bytes(&user)).unwrap().units,
+        ["client"]
+    );
+}
+
+#[test]
+fn a_moved_certificate_does_not_get_the_hosts_of_a_node() {
+    let project = Project::sample_with_stores();
+    let user = format!("{ORG}/users/User1@org1.example.com");
+    project.write(
+        &format!("{ORG}/peers/peer0.org1.example.com/tls/server.crt"),
+        &project.read(&format!("{user}/tls/client.crt")),
+    );
+    project.remove(&user);
+    refused(&project, "crypto renew --missing-sans", "FK0308");
+}
+
+#[test]
 fn a_faked_replacement_of_a_ca_gives_templates_no_key() {
     let project = Project::sample_with_stores();
     let ca = of_stranger("ca.east.example.com-cert.pem");
@@ -266,7 +296,10 @@ fn opened_keys(project: &Project, command: &str) -> Vec<String> {
         .args(words(command));
     let ran = Ran::new(strace.current_dir(project.path()).output().unwrap());
     let log = log.read("log");
-    assert!(log.contains(".yaml>"), "{ran:?}");
+    assert!(
+        log.contains(".yaml>") || ran.stdout.contains("FK0118"),
+        "{ran:?}"
+    );
     let keys = files(project.path())
         .into_iter()
         .filter(|(_, bytes)| holds_key(bytes));

@@ -87,7 +87,8 @@ impl Dir {
         if link == data {
             target.iter().count() == 1 && target.to_string_lossy().starts_with("..2")
         } else {
-            link.iter().count() == 1 && target == data.join(link)
+            // Git does not follow a linked .gitignore.
+            link != Path::new(".gitignore") && link.iter().count() == 1 && target == data.join(link)
         }
     }
 }

@@ -121,6 +121,23 @@ impl Renewal<'_> {
                     .help("change the name in crypto-config.yaml"),
             );
         }
+        // A renewal adds the holder's hosts, so a moved certificate could then act as this server.
+        let name = job.member.common_name();
+        if job.usage == Usage::Tls
+            && !matches!(job.member, Member::User(_))
+            && job.old.common_name != name
+            && !job.old.names(name)
+            && !job.member.dialled().any(|host| job.old.names(host))
+        {
+            let message = format!(
+                "`{name}` cannot be renewed: its TLS certificate is that of `{}`",
+                job.old.common_name
+            );
+            let help = format!(
+                "restore its own certificate, or run `fabkube crypto renew --new-key --node {name}`"
+            );
+            problems.push(Problem::new(Code::FK0308, message).at(&place).help(help));
+        }
         if self.is_known_by_certificate(job) {
             let version = self.request.network.fabric_version;
             let message = format!(

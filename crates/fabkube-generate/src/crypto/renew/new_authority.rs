@@ -83,13 +83,13 @@ impl NewAuthorities<'_> {
                 usages,
             };
             if replacing.is_some_and(|replacing| !replacing.unfinished.is_empty()) {
-                succession.check_hsm(&found.former, problems);
+                succession.check_hsm(problems);
                 interrupted.push(succession);
             } else if !succession.usages.is_empty() {
                 succession.check_authorities(replacing, problems);
                 succession.check_members(problems);
                 if succession.usages.contains(&Usage::Identity) {
-                    succession.check_hsm(&[], problems);
+                    succession.check_hsm(problems);
                 }
                 begun.push(succession);
             }
@@ -160,19 +160,22 @@ impl<'a> Succession<'a> {
         }
     }
 
-    /// A key in an HSM stays, so the new CA certifies it only if the old one has. After an
-    /// interruption, that can be one of the `former` ones.
-    fn check_hsm(&self, former: &[FormerCa], problems: &mut Problems) {
+    /// A key in an HSM stays, so the new CA certifies it only if the current one has. Former CAs
+    /// and those without their key do not count, because a pull request can invent them.
+    fn check_hsm(&self, problems: &mut Problems) {
         for holder in self.holders().filter(|holder| holder.member.has_hsm()) {
             let pair = &holder.found.identity;
-            let mut known = former
-                .iter()
-                .map(|ca| &ca.certificate)
-                .chain(self.found.ca.pair.certificate());
             if let Some(old) = pair.certificate()
-                && !known.any(|ca| super::has_certified(ca, old))
+                && !matches!(&self.found.ca.pair.pair, Pair::Whole(ca, _) if super::has_certified(ca, old))
             {
-                problems.push(super::issued_by_another(old, &self.store.path(&pair.path)));
+                let message = format!(
+                    "fabkube cannot tell that the key of `{}` is the one in your HSM",
+                    holder.member.common_name()
+                );
+                let help = "restore the key of the CA that has issued this certificate; or replace the \
+                            certificate with one from the org's current CA";
+                let place = self.store.place(&pair.path);
+                problems.push(Problem::new(Code::FK0308, message).at(&place).help(help));
             }
         }
     }
@@ -293,7 +296,12 @@ impl<'a> Succession<'a> {
         for holder in self.holders() {
             let mut pairs = Vec::new();
             for usage in self.pairs(holder, &usages) {
-                pairs.push(holder.new_pair(usage, issuer(usage)?, old_names)?);
+                pairs.push(holder.new_pair(
+                    usage,
+                    issuer(usage)?,
+                    found.ca.pair.certificate(),
+                    old_names,
+                )?);
             }
             holder.write(store, &pairs)?;
             holder.remember(&pairs, lock);

@@ -183,7 +183,12 @@ impl<'a> Issuing<'a> {
                 Usage::Identity => &self.signing,
                 Usage::Tls => &self.tls,
             };
-            holder.new_pair(usage, issuer, self.old_names)
+            holder.new_pair(
+                usage,
+                issuer,
+                Some(&self.signing.certificate),
+                self.old_names,
+            )
         });
         Ok(Some(Replacement {
             holder,

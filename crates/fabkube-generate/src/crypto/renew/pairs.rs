@@ -68,11 +68,21 @@ impl Holder<'_> {
         )
     }
 
-    /// Generates a key, and issues its certificate.
+    /// Whether a CA has issued an identity for this member. A pull request can put any certificate
+    /// into its folder, such as one with the subject of an administrator.
+    fn owns(self, identity: &Certificate, ca: &Certificate) -> bool {
+        let name = &identity.common_name;
+        let is_of_another = name != self.member.common_name()
+            && Member::all(self.org).any(|other| other.common_name() == name);
+        !is_of_another && super::has_certified(ca, identity)
+    }
+
+    /// Generates a key, and issues its certificate. `ca` is the org's signing CA before this run.
     pub fn new_pair(
         self,
         usage: Usage,
         issuer: &Issuer,
+        ca: Option<&Certificate>,
         old_names: OldNames,
     ) -> Result<NewPair, Stop> {
         let Self { org, member, found } = self;
@@ -98,7 +108,9 @@ impl Holder<'_> {
         // The old subject and names stay: chaincodes know a client by its subject, and partners
         // dial a node by its names. Only named users get what values.yaml says.
         if member.named().is_none()
-            && let Some(old) = old.and_then(|old| with_key_of(old, &certificate))
+            && let Some(old) = old
+            && (usage == Usage::Tls || ca.is_some_and(|ca| self.owns(old, ca)))
+            && let Some(old) = with_key_of(old, &certificate)
         {
             certificate = issuer.reissue(&old, &profile, None, old_names, now)?;
         }
