@@ -166,7 +166,7 @@ impl<'a> Succession<'a> {
         for holder in self.holders().filter(|holder| holder.member.has_hsm()) {
             let pair = &holder.found.identity;
             if let Some(old) = pair.certificate()
-                && !matches!(&self.found.ca.pair.pair, Pair::Whole(ca, _) if super::has_certified(ca, old))
+                && !matches!(&self.found.ca.pair.pair, Pair::Whole(ca, _) if holder.owns(old, ca))
             {
                 let message = format!(
                     "fabkube cannot tell that the key of `{}` is the one in your HSM",
@@ -299,7 +299,7 @@ impl<'a> Succession<'a> {
                 pairs.push(holder.new_pair(
                     usage,
                     issuer(usage)?,
-                    found.ca.pair.certificate(),
+                    found.authority(usage).certificate(),
                     old_names,
                 )?);
             }

@@ -183,12 +183,7 @@ impl<'a> Issuing<'a> {
                 Usage::Identity => &self.signing,
                 Usage::Tls => &self.tls,
             };
-            holder.new_pair(
-                usage,
-                issuer,
-                Some(&self.signing.certificate),
-                self.old_names,
-            )
+            holder.new_pair(usage, issuer, Some(&issuer.certificate), self.old_names)
         });
         Ok(Some(Replacement {
             holder,

@@ -68,16 +68,19 @@ impl Holder<'_> {
         )
     }
 
-    /// Whether a CA has issued an identity for this member. A pull request can put any certificate
+    /// Whether a CA has issued a certificate for this member. A pull request can put any certificate
     /// into its folder, such as one with the subject of an administrator.
-    fn owns(self, identity: &Certificate, ca: &Certificate) -> bool {
-        let name = &identity.common_name;
+    pub fn owns(self, old: &Certificate, ca: &Certificate) -> bool {
+        let name = &old.common_name;
         let is_of_another = name != self.member.common_name()
             && Member::all(self.org).any(|other| other.common_name() == name);
-        !is_of_another && super::has_certified(ca, identity)
+        let roles = ["client", self.member.role(self.org.node_ous)];
+        !is_of_another
+            && old.role().is_none_or(|role| roles.contains(&role))
+            && super::has_certified(ca, old)
     }
 
-    /// Generates a key, and issues its certificate. `ca` is the org's signing CA before this run.
+    /// Generates a key, and issues its certificate. `ca` is the org's CA before this run.
     pub fn new_pair(
         self,
         usage: Usage,
@@ -109,7 +112,7 @@ impl Holder<'_> {
         // dial a node by its names. Only named users get what values.yaml says.
         if member.named().is_none()
             && let Some(old) = old
-            && (usage == Usage::Tls || ca.is_some_and(|ca| self.owns(old, ca)))
+            && ca.is_some_and(|ca| self.owns(old, ca))
             && let Some(old) = with_key_of(old, &certificate)
         {
             certificate = issuer.reissue(&old, &profile, None, old_names, now)?;

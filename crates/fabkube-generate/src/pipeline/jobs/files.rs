@@ -63,6 +63,10 @@ impl<'a> ScriptFiles<'a> {
             obstacle = Some("a chaincode could not be packed: `fabkube check` says why".to_owned());
         }
 
+        if !has_plain_msp_ids(network) {
+            obstacle = Some("scripts accept only letters, digits and `-_.` in MSP IDs: set `fabkube.image`, or switch off `jobs.enabled` and run `fabkube apply`".to_owned());
+        }
+
         let bundle = &effects.bundle;
         let mut common = roots(generated)?;
         common.extend(collections(network));
@@ -370,6 +374,17 @@ fn roots(
         }
     }
     Ok(roots)
+}
+
+/// Fabric accepts any MSP ID, but the scripts put them into expressions for sed and the shell.
+fn has_plain_msp_ids(network: &Network) -> bool {
+    let members = network
+        .channels
+        .iter()
+        .flat_map(|channel| channel.config.orgs());
+    members
+        .flat_map(|(_, org)| org.msp_id.chars())
+        .all(|c| c.is_alphanumeric() || "-_.".contains(c))
 }
 
 fn packaged(
