@@ -87,6 +87,7 @@ fn outdated(desired: &Desired) -> Observed {
             anonymous: None,
             unloaded: BTreeMap::new(),
             admin_error: None,
+            has_other_key: false,
             details: Vec::new(),
         };
         observed.nodes.insert(node.key.clone(), found);

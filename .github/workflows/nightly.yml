@@ -28,6 +28,8 @@ jobs:
           - BFT=yes tests/cluster/keys revoke new_keys new_cas
           - KILLS=yes tests/cluster/keys revoke new_keys new_cas
           - NODE_OUS=false tests/cluster/keys revoke new_keys new_cas
+          - tests/cluster/old-pipeline orderer_keys peer_keys new_cas
+          - BFT=yes ALL=yes tests/cluster/old-pipeline orderer_keys peer_keys new_cas
           - tests/cluster/consortium found chaincode upgrade stale admit revoke expel new_cas
           - MUTUAL_TLS=yes tests/cluster/consortium found chaincode upgrade stale admit revoke expel new_cas
           - tests/cluster/develop watch connect debug logs invoke

@@ -4,6 +4,17 @@
 # CHANNELS: a line for each channel, `channel record-ConfigMap digests-ConfigMap`.
 # A file `CHANNEL.stale` says why a channel would not start with the configuration in the files.
 
+# Files that lack a revocation or a new CA must not be carried out, not even by `apply`.
+check_age() {
+  api GET "$config_maps/$applied" || return 1
+  older=$(printf '%b' "$(field digests)" | awk '
+    $2 != "retired" { next }
+    FILENAME == ARGV[1] { own[$5] = $1; next }
+    ($5 in own) && own[$5] + 0 < $1 + 0 { print $5; exit }' "$files/$channel.digests" -)
+  [ -z "$older" ] || stop "these files are older than the network, which has revoked or replaced keys of $older \
+since: get the newest files, or undo the \`git revert\`, and run \`fabkube apply\` with those"
+}
+
 check_channel() {
   api GET "$config_maps/$applied" || return 1
   if [ "$status" = 404 ]; then
@@ -16,6 +27,7 @@ check_channel() {
   printf '%b' "$(field digests)" >"$SHARED/$channel.applied"
   # A new chaincode is not an obstacle, because scripts can define it. A removed one stays defined.
   edits=$(awk '
+    $2 == "retired" { next }
     { subject = substr($0, length($1) + 2); sides[subject]++ }
     FILENAME == ARGV[1] { old[subject] = $1; next }
     { new[subject] = $1 }
@@ -24,7 +36,8 @@ check_channel() {
         if (old[subject] "" != new[subject] "" && (sides[subject] == 2 || subject !~ /^chaincode /)) print subject
     }' "$SHARED/$channel.applied" "$files/$channel.digests" | sort)
   [ -n "$edits" ] || return 0
-  [ "$edits" != unfinished ] || refuse "$channel: an earlier change of this channel is unfinished"
+  [ "$edits" != unfinished ] ||
+    stop "$channel: an earlier change of this channel is unfinished: run \`fabkube apply\` with the newest files"
   edits=$(printf '%s\n' "$edits" | grep -vx unfinished |
     awk 'NR <= 4 { printf "%s%s", (NR > 1 ? ", " : ""), $0 } END { if (NR > 4) printf " and %d more", NR - 4 }')
   refuse "$channel: your files change $edits, which this Job cannot do"

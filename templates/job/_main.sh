@@ -47,6 +47,7 @@ trap 'exit 143' TERM
 await "the earlier Jobs were not replaced" replace_jobs
 await "the ConfigMaps did not get the right files" copy_files
 . "$files/network.sh"
+await "the records could not be read" for_channels check_age
 [ -z "$OBSTACLE" ] || stop "$OBSTACLE"
 await "the manifests were not applied" may_begin
 

@@ -56,6 +56,22 @@ fn only_added_and_removed_chaincodes_may_differ_from_the_digests() {
 }
 
 #[test]
+fn files_with_fewer_retired_keys_are_older_than_the_network() {
+    let folder = Project::empty();
+    folder.write("api/digests", r#"    "digests": "10 retired keys of A\n","#);
+    let commands = format!("channel=trade applied=digests; check_age; {CHECK}");
+    for (files, expected) in [
+        ("9 retired keys of A", "older than the network"),
+        ("10 retired keys of A", "accepted"),
+        ("11 retired keys of A", "accepted"),
+        ("0 retired keys of B", "accepted"),
+    ] {
+        folder.write("files/trade.digests", files);
+        assert_contains!(run(&folder, &commands), expected);
+    }
+}
+
+#[test]
 fn a_channel_without_digests_must_be_new_and_begin_as_in_the_files() {
     let folder = Project::empty();
     assert_eq!(run(&folder, CHECK), "accepted");

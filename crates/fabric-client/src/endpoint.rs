@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, ToSocketAddrs};
 use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
@@ -108,20 +109,32 @@ pub struct Endpoint {
 impl Endpoint {
     /// A new connection, without a deadline. `protocol` is the name for ALPN.
     pub async fn connect(&self, protocol: &str) -> Result<Box<dyn Connection>> {
-        let plain = self.dialer.dial().await?;
-        let Some(tls) = &self.tls else {
-            return Ok(plain);
-        };
+        match &self.tls {
+            Some(tls) => Ok(Box::new(self.handshake(tls, protocol).await?)),
+            None => self.dialer.dial().await,
+        }
+    }
 
+    /// The certificate that the node presents, as DER. `None` without TLS.
+    pub async fn certificate(&self) -> Result<Option<Vec<u8>>> {
+        let Some(tls) = &self.tls else {
+            return Ok(None);
+        };
+        let stream = self.in_time(self.handshake(tls, "h2")).await?;
+        let (_, connection) = stream.get_ref();
+        let chain = connection.peer_certificates().unwrap_or_default();
+        Ok(chain.first().map(|certificate| certificate.to_vec()))
+    }
+
+    async fn handshake(&self, tls: &Tls, protocol: &str) -> Result<TlsStream<Box<dyn Connection>>> {
+        let plain = self.dialer.dial().await?;
         let name = ServerName::try_from(self.host.clone())
             .map_err(|_| Error::Tls(format!("invalid host name `{}`", self.host)))?;
         let mut config = tls.config.clone();
         config.alpn_protocols = vec![protocol.into()];
         let connector = TlsConnector::from(Arc::new(config));
-        match connector.connect(name, plain).await {
-            Ok(stream) => Ok(Box::new(stream)),
-            Err(error) => Err(Error::from_transport(&error)),
-        }
+        let stream = connector.connect(name, plain).await;
+        stream.map_err(|error| Error::from_transport(&error))
     }
 
     /// With mutual TLS, signed requests must contain the SHA-256 of the client's certificate

@@ -9,8 +9,10 @@ use fabkube_generate::desired::Key;
 use fabkube_live::cluster::{Backoff, Cluster, EventKind};
 use fabkube_live::deploy;
 use fabkube_live::live::{self, Agent, Loaded};
+use fabkube_live::reconcile::older;
 use fabkube_live::reconcile::progress::Ending;
 use fabkube_live::reconcile::status::Commands;
+use fabkube_model::diag::Code;
 use fabkube_model::network::agent::PORT;
 use fabkube_model::network::backup::Store;
 use fabkube_model::network::names;
@@ -155,7 +157,15 @@ async fn run_job(loaded: Loaded, project: &ProjectArgs) -> anyhow::Result<()> {
     };
 
     let reason = one_line(&live::summary(&ending).1.unwrap_or_default());
-    let remedy = match ending {
+    let remedy = match &ending {
+        Ending::Refused(plan)
+            if plan
+                .refusals
+                .iter()
+                .any(|problem| problem.code == Code::FK1045) =>
+        {
+            format!(": {}", older::remedy(&Commands::default()))
+        }
         Ending::Refused(_) | Ending::Others(_) => ": run `fabkube apply`".to_owned(),
         _ => format!(
             ". Correct your files and apply them, or retry with the same files after {retry}"

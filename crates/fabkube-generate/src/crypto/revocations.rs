@@ -88,10 +88,28 @@ impl Revocations {
         all
     }
 
+    /// Those in the data of an org's Secret.
+    pub fn in_secret(secret: &BTreeMap<String, Vec<u8>>) -> Self {
+        let (crls, cacerts) = secret
+            .iter()
+            .map(|(name, bytes)| super::PemFile::new(name.clone(), bytes.clone()))
+            .partition(|file| List::parse(&file.bytes).is_ok());
+        Self::of(&MspFolder {
+            cacerts,
+            crls,
+            ..MspFolder::default()
+        })
+    }
+
     /// Whether a certificate is revoked.
     pub fn has(&self, certificate: &Certificate) -> bool {
         let authorities = self.serials.get(&certificate.serial);
         authorities.is_some_and(|authorities| certificate.is_issued_by_one_of(authorities))
+    }
+
+    /// Whether one of the [`Self::names`] has the serial number of a certificate.
+    pub fn is_name_of(name: &str, certificate: &Certificate) -> bool {
+        name.split(' ').next() == Some(&hex::encode(&certificate.serial))
     }
 
     /// A text for each: `4f2a… of ca.org1.example.com`, with the whole serial number in hex.

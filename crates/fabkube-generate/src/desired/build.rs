@@ -179,6 +179,7 @@ fn former_ca(former: &crypto::FormerCa) -> (String, FormerCa) {
     let described = FormerCa {
         successor: successor.map(|successor| successor.key_fingerprint.clone()),
         is_in_use: former.is_in_use,
+        revoked: former.revocations().names().collect(),
     };
     (former.key().clone(), described)
 }

@@ -13,7 +13,8 @@ use std::fmt;
 const UNFINISHED: &str = "unfinished";
 
 /// The digest of each subject, such as `/Channel/Orderer BatchSize` or `chaincode assets`. As text,
-/// each is a line with the digest, a space and the subject.
+/// each is a line with the digest, a space and the subject. The subjects `retired keys of …` have a
+/// number instead.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Digests(BTreeMap<String, String>);
 
@@ -43,6 +44,14 @@ impl Digests {
             })
             .collect();
         all.add("the members", &serde_json::json!(members).to_string());
+
+        // These numbers only grow, so scripts can tell older files from an edit.
+        let orgs: BTreeSet<_> = desired.members(channel).map(|node| &node.org).collect();
+        for org in desired.orgs.iter().filter(|org| orgs.contains(&org.name)) {
+            let number = org.revoked.len() + org.former.len();
+            let subject = plain(&format!("retired keys of {}", org.msp_id));
+            all.0.insert(subject, number.to_string());
+        }
 
         for chaincode in &channel.chaincodes {
             let subject = format!("chaincode {}", chaincode.name);

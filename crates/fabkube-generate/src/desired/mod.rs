@@ -132,6 +132,9 @@ pub struct FormerCa {
     /// The fingerprint of the CA that it has certified.
     pub successor: Option<String>,
     pub is_in_use: bool,
+    /// The certificates that it had revoked.
+    #[serde(skip)]
+    pub revoked: BTreeSet<String>,
 }
 
 impl Org {

@@ -38,7 +38,8 @@ impl Target {
         Ok(())
     }
 
-    /// Takes the stage of each org from its Secret, if that can be read.
+    /// Takes the stage of each org from its Secret, if that can be read. Older manifests can
+    /// overwrite the Secret, so a later stage in the records counts.
     pub async fn follow_cluster(&mut self) -> Result<(), Error> {
         let mut replacing = self.replacing.clone();
         for (key, org) in managed(self).filter(|(_, org)| !org.former.is_empty()) {
@@ -51,6 +52,13 @@ impl Target {
                 Some(found) => replacing.insert(key, found),
                 None => replacing.remove(&key),
             };
+        }
+        if !replacing.is_empty() {
+            let inventory = self.live.inventory().await?;
+            replacing = replacing
+                .into_iter()
+                .filter_map(|(key, found)| Some((key, inventory.advance(found)?)))
+                .collect();
         }
         self.enter(replacing)
     }

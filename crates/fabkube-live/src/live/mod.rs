@@ -117,6 +117,7 @@ struct Session {
     /// By the org of the administrator.
     orderers: BTreeMap<String, Orderer>,
     version: Option<String>,
+    has_other_key: Option<bool>,
     /// See [`crate::reconcile::observed::Ledger::genesis`].
     genesis: BTreeMap<String, Option<Vec<u8>>>,
 }

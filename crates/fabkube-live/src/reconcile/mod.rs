@@ -7,6 +7,7 @@ pub mod damage;
 pub mod hazard;
 pub mod history;
 pub mod observed;
+pub mod older;
 pub mod plan;
 pub mod progress;
 mod quorum;

@@ -3,6 +3,7 @@
 use super::history;
 use super::record::{Record, Signature};
 use fabkube_generate::channel::{Comparison, Current, Membership};
+use fabkube_generate::crypto::Certificate;
 use fabkube_generate::desired::{self, Key, ObjectKey};
 use fabkube_model::diag::Problem;
 use fabkube_model::network::{FabricVersion, names};
@@ -23,11 +24,13 @@ pub struct Observed {
     pub hidden: BTreeMap<String, String>,
     /// Fingerprints of the CAs' keys in each org's Secret, if it exists and can be read.
     pub authorities: BTreeMap<Key, BTreeSet<String>>,
+    /// The revocations in the same Secrets.
+    pub revoked: BTreeMap<Key, BTreeSet<String>>,
     /// The nodes whose main container runs.
     pub nodes: BTreeMap<Key, Node>,
     /// The channels that at least one node has.
     pub channels: BTreeMap<String, Channel>,
-    /// The outdated nodes whose Secrets have other certificates than the files.
+    /// The nodes that may restart, and whose Secrets have other certificates than the files.
     pub other_secrets: BTreeSet<Key>,
     /// For the status, it has only [`Inventory::stopped`], the records, and the claims in
     /// namespaces without workloads.
@@ -47,6 +50,8 @@ pub struct Activity {
     pub pods: BTreeMap<Key, Option<String>>,
     /// By namespace.
     pub jobs: BTreeMap<String, Job>,
+    /// If a record has revocations: those in the network's Secrets, by namespace and common name.
+    pub certificates: BTreeMap<Key, Vec<Certificate>>,
 }
 
 /// The Job of the manifests that were applied last, until it has completed.
@@ -238,10 +243,17 @@ impl Observed {
         })
     }
 
-    /// Whether the cluster has this org with other CAs than the project.
+    /// Whether the cluster has this org with CAs that the project has never had.
     pub fn is_foreign(&self, org: &desired::Org) -> bool {
         let found = self.authorities.get(&org.secret);
-        found.is_some_and(|found| !found.is_empty() && found.is_disjoint(&org.authorities))
+        let mut own = org.authorities.iter().chain(org.former.keys());
+        found.is_some_and(|found| !found.is_empty() && !own.any(|ca| found.contains(ca)))
+    }
+
+    /// See [`Node::has_other_key`].
+    pub fn has_other_key(&self, node: &desired::Node) -> bool {
+        let found = self.nodes.get(&node.key);
+        found.is_some_and(|found| found.has_other_key)
     }
 }
 
@@ -301,6 +313,14 @@ pub struct Pod {
     pub details: Vec<String>,
 }
 
+impl Pod {
+    /// Whether it may have read other Secrets than those of its workload's manifest. A container
+    /// reads them again when it restarts.
+    pub fn may_have_other_secrets(&self) -> bool {
+        self.is_outdated || self.restarts > 0
+    }
+}
+
 /// The state of a pod, by the cause that comes first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum PodState {
@@ -342,6 +362,8 @@ pub struct Node {
     /// Why the admin port of an orderer did not answer. Its ledgers are then those that it
     /// delivers.
     pub admin_error: Option<fabric_client::Error>,
+    /// Whether it has presented another TLS key than that in the files.
+    pub has_other_key: bool,
     /// The channels whose ledgers a peer has failed to load, each with the line of its log.
     pub unloaded: BTreeMap<String, String>,
     /// Failed health checks, or the last warning in its log if it lags.
@@ -357,6 +379,7 @@ impl Node {
             packages: None,
             anonymous: None,
             admin_error: None,
+            has_other_key: false,
             unloaded: BTreeMap::new(),
             details: Vec::new(),
         }

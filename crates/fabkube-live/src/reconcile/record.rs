@@ -2,7 +2,7 @@
 //! somebody else made. It is kept in the cluster, and contains no secrets.
 
 use fabkube_generate::channel::{Current, Edit, Wanted};
-use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::{Desired, Node, Org, digest};
 use fabric_proto::configtx::ConfigSignature;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -48,6 +48,10 @@ pub struct Record {
     /// The public key for backups. Once it is set, it changes only with consent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub backup_key: Option<String>,
+    /// The CAs that the network has replaced, by the fingerprints of their keys. The Secrets show
+    /// that too, but older manifests can overwrite them.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub former_cas: BTreeMap<String, Retirement>,
     /// For each follower, the height of the channel when it had joined. In a busy channel,
     /// followers never have the newest block.
     pub goals: BTreeMap<String, u64>,
@@ -57,6 +61,28 @@ pub struct Record {
     pub stale_gateways: BTreeSet<String>,
     /// Set while the consensus type changes.
     pub migration: Option<Migration>,
+}
+
+/// How far a network has left a CA behind. It never goes back.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Retirement {
+    /// It is still trusted, but nodes get the keys from its successor.
+    Unused,
+    Dropped,
+}
+
+impl Retirement {
+    /// That of a CA in the files. `None` if the org uses it, or has never had it.
+    pub fn of(ca: &str, org: &Org) -> Option<Self> {
+        if !org.has_left(ca) {
+            None
+        } else if org.authorities.contains(ca) {
+            Some(Self::Unused)
+        } else {
+            Some(Self::Dropped)
+        }
+    }
 }
 
 /// The progress of a change of the consensus type.
@@ -114,6 +140,16 @@ pub enum Origin {
     Unknown,
 }
 
+fn tls_digest(node: &Node) -> String {
+    digest(node.tls_key.as_deref().unwrap_or_default().as_bytes())
+}
+
+/// A value of [`Record::keys`]. It has both keys, because one in an HSM changes without the TLS key.
+pub(super) fn key_digest(node: &Node) -> String {
+    let signing = digest(node.signing_key.as_bytes());
+    format!("{} {signing}", tls_digest(node))
+}
+
 impl Record {
     /// Adds what only another record knows. The orderers' operator cannot see chaincodes.
     pub fn complete(&mut self, other: &Record) {
@@ -134,6 +170,17 @@ impl Record {
             .orgs
             .iter()
             .any(|org| !org.authorities.is_disjoint(&self.authorities))
+    }
+
+    /// Whether a node was last seen to run with the TLS key in the files.
+    pub fn has_tls_key_of(&self, node: &Node) -> bool {
+        self.has_key(node, node.tls_key.as_deref().unwrap_or_default())
+    }
+
+    /// Whether a node was last seen to run with the key that has this fingerprint.
+    pub fn has_key(&self, node: &Node, fingerprint: &str) -> bool {
+        let known = self.keys.get(&node.key.name);
+        known.is_some_and(|known| known.contains(&digest(fingerprint.as_bytes())))
     }
 
     /// Whether any value has this digest.

@@ -239,6 +239,7 @@ impl World {
     fn serves(&self, peer: &str) -> bool {
         let volume = self.volumes.get(peer);
         self.runs(peer)
+            && !self.revoked.contains(&self.workloads[peer].key)
             && volume
                 .is_some_and(|volume| !volume.heights.is_empty() && !volume.packages.is_empty())
     }

@@ -35,7 +35,7 @@ pub struct Files {
     pub version: usize,
     /// Whether the org `b` may read its collection.
     pub shares_data: bool,
-    /// How many new keys each orderer has got.
+    /// How many new keys each node has got.
     pub keys: BTreeMap<String, usize>,
     /// Whether [`PARTNER`] is a member of all channels.
     pub has_partner: bool,
@@ -134,9 +134,15 @@ impl Files {
             .map_or(node.to_owned(), |number| format!("{node}#{number}"))
     }
 
-    /// Gives an orderer a new key.
-    pub fn renew(&mut self, orderer: &str) {
-        *self.keys.entry(orderer.to_owned()).or_default() += 1;
+    /// Gives a node a new key, and revokes its old one.
+    pub fn renew(&mut self, node: &str) {
+        *self.keys.entry(node.to_owned()).or_default() += 1;
+    }
+
+    fn revoked(&self) -> BTreeSet<String> {
+        let all = self.keys.iter();
+        all.flat_map(|(node, count)| (0..*count).map(move |number| format!("{number} of {node}")))
+            .collect()
     }
 
     pub fn config(&self) -> Config {
@@ -278,6 +284,7 @@ impl Files {
             orgs: vec![desired::Org {
                 secret: key("msp"),
                 authorities: ["ca".into()].into(),
+                revoked: self.revoked(),
                 ..Default::default()
             }],
             workloads: workloads.iter().map(|name| Self::workload(name)).collect(),

@@ -280,7 +280,21 @@ fn play(world: &mut World, events: &[u64]) -> Verdict {
             }
         }
     }
-    finish(world)
+    let verdict = finish(world);
+    if verdict == Verdict::Converged && !world.files.keys.is_empty() {
+        let mut random = Random(events[0]);
+        world.run_old_pipeline();
+        for node in world.files.nodes() {
+            match random.below(3) {
+                0 => world.replace_pod(&node),
+                1 => world.restart_container(&node),
+                _ => {}
+            }
+        }
+        world.files.setting += random.below(2);
+        assert_eq!(finish(world), Verdict::Converged);
+    }
+    verdict
 }
 
 /// Fails with the log of the history, and the reason.

@@ -10,6 +10,7 @@ mod cluster;
 mod faults;
 pub mod files;
 mod histories;
+mod old_pipeline;
 mod runs;
 mod world;
 

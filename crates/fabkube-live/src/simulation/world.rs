@@ -30,6 +30,9 @@ pub struct World {
     pub down: BTreeSet<String>,
     /// The key in the Secret of each orderer.
     pub secrets: BTreeMap<String, String>,
+    /// The revoked keys that an old pipeline has brought back. Their nodes serve nobody, and know
+    /// only the administrator of their time.
+    pub revoked: BTreeSet<String>,
     /// How long a peer takes to install a package.
     pub build_time: Duration,
     /// What has happened, for the message of a failed test.
@@ -137,7 +140,11 @@ impl World {
             workload.setting = workload.template;
             workload.has_started = false;
             workload.pod_key.clone_from(&workload.template_key);
-            workload.key = self.secrets.get(name).cloned().unwrap_or(name.to_owned());
+            workload.key = self
+                .secrets
+                .get(name)
+                .unwrap_or(&workload.template_key)
+                .clone();
             workload.uid += 1;
         }
     }
@@ -341,6 +348,9 @@ impl World {
             .map(|package| (package.clone(), Vec::new()))
             .collect();
         let ledgers = volume.heights.iter().map(|(of, &height)| {
+            if self.revoked.contains(&self.workloads[name].key) {
+                return (of.clone(), Err(Error::Tls(String::new())));
+            }
             let channel = &self.channels[of];
             let mut ledger = observed::Ledger {
                 height,
@@ -381,6 +391,7 @@ impl World {
         let ledgers = ledgers.collect();
         observed::Node {
             version: Some("2.5.16".into()),
+            has_other_key: answer.is_ok() && self.workloads[name].key != self.files.key(name),
             packages: answer.is_ok().then_some(Ok(packages)),
             ..observed::Node::new(answer.map(|()| ledgers))
         }

@@ -115,7 +115,7 @@ impl Live {
     }
 
     /// Claims and records, without objects.
-    pub(in crate::live) async fn inventory(&self) -> Result<Inventory, cluster::Error> {
+    pub(crate) async fn inventory(&self) -> Result<Inventory, cluster::Error> {
         let desired = &self.desired;
         let managed = &desired.managed_namespaces();
         let volumes = if desired.applies_manifests() {

@@ -9,8 +9,9 @@ mod status;
 use super::Live;
 use crate::cluster::{self, CONCURRENCY, concurrently};
 use crate::reconcile::Observed;
+use crate::reconcile::observed::Pod;
 use fabkube_generate::channel::Wanted;
-use fabkube_generate::crypto::key_fingerprint;
+use fabkube_generate::crypto::{Revocations, key_fingerprint};
 use fabkube_generate::desired::{Key, digest};
 use fabkube_model::network::Role;
 use futures_util::{StreamExt, stream};
@@ -128,6 +129,8 @@ pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
         observed
             .authorities
             .insert(org.secret.clone(), keys.collect());
+        let revoked = Revocations::in_secret(&files).names().collect();
+        observed.revoked.insert(org.secret.clone(), revoked);
     }
 
     if !desired.applies_manifests() {
@@ -140,8 +143,7 @@ pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
 /// matter for nodes that are about to restart.
 async fn find_other_secrets(live: &Live, observed: &mut Observed) -> Result<(), cluster::Error> {
     for node in live.desired.managed_nodes() {
-        let workload = observed.workloads.get(&node.key);
-        if !workload.is_some_and(|workload| workload.pods.iter().any(|pod| pod.is_outdated)) {
+        if !observed.pod(node).is_some_and(Pod::may_have_other_secrets) {
             continue;
         }
         for (name, wanted) in &node.secrets {

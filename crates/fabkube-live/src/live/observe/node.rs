@@ -6,6 +6,7 @@ use crate::reconcile::observed::{
     Fact, Ledger, Node, PackageUse, Packages, Pod, PodState, Runnable,
 };
 use crate::reconcile::retry;
+use fabkube_generate::crypto::key_fingerprint;
 use fabkube_generate::desired;
 use fabkube_generate::desired::Desired;
 use fabkube_model::network::{FabricVersion, Listener, Role};
@@ -75,12 +76,14 @@ impl<'a> Probe<'a> {
                 Err(error) => Err(error.clone()),
             }
         };
-        let (ledgers, _) = tokio::join!(ledgers, operations);
+        let (ledgers, _, has_other_key) =
+            tokio::join!(ledgers, operations, has_other_key(live, node, pod));
 
         let found = Node {
             version,
             anonymous: admin.err(),
             details,
+            has_other_key,
             ..Node::new(ledgers)
         };
         let mut probe = Self {
@@ -373,6 +376,37 @@ impl Client {
         }
         Ok(ledgers)
     }
+}
+
+/// See [`Node::has_other_key`].
+async fn has_other_key(live: &Live, node: &desired::Node, pod: &Pod) -> bool {
+    if !pod.may_have_other_secrets() || node.tls_key.is_none() {
+        return false;
+    }
+    if let Some(known) = live.session(node, |session| session.has_other_key) {
+        return known;
+    }
+    let endpoint = [Listener::Grpc, Listener::Admin]
+        .into_iter()
+        .flat_map(|listener| live.endpoint(node, listener, live.admin(&node.org).ok()))
+        .find(|endpoint| endpoint.tls.is_some());
+    let Some(endpoint) = endpoint else {
+        return false;
+    };
+    let is_other = match endpoint.certificate().await {
+        Ok(Some(der)) => {
+            let text = pem::encode(&pem::Pem::new("CERTIFICATE", der));
+            key_fingerprint(text.as_bytes()) != node.tls_key
+        }
+        // All nodes get new keys with a new CA.
+        Err(Error::UnknownAuthority) => {
+            let mut orgs = live.desired.orgs.iter();
+            orgs.any(|org| org.name == node.org && !org.former.is_empty())
+        }
+        Ok(None) | Err(_) => return false,
+    };
+    live.session(node, |session| session.has_other_key = Some(is_other));
+    is_other
 }
 
 fn ledger_at(height: u64) -> Ledger {

@@ -4,6 +4,7 @@ use crate::cluster::{self, concurrently};
 use crate::live::{Live, is_unanswered};
 use crate::reconcile::Observed;
 use crate::reconcile::history::Command;
+use fabkube_generate::crypto::Certificate;
 use fabkube_generate::desired::{Key, Node};
 use fabric_client::Error;
 use std::collections::BTreeMap;
@@ -52,7 +53,28 @@ impl Live {
         }
 
         self.add_activity(&mut observed).await?;
+        self.add_certificates(&mut observed).await?;
         Ok(observed)
+    }
+
+    async fn add_certificates(&self, observed: &mut Observed) -> Result<(), cluster::Error> {
+        let mut records = observed.inventory.records.values();
+        if records.all(|record| record.revoked.is_empty()) {
+            return Ok(());
+        }
+        let all = &mut observed.activity.certificates;
+        for namespace in self.desired.namespaces() {
+            let files = optional(
+                self.cluster
+                    .secret_files(&self.desired.name, namespace)
+                    .await,
+            )?;
+            for certificate in files.iter().flat_map(|file| Certificate::parse(file)) {
+                let holder = Key::new(namespace, &certificate.common_name);
+                all.entry(holder).or_default().push(certificate);
+            }
+        }
+        Ok(())
     }
 
     /// Fails with [`Error::NoRoute`] unless the API server forwards a port of a node now.

@@ -10,23 +10,10 @@ use super::view::View;
 use crate::reconcile::action::{Action, Effect, Step, Wait};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::Object;
-use crate::reconcile::record::Record;
-use fabkube_generate::desired::{Node, ObjectKey, digest};
+use crate::reconcile::record::{Record, Retirement, key_digest};
+use fabkube_generate::desired::{Node, ObjectKey};
 use fabkube_model::network::Role;
 use std::collections::BTreeSet;
-
-fn tls_digest(node: &Node) -> String {
-    digest(node.tls_key.as_deref().unwrap_or_default().as_bytes())
-}
-
-/// Both keys, because one in an HSM changes without the TLS key.
-fn key_digest(node: &Node) -> String {
-    format!(
-        "{} {}",
-        tls_digest(node),
-        digest(node.signing_key.as_bytes())
-    )
-}
 
 /// The running channels in which the files make an orderer a consenter.
 fn ordered_by<'v, 'a>(node: &Node, views: &'v [View<'a>]) -> impl Iterator<Item = &'v View<'a>> {
@@ -45,10 +32,7 @@ impl View<'_> {
                 .iter()
                 .any(|key| comparison.replaced.contains(key)),
             (None, Some(record)) if !self.is_new && record.orderers.contains(&node.key.name) => {
-                record
-                    .keys
-                    .get(&node.key.name)
-                    .is_some_and(|digest| !digest.starts_with(&tls_digest(node)))
+                record.keys.contains_key(&node.key.name) && !record.has_tls_key_of(node)
             }
             (None, _) => false,
         }
@@ -101,7 +85,7 @@ impl View<'_> {
         let step = Step::new(action, Effect::Remove, "undo revocations", &self.name());
         Some(Step {
             hazards,
-            ..step.because("your `msp/crls` lacks them, so your files may be outdated")
+            ..step.because("your `msp/crls` is older than the network, so get the newest files")
         })
     }
 }
@@ -227,6 +211,18 @@ impl<'a> Planner<'a> {
         (!is_safe).then(|| view.too_few())
     }
 
+    /// Whether a node has shown a key that its channels no longer accept. It cannot work until it
+    /// restarts, so it waits for no other node. One that does not answer shows no key.
+    pub(super) fn is_shut_out(&self, node: &Node, views: &[View<'a>]) -> bool {
+        if !self.observed.has_other_key(node) || views.iter().any(|view| view.has_old_key(node)) {
+            return false;
+        }
+        let mut ordered = ordered_by(node, views).peekable();
+        let channels_have_new_key = ordered.peek().is_some()
+            && ordered.all(|view| view.comparison.is_some() && view.has_consenter(node));
+        channels_have_new_key || self.observed.has_gone_back(node)
+    }
+
     /// Whether a node can still sign with a key that the files have replaced.
     pub(super) fn may_use_old_key(&self, node: &Node, view: &View<'a>) -> bool {
         let recorded = view
@@ -238,7 +234,7 @@ impl<'a> Planner<'a> {
         is_old || view.has_old_key(node)
     }
 
-    /// Notes the keys in use, and the revocations in the files.
+    /// Notes the keys in use, and the revocations and former CAs in the files.
     pub(super) fn record_keys(&self, view: &View<'a>, out: &mut Draft<'a>) {
         let known = std::mem::take(&mut out.record.keys);
         for &node in view.orderers.iter().chain(&view.peers) {
@@ -255,6 +251,12 @@ impl<'a> Planner<'a> {
             out.record
                 .revoked
                 .insert(org.msp_id.clone(), org.revoked.clone());
+            for ca in org.former.keys() {
+                if let Some(reached) = Retirement::of(ca, org) {
+                    let known = out.record.former_cas.entry(ca.clone()).or_insert(reached);
+                    *known = reached.max(*known);
+                }
+            }
         }
         out.record.revoked.retain(|_, revoked| !revoked.is_empty());
     }

@@ -36,16 +36,17 @@ pub(super) mod tests;
 pub use draft::Plan;
 pub use guards::other_network;
 
-use super::Observed;
 use super::damage::Damage;
+use super::{Observed, older};
 use fabkube_generate::desired::Desired;
 use planner::Planner;
 use restarts::Reasons;
 
 /// Plans the next steps. Takes time in proportion to the number of nodes times channels.
 pub fn plan(desired: &Desired, observed: &Observed) -> Plan {
-    let refusal =
-        other_network(desired, observed).or_else(|| agents::other_files(desired, observed));
+    let refusal = older::refusal(desired, &observed.inventory)
+        .or_else(|| other_network(desired, observed))
+        .or_else(|| agents::other_files(desired, observed));
     if let Some(refusal) = refusal {
         return Plan::refused([refusal]);
     }

@@ -120,10 +120,11 @@ impl<'a> Planner<'a> {
             .is_some_and(|pod| pod.state == PodState::Ready)
     }
 
-    /// Whether a node has to restart for the settings in the files.
+    /// Whether a node has to restart for the settings or the keys in the files.
     pub fn is_outdated(&self, node: &Node) -> bool {
         self.pod(node).is_some_and(|pod| {
             pod.is_outdated
+                || self.observed.has_other_key(node) && !self.unapplied.contains(&node.key)
                 || self.changing.contains(&node.key)
                 || self.observed.workloads[&node.key].is_changing
         })

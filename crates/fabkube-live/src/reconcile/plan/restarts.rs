@@ -1,4 +1,5 @@
-//! Restarts nodes that have old settings: one at a time, first orderers and then peers.
+//! Restarts nodes that have old settings: one at a time, first orderers and then peers. Those that
+//! cannot work before they restart go first, and together.
 
 use super::draft::Plan;
 use super::planner::{Planner, Presence};
@@ -37,6 +38,7 @@ impl<'a> Planner<'a> {
 
         let mut orderers = Vec::new();
         let mut peers = Vec::new();
+        let mut shut_out = BTreeSet::new();
         for node in self.managed_nodes() {
             let has_reason = self.is_outdated(node)
                 || reasons.unjoins.contains_key(&node.key)
@@ -48,6 +50,9 @@ impl<'a> Planner<'a> {
                 let mut step = self.restart(node, reasons).because("it gets a new key");
                 step.wait = Some(Wait::Earlier);
                 plan.add_for(node, step);
+            } else if self.is_shut_out(node, views) {
+                shut_out.insert(node.role);
+                plan.add_for(node, self.restart(node, reasons));
             } else if node.role == Role::Orderer {
                 orderers.push(node);
             } else {
@@ -58,11 +63,12 @@ impl<'a> Planner<'a> {
         // A restart and a change of consenters could each keep the quorum, but not together. And an
         // orderer has to leave the system channel before it starts without one.
         let is_busy = !migrating.is_empty()
+            || shut_out.contains(&Role::Orderer)
             || other
                 .ready()
                 .any(|step| step.action.kind().changes_membership());
         let orderers_wait = is_busy.then_some(Wait::Earlier);
-        let peers_wait = (!orderers.is_empty()).then_some(Wait::Earlier);
+        let peers_wait = (!orderers.is_empty() || !shut_out.is_empty()).then_some(Wait::Earlier);
         plan.append(self.restart_orderers(orderers, orderers_wait, views, reasons));
         plan.append(self.restart_peers(peers, peers_wait.as_ref(), views, reasons));
         plan

@@ -1,6 +1,8 @@
-//! Certificates that have expired or will soon, and CAs that are being replaced.
+//! Certificates that have expired or will soon, CAs that are being replaced, and old keys that
+//! have come back.
 
 use super::{Cause, Diagnosis};
+use crate::reconcile::older;
 use fabkube_generate::crypto::EntryRole;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -56,6 +58,45 @@ impl Diagnosis<'_> {
             });
         }
         rows.into_iter().collect()
+    }
+
+    pub(super) fn older_keys(&mut self) {
+        let observed = self.observed;
+        let deploy = format!("run {}", self.commands.deploy());
+        let orgs = &self.desired.orgs;
+        let are_files_older = orgs
+            .iter()
+            .any(|org| observed.inventory.is_newer_than(self.desired, org));
+        let help = if are_files_older {
+            older::remedy(self.commands)
+        } else {
+            deploy
+        };
+
+        for org in orgs {
+            let has_older_secret = observed.has_older_secret(self.desired, org);
+            if has_older_secret {
+                let message = "the Secrets are from older manifests, with keys that were revoked or \
+                               replaced since; nodes read them when they restart";
+                self.report(&org.msp_id, Cause::OlderSecrets.finding(message, &help));
+            }
+            if observed.inventory.is_newer_than(self.desired, org) {
+                let message = "your files are older than the network, which has revoked or \
+                               replaced keys since";
+                let mut finding = Cause::OlderFiles.finding(message, &help);
+                // An old checkout does no harm until it is deployed.
+                if !has_older_secret && !observed.is_foreign(org) {
+                    finding = finding.into_warning();
+                }
+                self.report(&org.msp_id, finding);
+            }
+        }
+        for node in &self.desired.nodes {
+            if !are_files_older && observed.has_gone_back(node) {
+                let message = "has restarted with a replaced key from older manifests";
+                self.report(&node.key, Cause::OlderSecrets.finding(message, &help));
+            }
+        }
     }
 
     fn renewal(&self) -> String {

@@ -31,6 +31,10 @@ pub enum Severity {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Cause {
+    /// The files are from before a revocation or a new CA.
+    OlderFiles,
+    /// So are the Secrets, or the key that a node has read from them.
+    OlderSecrets,
     OtherNetwork,
     NotDeployed,
     /// A ledger has forked, or has lost data.

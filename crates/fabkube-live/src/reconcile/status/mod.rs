@@ -95,6 +95,7 @@ impl Status {
             ..Self::default()
         };
 
+        diagnosis.older_keys();
         if diagnosis.is_deployed() {
             diagnosis.damage();
             diagnosis.activity();
@@ -116,6 +117,17 @@ impl Status {
         }
 
         status.problems = diagnosis.findings.into_sorted();
+        // The usual remedies would deploy these files.
+        if let [first, others @ ..] = &mut status.problems[..]
+            && (first.cause, first.severity) == (Cause::OlderFiles, Severity::Error)
+        {
+            for other in others {
+                other.help.clone_from(&first.help);
+            }
+            status
+                .problems
+                .retain(|other| other.cause != Cause::OtherNetwork);
+        }
         status.health = match status.problems.first().map(|problem| problem.severity) {
             Some(Severity::Error) => Health::Unhealthy,
             Some(Severity::Unknown) => Health::Unknown,
@@ -130,7 +142,7 @@ impl Status {
         let is_final = |finding: &Finding| {
             matches!(
                 finding.cause,
-                Cause::OtherNetwork | Cause::Damaged | Cause::JobFailed
+                Cause::OlderFiles | Cause::OtherNetwork | Cause::Damaged | Cause::JobFailed
             )
         };
         let has_ended = self.health == Health::Healthy

@@ -340,6 +340,26 @@ fn a_revocation_is_reported_until_the_channel_has_it() {
 }
 
 #[test]
+fn older_secrets_are_an_error_and_older_files_alone_a_warning() {
+    let mut case = healthy();
+    case.desired.orgs[0].msp_id = "a".into();
+    let revoked = BTreeSet::from(["01 of ca".to_owned()]);
+    let record = crate::reconcile::record::Record {
+        authorities: ["ours".into()].into(),
+        revoked: [("a".into(), revoked.clone())].into(),
+        ..Default::default()
+    };
+    case.observed.inventory.records = [("trade".into(), record)].into();
+    case.observed.authorities = [(key("msp"), ["ours".into()].into())].into();
+    case.observed.revoked = [(key("msp"), revoked.clone())].into();
+    case.expect("Healthy; OlderFiles a");
+    case.observed.revoked = [(key("msp"), BTreeSet::new())].into();
+    case.expect("Unhealthy; OlderFiles a; OlderSecrets a");
+    case.desired.orgs[0].revoked = revoked;
+    case.expect("Unhealthy; OlderSecrets a");
+}
+
+#[test]
 fn an_expired_certificate_is_reported_once() {
     let mut case = healthy();
     let expires = NOW + time::Duration::DAY;

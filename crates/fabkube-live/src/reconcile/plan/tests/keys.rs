@@ -2,6 +2,8 @@
 
 use super::*;
 use crate::reconcile::observed::PodState;
+use fabkube_generate::desired::FormerCa;
+use fabkube_model::lock::{Replacing, Stage};
 
 impl Case {
     /// Gives consenters new keys in the files. Their Secrets and StatefulSets are not applied yet.
@@ -209,4 +211,41 @@ fn only_a_person_changes_the_key_for_backups() {
         crate::reconcile::plan::Planner::new(&case.desired, &case.observed).without_a_person(plan);
     assert_eq!(of_agent.ready().count(), 0);
     assert_eq!(of_agent.obstacles[0].code, Code::FK0928);
+}
+
+#[test]
+fn a_dropped_ca_never_comes_back() {
+    let mut case = Case::running();
+    let old_files = case.desired.orgs[0].clone();
+    let org = &mut case.desired.orgs[0];
+    org.former.insert("ca".into(), FormerCa::default());
+    org.authorities.insert("new".into());
+    let in_old_secret = Replacing {
+        former: ["ca".into()].into(),
+        unfinished: BTreeSet::new(),
+        stage: Stage::Trust,
+    };
+    let stage = |case: &Case| {
+        Some(
+            case.observed
+                .inventory
+                .advance(in_old_secret.clone())?
+                .stage,
+        )
+    };
+    assert_eq!(stage(&case), Some(Stage::Trust));
+    case.plan();
+    assert_eq!(stage(&case), Some(Stage::Switch));
+    case.desired.orgs[0].authorities.remove("ca");
+    case.plan();
+    assert_eq!(stage(&case), None);
+
+    case.observed.authorities = [(key("msp"), ["ca".into()].into())].into();
+    assert!(
+        case.observed
+            .has_older_secret(&case.desired, &case.desired.orgs[0])
+    );
+    assert_eq!(case.refusals(), []);
+    case.desired.orgs[0] = old_files;
+    assert_eq!(case.refusals(), [Code::FK1045]);
 }

@@ -1,0 +1,132 @@
+//! Recognizes files, Secrets and pods from before a revocation or a new CA. kubectl applies such
+//! manifests like any others, but it leaves the records alone.
+
+use super::Observed;
+use super::observed::Inventory;
+use super::record::Retirement;
+use super::status::Commands;
+use fabkube_generate::crypto::Revocations;
+use fabkube_generate::desired::{Desired, Key, Node, Org};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::lock::{Replacing, Stage};
+use std::collections::BTreeSet;
+
+/// The remedy for older files. Applying them would complete the harm.
+pub fn remedy(commands: &Commands) -> String {
+    let deploy = commands.deploy();
+    format!("get the newest files, or undo the `git revert`, and run {deploy} with those")
+}
+
+/// Why a plan refuses the files. A person can consent to undoing a revocation, and takes the stage
+/// of a new CA from the cluster.
+pub(super) fn refusal(desired: &Desired, inventory: &Inventory) -> Option<Problem> {
+    let org = desired.managed_orgs().find(|org| match desired.agent() {
+        Some(_) => {
+            inventory.is_in_later_stage(org) || inventory.revokes_more(desired, org, &org.revoked)
+        }
+        None => inventory.has_newer_ca(org),
+    })?;
+    let message = format!(
+        "these files are older than the network, which has revoked or replaced keys of {} since",
+        org.msp_id
+    );
+    Some(Problem::new(Code::FK1045, message).help(remedy(&Commands::default())))
+}
+
+impl Inventory {
+    /// Moves the replacement of CAs on to the stage in the records. `None` if it has ended.
+    pub fn advance(&self, mut replacing: Replacing) -> Option<Replacing> {
+        let former = &mut replacing.former;
+        former.retain(|ca| self.retirement(ca) != Some(Retirement::Dropped));
+        if former.iter().all(|ca| self.retirement(ca).is_some()) {
+            replacing.stage = Stage::Switch;
+        }
+        (!replacing.former.is_empty()).then_some(replacing)
+    }
+
+    /// Whether the files lack a CA or a revocation of an org.
+    pub(super) fn is_newer_than(&self, desired: &Desired, org: &Org) -> bool {
+        self.has_newer_ca(org) || self.revokes_more(desired, org, &org.revoked)
+    }
+
+    fn retirement(&self, ca: &str) -> Option<Retirement> {
+        let records = self.records.values();
+        records
+            .filter_map(|record| record.former_cas.get(ca))
+            .max()
+            .copied()
+    }
+
+    fn has_newer_ca(&self, org: &Org) -> bool {
+        let mut all = org.authorities.iter();
+        all.any(|ca| !org.former.contains_key(ca) && self.retirement(ca).is_some())
+    }
+
+    fn is_in_later_stage(&self, org: &Org) -> bool {
+        let mut all = org.authorities.iter();
+        all.any(|ca| self.retirement(ca) > Retirement::of(ca, org))
+    }
+
+    /// Whether an org's present CAs have revoked other certificates than the `known` ones.
+    fn revokes_more(&self, desired: &Desired, org: &Org, known: &BTreeSet<String>) -> bool {
+        // Orgs in different channels can share an MSP ID, which records cannot tell apart.
+        let mut orgs = desired.orgs.iter();
+        if orgs.any(|other| other.msp_id == org.msp_id && other.name != org.name) {
+            return false;
+        }
+        self.records
+            .values()
+            .filter(|record| !record.authorities.is_disjoint(&org.authorities))
+            .filter_map(|record| record.revoked.get(&org.msp_id))
+            .flat_map(|revoked| revoked.difference(known))
+            .any(|name| !org.former.values().any(|ca| ca.revoked.contains(name)))
+    }
+}
+
+impl Observed {
+    /// Whether an org's Secrets are from before a revocation or a new CA.
+    pub(super) fn has_older_secret(&self, desired: &Desired, org: &Org) -> bool {
+        // kubectl keeps the lists of revocations that `fabkube apply` has added to a Secret.
+        let mut nodes = desired.nodes.iter().filter(|node| node.org == org.name);
+        if nodes.any(|node| self.has_revoked_secret(node)) {
+            return true;
+        }
+        let inventory = &self.inventory;
+        let Some(found) = self.authorities.get(&org.secret) else {
+            return false;
+        };
+        match found.iter().filter_map(|ca| inventory.retirement(ca)).max() {
+            Some(Retirement::Dropped) => true,
+            Some(Retirement::Unused) if !org.authorities.is_subset(found) => true,
+            // Such files cannot tell which revocations have ended with their CA.
+            _ if inventory.has_newer_ca(org) => false,
+            _ => {
+                let revoked = self.revoked.get(&org.secret);
+                revoked.is_some_and(|revoked| inventory.revokes_more(desired, org, revoked))
+            }
+        }
+    }
+
+    /// Whether a node's Secrets have a revoked key that it has already given up. A consenter keeps
+    /// such a key until its turn.
+    fn has_revoked_secret(&self, node: &Node) -> bool {
+        let holder = Key::new(&node.key.namespace, &node.common_name);
+        let Some(found) = self.activity.certificates.get(&holder) else {
+            return false;
+        };
+        self.inventory.records.values().any(|record| {
+            let mut revoked = record.revoked.get(&node.msp_id).into_iter().flatten();
+            record.keys.contains_key(&node.key.name)
+                && !found
+                    .iter()
+                    .any(|own| record.has_key(node, &own.key_fingerprint))
+                && revoked.any(|name| found.iter().any(|own| Revocations::is_name_of(name, own)))
+        })
+    }
+
+    /// Whether a node has run with the key in the files, and has started with another one since.
+    pub(super) fn has_gone_back(&self, node: &Node) -> bool {
+        let mut records = self.inventory.records.values();
+        self.has_other_key(node) && records.any(|record| record.has_tls_key_of(node))
+    }
+}
