@@ -47,6 +47,7 @@ data:
     7d1865a09fe281dadf3f /Channel/Orderer/OrdererOrg policy Admins
     5e5052733d64f0bfbe73 /Channel/Orderer/OrdererOrg policy Readers
     5e5052733d64f0bfbe73 /Channel/Orderer/OrdererOrg policy Writers
+    0 retired keys of OrdererMSP
     aede461a573979ffd1bb the first block
     a7f08b42e4982a0cb22e the members
     e3b0c44298fc1c149afb the members of other companies

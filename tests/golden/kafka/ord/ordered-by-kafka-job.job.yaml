@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-935306e87f
+  name: ordered-by-kafka-job-2886260fac
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -188,6 +188,16 @@ spec:
               }
 
 
+              check_age() {
+                api GET "$config_maps/$applied" || return 1
+                older=$(printf '%b' "$(field digests)" | awk '
+                  $2 != "retired" { next }
+                  FILENAME == ARGV[1] { own[$5] = $1; next }
+                  ($5 in own) && own[$5] + 0 < $1 + 0 { print $5; exit }' "$files/$channel.digests" -)
+                [ -z "$older" ] || stop "these files are older than the network, which has revoked or replaced keys of $older \
+              since: get the newest files, or undo the \`git revert\`, and run \`fabkube apply\` with those"
+              }
+
               check_channel() {
                 api GET "$config_maps/$applied" || return 1
                 if [ "$status" = 404 ]; then
@@ -199,6 +209,7 @@ spec:
 
                 printf '%b' "$(field digests)" >"$SHARED/$channel.applied"
                 edits=$(awk '
+                  $2 == "retired" { next }
                   { subject = substr($0, length($1) + 2); sides[subject]++ }
                   FILENAME == ARGV[1] { old[subject] = $1; next }
                   { new[subject] = $1 }
@@ -207,7 +218,8 @@ spec:
                       if (old[subject] "" != new[subject] "" && (sides[subject] == 2 || subject !~ /^chaincode /)) print subject
                   }' "$SHARED/$channel.applied" "$files/$channel.digests" | sort)
                 [ -n "$edits" ] || return 0
-                [ "$edits" != unfinished ] || refuse "$channel: an earlier change of this channel is unfinished"
+                [ "$edits" != unfinished ] ||
+                  stop "$channel: an earlier change of this channel is unfinished: run \`fabkube apply\` with the newest files"
                 edits=$(printf '%s\n' "$edits" | grep -vx unfinished |
                   awk 'NR <= 4 { printf "%s%s", (NR > 1 ? ", " : ""), $0 } END { if (NR > 4) printf " and %d more", NR - 4 }')
                 refuse "$channel: your files change $edits, which this Job cannot do"
@@ -430,6 +442,7 @@ spec:
               await "the earlier Jobs were not replaced" replace_jobs
               await "the ConfigMaps did not get the right files" copy_files
               . "$files/network.sh"
+              await "the records could not be read" for_channels check_age
               [ -z "$OBSTACLE" ] || stop "$OBSTACLE"
               await "the manifests were not applied" may_begin
 
@@ -467,7 +480,7 @@ spec:
             - name: FILES
               value: /files
             - name: CHECKSUM
-              value: "5cec4df6d41bc9b0e054c267d8cdee65e19a9697029b5af79d7017534b3efa29"
+              value: "9f980c69fddc614e904a83706adda124f8259ea6010444335eeb92d562766dc2"
           resources:
             requests:
               cpu: 50m

@@ -49,6 +49,8 @@ data:
     7d1865a09fe281dadf3f /Channel/Orderer/OrdererOrg policy Admins
     5e5052733d64f0bfbe73 /Channel/Orderer/OrdererOrg policy Readers
     5e5052733d64f0bfbe73 /Channel/Orderer/OrdererOrg policy Writers
+    0 retired keys of OrdererMSP
+    0 retired keys of Org1MSP
     8175cb9262dfe6ffc95e the first block
     bc37f187a3fdecfc3586 the members
     e3b0c44298fc1c149afb the members of other companies

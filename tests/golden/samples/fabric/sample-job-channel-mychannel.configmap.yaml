@@ -61,6 +61,9 @@ data:
     7d1865a09fe281dadf3f /Channel/Orderer/OrdererOrg policy Admins
     5e5052733d64f0bfbe73 /Channel/Orderer/OrdererOrg policy Readers
     5e5052733d64f0bfbe73 /Channel/Orderer/OrdererOrg policy Writers
+    0 retired keys of OrdererMSP
+    0 retired keys of Org1MSP
+    0 retired keys of Org2MSP
     61230caa0f41e0df09e8 the first block
     a55672124140403339b2 the members
     e3b0c44298fc1c149afb the members of other companies

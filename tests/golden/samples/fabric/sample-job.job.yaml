@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-ab175ced53
+  name: sample-job-4de9268e21
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -188,6 +188,16 @@ spec:
               }
 
 
+              check_age() {
+                api GET "$config_maps/$applied" || return 1
+                older=$(printf '%b' "$(field digests)" | awk '
+                  $2 != "retired" { next }
+                  FILENAME == ARGV[1] { own[$5] = $1; next }
+                  ($5 in own) && own[$5] + 0 < $1 + 0 { print $5; exit }' "$files/$channel.digests" -)
+                [ -z "$older" ] || stop "these files are older than the network, which has revoked or replaced keys of $older \
+              since: get the newest files, or undo the \`git revert\`, and run \`fabkube apply\` with those"
+              }
+
               check_channel() {
                 api GET "$config_maps/$applied" || return 1
                 if [ "$status" = 404 ]; then
@@ -199,6 +209,7 @@ spec:
 
                 printf '%b' "$(field digests)" >"$SHARED/$channel.applied"
                 edits=$(awk '
+                  $2 == "retired" { next }
                   { subject = substr($0, length($1) + 2); sides[subject]++ }
                   FILENAME == ARGV[1] { old[subject] = $1; next }
                   { new[subject] = $1 }
@@ -207,7 +218,8 @@ spec:
                       if (old[subject] "" != new[subject] "" && (sides[subject] == 2 || subject !~ /^chaincode /)) print subject
                   }' "$SHARED/$channel.applied" "$files/$channel.digests" | sort)
                 [ -n "$edits" ] || return 0
-                [ "$edits" != unfinished ] || refuse "$channel: an earlier change of this channel is unfinished"
+                [ "$edits" != unfinished ] ||
+                  stop "$channel: an earlier change of this channel is unfinished: run \`fabkube apply\` with the newest files"
                 edits=$(printf '%s\n' "$edits" | grep -vx unfinished |
                   awk 'NR <= 4 { printf "%s%s", (NR > 1 ? ", " : ""), $0 } END { if (NR > 4) printf " and %d more", NR - 4 }')
                 refuse "$channel: your files change $edits, which this Job cannot do"
@@ -430,6 +442,7 @@ spec:
               await "the earlier Jobs were not replaced" replace_jobs
               await "the ConfigMaps did not get the right files" copy_files
               . "$files/network.sh"
+              await "the records could not be read" for_channels check_age
               [ -z "$OBSTACLE" ] || stop "$OBSTACLE"
               await "the manifests were not applied" may_begin
 
@@ -467,7 +480,7 @@ spec:
             - name: FILES
               value: /files
             - name: CHECKSUM
-              value: "1803c3734b172293ff4312fb3c56b1fae7f19358b32f4cca3f68f8443ad0906d"
+              value: "4a6265476ed965dc5dfd65237a7c764b8a2ee7544b2d9d5a9c6416910bc83bb6"
           resources:
             requests:
               cpu: 50m
