@@ -94,6 +94,8 @@ impl Args {
         }
         if selected.has_overrides() || !self.show_only.is_empty() {
             selected.purpose = Purpose::Preview;
+        } else if !self.new_network && self.policy().generate.writes() {
+            selected.lock_policy = LockPolicy::Merge;
         }
         let folder = self.output_dir.as_deref().map(output::open).transpose()?;
         let again = project.repeated();

@@ -52,6 +52,10 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::FK0933, "needs a cluster"),
     (Code::FK0934, "needs a cluster"),
     (Code::FK1031, "needs a cluster"),
+    (Code::FK1055, "needs a merge"),
+    (Code::FK1056, "needs a merge"),
+    (Code::FK1057, "needs a merge"),
+    (Code::FK1058, "needs a merge"),
     (Code::FK1006, "needs a cluster"),
     (Code::FK1015, "needs a copied folder"),
 ];

@@ -68,6 +68,7 @@ mod networks;
 mod ledger;
 mod live;
 mod lockouts;
+mod merges;
 mod messages;
 mod new_cas;
 mod node_ous;

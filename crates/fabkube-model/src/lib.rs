@@ -5,6 +5,7 @@
 
 pub mod memo;
 pub mod guard;
+pub mod conflict;
 pub mod fs;
 pub mod diag;
 pub mod yaml;

@@ -5,6 +5,7 @@ use super::directory::{
 };
 use super::stream::document;
 use crate::render::{Object, REDACTED, Secrets};
+use fabkube_model::conflict::Conflict;
 use fabkube_model::fs::{self, Dir};
 use fabkube_model::guard;
 use similar::TextDiff;
@@ -27,7 +28,7 @@ pub fn compare(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Differ
     let mut differences = compare_only(objects, dir, secrets)?;
     let mut stale = stale(dir, &wanted, secrets)?;
     for (path, old) in &stale {
-        differences.add(&dir.path(path), old, "", Content::of(secrets, old, None));
+        differences.add(&dir.path(path), old, "", Content::of(secrets, old, None))?;
     }
     stale.retain(|_, text| !is_obsolete(text, secrets));
     differences.stale = stale.len();
@@ -36,7 +37,7 @@ pub fn compare(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Differ
         let path = dir.path(KUSTOMIZATION.as_ref());
         let old = read_text(dir, KUSTOMIZATION.as_ref())?;
         if old != new {
-            differences.add(&path, &old, &new, Content::of(secrets, &old, None));
+            differences.add(&path, &old, &new, Content::of(secrets, &old, None))?;
         }
     }
     Ok(differences)
@@ -54,7 +55,7 @@ pub fn compare_only(
         let new = document(object);
         if old != new {
             let content = Content::of(secrets, &old, Some(object));
-            differences.add(&dir.path(path), &old, &new, content);
+            differences.add(&dir.path(path), &old, &new, content)?;
         }
     }
     Ok(differences)
@@ -84,7 +85,19 @@ impl Content {
 }
 
 impl Differences {
-    fn add(&mut self, path: &Path, old: &str, new: &str, content: Content) {
+    fn add(
+        &mut self,
+        path: &Path,
+        old: &str,
+        new: &str,
+        content: Content,
+    ) -> Result<(), fs::Refusal> {
+        if Conflict::find(old.as_bytes()).is_some() {
+            return Err(fs::Refusal {
+                path: path.to_owned(),
+                reason: fs::Reason::RenderedConflict,
+            });
+        }
         self.files += 1;
         let name = path.display().to_string();
         let from = if old.is_empty() { "/dev/null" } else { &name };
@@ -99,5 +112,6 @@ impl Differences {
                 .header(from, to)
                 .to_string(),
         });
+        Ok(())
     }
 }

@@ -3,6 +3,7 @@
 
 use super::stream::{MARK, document};
 use crate::render::{Object, Secrets};
+use fabkube_model::conflict::Conflict;
 use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::{self, Dir, Mode};
 use fabkube_model::network::names;
@@ -67,7 +68,7 @@ pub fn check_purpose(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<
     } else if !stale.is_empty() && !namespaces.any(|name| existing.contains(name)) {
         "the manifests of another namespace"
     } else if secrets == Secrets::Redact
-        && read_text(dir, KUSTOMIZATION.as_ref())?.starts_with(HEADER)
+        && our_side(&read_text(dir, KUSTOMIZATION.as_ref())?).starts_with(HEADER)
     {
         "manifests to deploy, which redacted ones cannot replace"
     } else {
@@ -100,6 +101,15 @@ pub fn write(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Written,
         if is_obsolete(&text, secrets) {
             dir.remove(&path)?;
         } else {
+            if Conflict::find(text.as_bytes()).is_some() {
+                // It cannot be rendered again, and either version keeps its object alive.
+                let mode = if fs::is_key_file(&path) {
+                    Mode::Secret
+                } else {
+                    Mode::Public
+                };
+                dir.write(&path, our_side(&text).as_bytes(), mode)?;
+            }
             left.push(path);
         }
     }
@@ -116,6 +126,7 @@ pub fn write(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Written,
 /// the files of nodes stay, because their channels may still need them. Those of Jobs and operators
 /// must go, because they would undo the work of their successors.
 pub(super) fn is_obsolete(text: &str, secrets: Secrets) -> bool {
+    let text = our_side(text);
     let Some(template) = text.strip_prefix(MARK) else {
         return false;
     };
@@ -137,7 +148,7 @@ pub(super) fn kustomization(
         return Ok(None);
     }
     let existing = dir.read(KUSTOMIZATION.as_ref())?;
-    if existing.is_some_and(|text| !text.starts_with(HEADER.as_bytes())) {
+    if existing.is_some_and(|text| !our_side(&String::from_utf8_lossy(&text)).starts_with(HEADER)) {
         return Ok(None);
     }
 
@@ -183,12 +194,20 @@ pub fn stale(
             path.extension().is_some_and(|ending| ending == "yaml") && !wanted.contains_key(&path);
         if is_manifest {
             let text = read_to_compare(dir, &path, secrets)?;
-            if text.starts_with(MARK) || text == UNOPENED {
+            if our_side(&text).starts_with(MARK) || text == UNOPENED {
                 stale.insert(path, text);
             }
         }
     }
     Ok(stale)
+}
+
+/// A file as it was written, before git added the other side of a conflict, or changed line endings.
+fn our_side(text: &str) -> String {
+    match Conflict::find(text.as_bytes()) {
+        Some(conflict) => conflict.ours.text,
+        None => text.replace("\r\n", "\n"),
+    }
 }
 
 /// The text of a file, which is empty if the file does not exist.

@@ -178,6 +178,7 @@ pub(super) fn remember(
         return Ok(LockFile::Untouched);
     }
     let mut with_facts = lock.clone();
+    with_facts.is_merged = false;
     facts(&mut with_facts);
     if with_facts == *lock {
         return Ok(LockFile::Untouched);

@@ -651,6 +651,14 @@ codes! {
         "Whoever has this key can read all ledgers and private data. A pull request can bring back a key that\nhas leaked, so the cluster records the key, and only `fabkube apply` changes it, with your consent."
     FK1045 Error "files that are older than the network"
         "The network has revoked a key or replaced a CA that these files still have. Usually, an old pipeline\nhas run again, or a commit was reverted. If kubectl has applied them, the Secrets have the old keys,\nso run `fabkube apply` with the newest files before nodes restart (`fabkube explain leak`)."
+    FK1055 Error "a merge conflict in one of your files"
+        "Git has left both versions in the file. `git status` lists all such files. Resolve yours, and then run\n`fabkube render`, which resolves fabkube.lock and rendered manifests."
+    FK1056 Error "a merge conflict that `render` resolves"
+        "fabkube.lock or a rendered manifest has conflict markers. Even a merge without markers can leave a\nkey or a node port twice in fabkube.lock. Do not take one side: that loses what the other has recorded."
+    FK1057 Error "two sides of a merge that disagree"
+        "An organization has one CA, and a channel has one genesis block. Only you know which is deployed; if\nneither is, keep either. Git keeps one side of a block without marking it, so always restore the file.\nIf only one side has changed the value, run `git checkout --conflict=diff3 fabkube.lock`: `render` then\nsees which."
+    FK1058 Warning "a node port that two branches have assigned"
+        "Each branch took the next free port. One node keeps it, and the other gets a new one. fabkube cannot\nsee which of them is deployed."
 }
 
 impl fmt::Display for Code {

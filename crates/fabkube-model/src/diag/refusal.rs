@@ -37,6 +37,13 @@ impl From<Refusal> for Problem {
             Reason::KeyFile => {
                 "name a public file instead; if you have not written this path or link, find out who has"
             }
+            Reason::Conflict { line } => return Problem::conflict(&refusal.path, *line),
+            Reason::RenderedConflict => {
+                let help = "run the command again without `--check`, and commit the folder";
+                return Problem::new(Code::FK1056, refusal.to_string())
+                    .at(&place)
+                    .help(help);
+            }
             Reason::LinkAmongKeys => {
                 "remove it, and find out who added it; if it is your own link to a certificate, replace \
                  it with a copy; for keys on another disk, use `--crypto-dir`"
@@ -50,6 +57,27 @@ impl From<Refusal> for Problem {
 }
 
 impl Problem {
+    /// A merge conflict that only the user can resolve.
+    pub fn conflict(file: &std::path::Path, line: u32) -> Self {
+        let help = match file.extension().and_then(|extension| extension.to_str()) {
+            _ if crate::fs::parent(file).ends_with("crls") => {
+                "keep both lists, or a revocation is lost: in this folder, run `git show :3:./FILE \
+                 > other-FILE` and `git checkout --ours FILE`"
+            }
+            Some("pem" | "crt" | "cer" | "pub") => {
+                "keep the side that is deployed: run `git restore -SW --source BRANCH PATH` with \
+                 its branch, for the whole folder of a node or user, or else for this file"
+            }
+            _ => {
+                "edit the lines from `<<<<<<<` to `>>>>>>>`: keep what you need, and delete the markers"
+            }
+        };
+        let message = format!("`{}` has a merge conflict", file.display());
+        Problem::new(Code::FK1055, message)
+            .at(&Place::new(file, line))
+            .help(help)
+    }
+
     /// The problem of something public, such as ``the export``, in which `guard` has found a key.
     pub fn private_key(what: &str) -> Self {
         Problem::new(Code::FK0606, format!("{what} would contain a private key")).help(

@@ -94,9 +94,9 @@ impl Dir {
                     && fs::canonicalize(&path).is_ok_and(|real| is_key_file(&real))
         };
         let mut bytes = Vec::new();
-        Ok(self
-            .read_into(below, &mut bytes, is_refused)?
-            .map(|()| bytes))
+        let read = self.read_into(below, &mut bytes, is_refused)?;
+        super::error::check_merged(&self.path(below), &bytes)?;
+        Ok(read.map(|()| bytes))
     }
 
     /// Like [`Dir::read`], for a file that the command writes or compares. It can be a Secret, but

@@ -1,5 +1,6 @@
 //! Why a file cannot be used: the system has failed, or a rule forbids it.
 
+use crate::conflict::Conflict;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -44,6 +45,10 @@ pub enum Reason {
     KeyFile,
     #[error("is a link in the folder of keys")]
     LinkAmongKeys,
+    #[error("has a merge conflict")]
+    Conflict { line: u32 },
+    #[error("has a merge conflict")]
+    RenderedConflict,
 }
 
 impl Reason {
@@ -69,6 +74,21 @@ impl Error {
 }
 
 pub(super) type Result<T> = std::result::Result<T, Error>;
+
+/// Fails for a certificate, a template or the like with a merge conflict. Their parsers would
+/// silently take one side, or both. Other files, such as a chaincode's, may quote markers.
+pub(super) fn check_merged(path: &Path, bytes: &[u8]) -> Result<()> {
+    let Some(Conflict { line, .. }) = Conflict::find(bytes) else {
+        return Ok(());
+    };
+    match path.extension().and_then(|extension| extension.to_str()) {
+        Some("pem" | "crt" | "cer" | "crl" | "pub" | "json" | "j2" | "sh") => {}
+        Some("age") => return Ok(()),
+        _ if super::is_in_key_tree(path) => {}
+        _ => return Ok(()),
+    }
+    Err(Reason::Conflict { line }.at(path))
+}
 
 pub(super) fn failed<'a>(
     action: &'static str,

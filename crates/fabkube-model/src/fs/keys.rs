@@ -20,7 +20,9 @@ impl KeyDir {
     pub fn read(&self, below: &Path) -> Result<Option<SecretBytes>> {
         let mut bytes = Vec::new();
         let read = self.0.read_into(below, &mut bytes, |_| false);
+        let merged = super::error::check_merged(&self.0.path(below), &bytes);
         let bytes = SecretBytes::new(bytes);
+        merged?;
         Ok(read?.map(|()| bytes))
     }
 }

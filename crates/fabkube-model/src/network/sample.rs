@@ -19,6 +19,7 @@ use std::collections::BTreeMap;
 
 /// The lock file of a new network.
 pub const NO_LOCK: &Lock = &Lock {
+    is_merged: false,
     jobs_by_default: false,
     orgs: BTreeMap::new(),
     replacing: BTreeMap::new(),

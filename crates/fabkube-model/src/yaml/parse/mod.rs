@@ -5,6 +5,7 @@
 mod tests;
 
 use super::node::{Content, Node, Scalar, Style};
+use crate::conflict::Conflict;
 use crate::diag::{Code, Place, Problem, Problems};
 use saphyr_parser::{Event, Parser, ScalarStyle, ScanError, Span, Tag};
 use std::collections::BTreeMap;
@@ -21,6 +22,10 @@ const MOST_LEVELS: usize = 100;
 /// (FK0109).
 pub fn parse(file: &Path, text: &str, problems: &mut Problems) -> Option<Node> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    if let Some(conflict) = Conflict::find(text.as_bytes()) {
+        problems.push(Problem::conflict(file, conflict.line));
+        return None;
+    }
     let text = text.replace("\r\n", "\n");
     match Builder::new(file, &text).run() {
         Ok(Document { node, next }) => {

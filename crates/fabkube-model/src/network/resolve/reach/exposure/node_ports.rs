@@ -104,20 +104,16 @@ fn take<'a>(
         "`{}` and `{}` have the same node port {port}",
         other.name, wanted.name
     );
-    let help = match (other.declared, wanted.declared) {
-        (Some(_), Some(_)) => {
+    let help = match wanted.declared {
+        Some(_) => {
             "change the `nodePort` of one of them, or remove it to let fabkube choose".to_owned()
         }
-        (Some(_), None) => {
+        None => {
             format!(
                 "set another `nodePort` for `{}`: fabkube.lock reserves {port} for `{}`",
                 other.name, wanted.name
             )
         }
-        // This happens when two git branches that each added a node are merged.
-        (None, _) => "fabkube.lock contains this port twice: delete the newer line, and `fabkube \
-                      render` chooses another port for that node"
-            .to_owned(),
     };
     let problem = Problem::new(Code::FK0701, message)
         .at(&other.place)

@@ -1,9 +1,12 @@
 //! `fabkube.lock`: public data about generated keys and blocks, which users commit to git. It
 //! contains fingerprints and no secrets. `crypto` and `channel` compare it with the stores.
 
+mod merge;
+
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{self, Dir, Mode};
 use crate::yaml::{self, Dialect, Rules};
+use merge::Merge;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -13,6 +16,8 @@ use std::path::Path;
 pub enum LockPolicy {
     #[default]
     Use,
+    /// It is used, and its merge conflicts are resolved. Otherwise, they are errors.
+    Merge,
     /// A new network starts (`--new-network`), and the lock file is replaced.
     Replace,
 }
@@ -28,6 +33,9 @@ pub enum LockFile {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Lock {
+    /// Whether the file still has the merge conflicts that are resolved here.
+    #[serde(skip)]
+    pub is_merged: bool,
     /// Whether the project began when `render` already printed Jobs unless told otherwise.
     #[serde(rename = "jobsByDefault", skip_serializing_if = "std::ops::Not::not")]
     pub jobs_by_default: bool,
@@ -260,7 +268,7 @@ impl Lock {
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
         let mut found = Problems::new();
-        let lock = Self::read(file, &mut found);
+        let lock = Self::read(file, lock_policy, &mut found);
         let lock = found.absorb(lock);
         if lock_policy == LockPolicy::Replace {
             // External nodes stay, because they belong to other companies. An unreadable lock file
@@ -280,7 +288,11 @@ impl Lock {
     }
 
     /// Reads a lock file; `None` if it does not exist.
-    fn read(file: &Path, problems: &mut Problems) -> Result<Option<Self>, Stop> {
+    fn read(
+        file: &Path,
+        policy: LockPolicy,
+        problems: &mut Problems,
+    ) -> Result<Option<Self>, Stop> {
         let Some(bytes) = fs::named::read(file)? else {
             return Ok(None);
         };
@@ -294,7 +306,7 @@ impl Lock {
             problems.push(incomplete(&format!("its last line is missing (`{END}`)")));
             Self::default()
         } else {
-            Self::parse(file, &text, problems)
+            Self::parse_or_merge(file, &text, policy, problems)
         };
         let is_empty =
             lock.orgs.is_empty() && lock.node_ports.is_empty() && lock.external_nodes.is_empty();
@@ -316,6 +328,34 @@ impl Lock {
         }
         problems.stop_on_errors()?;
         Ok(Some(lock))
+    }
+
+    fn parse_or_merge(
+        file: &Path,
+        text: &str,
+        policy: LockPolicy,
+        problems: &mut Problems,
+    ) -> Self {
+        let mut found = Problems::new();
+        let lock = Self::parse(file, text, &mut found);
+        let mut of_merge = Problems::new();
+        if (found.has_errors() || merge::repeats_ports(&lock))
+            && let Some(merge) = Merge::find(text, &lock, &Place::file(file))
+            && let Some(merged) = merge.resolve(&mut of_merge)
+        {
+            if policy == LockPolicy::Use && !of_merge.has_errors() {
+                let problem = Problem::new(Code::FK1056, "`fabkube.lock` has a merge conflict");
+                problems.push(problem.at(&merge.place).help(
+                    "run `fabkube render`, which resolves it unless it is a preview or has \
+                     `--frozen` or `--check`, and commit the file",
+                ));
+            } else {
+                problems.append(of_merge);
+            }
+            return merged;
+        }
+        problems.append(found);
+        lock
     }
 
     fn parse(file: &Path, text: &str, problems: &mut Problems) -> Self {

@@ -1,0 +1,287 @@
+//! Merges what two branches have recorded. Git merges lines, so it leaves markers between entries
+//! that are only neighbors, and none when a key or a node port ends up in two places.
+
+use super::Lock;
+use crate::conflict::Conflict;
+use crate::diag::{Code, Place, Problem, Problems};
+use serde::Deserialize;
+use serde::de::{Deserializer, MapAccess, Visitor};
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+/// YAML in which a key can be repeated.
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum Tree {
+    Map(#[serde(deserialize_with = "entries")] Vec<(String, Tree)>),
+    Leaf(Value),
+}
+
+fn entries<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<(String, Tree)>, D::Error> {
+    struct Entries;
+    impl<'de> Visitor<'de> for Entries {
+        type Value = Vec<(String, Tree)>;
+
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str("a map")
+        }
+
+        fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+            std::iter::from_fn(|| map.next_entry().transpose()).collect()
+        }
+    }
+    from.deserialize_map(Entries)
+}
+
+/// The values in one version of the file, by the keys that lead to them.
+#[derive(Default)]
+struct Facts {
+    label: String,
+    values: BTreeMap<Vec<String>, Vec<Value>>,
+    repeats_keys: bool,
+}
+
+impl Facts {
+    fn parse(label: &str, text: &str) -> Option<Self> {
+        let mut facts = Self {
+            label: label.to_owned(),
+            ..Self::default()
+        };
+        facts.add(Vec::new(), serde_yaml::from_str(text).ok()?);
+        Some(facts)
+    }
+
+    fn add(&mut self, path: Vec<String>, tree: Tree) {
+        match tree {
+            Tree::Leaf(Value::Null) => {}
+            Tree::Leaf(value) => self.values.entry(path).or_default().push(value),
+            Tree::Map(entries) => {
+                let mut seen = BTreeSet::new();
+                for (key, tree) in entries {
+                    self.repeats_keys |= !seen.insert(key.clone());
+                    self.add([path.as_slice(), &[key]].concat(), tree);
+                }
+            }
+        }
+    }
+
+    fn get(&self, path: &[&str]) -> &[Value] {
+        let path: Vec<_> = path.iter().map(|&key| key.to_owned()).collect();
+        self.values.get(&path).map_or(&[], Vec::as_slice)
+    }
+}
+
+/// A lock file that git has not merged properly.
+pub(super) struct Merge {
+    /// Ours and theirs; only one if the file has no markers.
+    sides: Vec<Facts>,
+    base: Option<Facts>,
+    pub place: Place,
+}
+
+impl Merge {
+    /// `None` if a merge does not explain what is wrong with the text, or if a side is damaged.
+    pub fn find(text: &str, lock: &Lock, place: &Place) -> Option<Self> {
+        let Some(conflict) = Conflict::find(text.as_bytes()) else {
+            let facts = Facts::parse("", text)?;
+            return (facts.repeats_keys || repeats_ports(lock)).then(|| Self {
+                sides: vec![facts],
+                base: None,
+                place: place.clone(),
+            });
+        };
+        let sides = [conflict.ours, conflict.theirs];
+        let sides = sides
+            .iter()
+            .map(|side| Facts::parse(&side.label, &side.text));
+        Some(Self {
+            sides: sides.collect::<Option<_>>()?,
+            base: conflict.base.and_then(|text| Facts::parse("", &text)),
+            place: place.with_line(conflict.line),
+        })
+    }
+
+    /// Everything that the sides have recorded; `None` if that is not a lock file. What one side has
+    /// removed from the network stays, and the run removes it as after any edit.
+    pub fn resolve(&self, problems: &mut Problems) -> Option<Lock> {
+        let paths: BTreeSet<_> = self
+            .sides
+            .iter()
+            .flat_map(|side| side.values.keys())
+            .collect();
+        let mut root = json!({});
+        for path in paths {
+            let path: Vec<_> = path.iter().map(String::as_str).collect();
+            if let Some(value) = self.value(&path, problems) {
+                let mut slot = &mut root;
+                for key in path {
+                    slot = slot
+                        .as_object_mut()?
+                        .entry(key)
+                        .or_insert_with(|| json!({}));
+                }
+                *slot = value;
+            }
+        }
+        let mut lock = Lock::deserialize(root).ok()?.upgraded();
+        self.release_ports(&mut lock, problems);
+        lock.is_merged = true;
+        Some(lock)
+    }
+
+    fn all(&self, path: &[&str]) -> Vec<&Value> {
+        distinct(self.sides.iter().flat_map(|side| side.get(path)))
+    }
+
+    fn items(&self, path: &[&str]) -> Vec<&Value> {
+        distinct(
+            self.all(path)
+                .into_iter()
+                .filter_map(Value::as_array)
+                .flatten(),
+        )
+    }
+
+    fn value(&self, path: &[&str], problems: &mut Problems) -> Option<Value> {
+        let mut values = self.all(path);
+        // No other file says that these were removed, and an old CA must not be trusted again.
+        if let [section @ ("replacing" | "externalNodes"), org, ..] = path
+            && self.sides.iter().any(|side| side.get(path).is_empty())
+        {
+            match &self.base {
+                Some(base) => values.retain(|value| !base.get(path).contains(value)),
+                None if *section == "replacing" && path.ends_with(&["former"]) => {
+                    problems.push(self.unknown_stage(org));
+                }
+                None => {}
+            }
+        }
+        if values.first()?.is_array() {
+            return Some(self.items(path).into_iter().cloned().collect());
+        }
+        if values.iter().any(|value| !self.is_outdated(path, value)) {
+            values.retain(|value| !self.is_outdated(path, value));
+        }
+        match path {
+            _ if values.len() == 1 => {}
+            // The run records all these again from files, which have a conflict of their own if the
+            // sides disagree.
+            ["deployed" | "chaincodes", ..] => {}
+            ["immutable", _] | ["orgs", _, "admin"] => return None,
+            _ => problems.push(self.disagreement(path, &values)),
+        }
+        values.first().copied().cloned()
+    }
+
+    /// Whether another value, if there is one, is the successor of this one.
+    fn is_outdated(&self, path: &[&str], value: &Value) -> bool {
+        if let ["orgs", org, ..] = path {
+            let lists = [["orgs", org, "replaced"], ["replacing", org, "former"]];
+            if lists.iter().any(|list| self.items(list).contains(&value)) {
+                return true;
+            }
+        }
+        self.base
+            .as_ref()
+            .is_some_and(|base| base.get(path).contains(value))
+    }
+
+    fn unknown_stage(&self, org: &str) -> Problem {
+        let message = format!(
+            "merge conflict: one side has either begun or finished replacing a CA of `{org}`"
+        );
+        Problem::new(Code::FK1057, message).at(&self.place).help(
+            "run `git checkout --conflict=diff3 fabkube.lock`, which adds what both sides began \
+             with, and then `fabkube render`",
+        )
+    }
+
+    fn disagreement(&self, path: &[&str], values: &[&Value]) -> Problem {
+        let what = match path {
+            ["orgs", org, "ca"] => format!("two CAs for `{org}`"),
+            ["orgs", org, "tlsca"] => format!("two TLS CAs for `{org}`"),
+            ["orgs", _, _, node] => format!("two keys for `{node}`"),
+            ["channels", name, _] => format!("two genesis blocks for channel `{name}`"),
+            _ => format!("two values for `{}`", path.join(".")),
+        };
+        let files = match path {
+            ["orgs", org, "ca" | "tlsca"] => Some(format!("crypto-config/{org}")),
+            ["orgs", org, _, node] => Some(format!("crypto-config/{org}/orderers/{node}")),
+            ["channels", name, _] if self.all(&["systemChannel"]).contains(&&json!(name)) => {
+                Some("channel-artifacts/genesis.block".to_owned())
+            }
+            ["channels", name, _] => Some(format!("channel-artifacts/{name}.block")),
+            _ => None,
+        };
+        let restore = files.map_or_else(String::new, |files| {
+            format!("in the folder of fabkube.lock, run `git restore -SW --source BRANCH {files}` with its branch, ")
+        });
+        let named: Vec<_> = values.iter().map(|value| self.name(path, value)).collect();
+        let message = format!("merge conflict: {what}: {}", named.join(" and "));
+        Problem::new(Code::FK1057, message)
+            .at(&self.place)
+            .help(format!(
+                "keep the one that is deployed: {restore}delete only the line with the other value \
+             from fabkube.lock, and run `fabkube render`"
+            ))
+    }
+
+    fn name(&self, path: &[&str], value: &Value) -> String {
+        let text = value
+            .as_str()
+            .map_or_else(|| value.to_string(), str::to_owned);
+        let sides = self
+            .sides
+            .iter()
+            .filter(|side| side.get(path).contains(value));
+        match sides.collect::<Vec<_>>().as_slice() {
+            [side] if !side.label.is_empty() => format!("`{text}` in `{}`", side.label),
+            _ => format!("`{text}`"),
+        }
+    }
+
+    /// Leaves each port to one owner, and prefers the side that is merged into. The others get new
+    /// ports like new nodes.
+    fn release_ports(&self, lock: &mut Lock, problems: &mut Problems) {
+        let mut owners = BTreeMap::new();
+        for path in self.sides.iter().flat_map(|side| side.values.keys()) {
+            if let [section, folder, listener] = path.as_slice()
+                && section == "nodePorts"
+                && let Some(ports) = lock.node_ports.get_mut(folder)
+                && let Some(&port) = ports.get(listener)
+                && let owner = *owners.entry(port).or_insert((folder, listener))
+                && owner != (folder, listener)
+            {
+                ports.remove(listener);
+                let message = format!(
+                    "both sides of a merge have assigned node port {port}: `{}` keeps it, and \
+                     `{folder}` gets another",
+                    owner.0
+                );
+                let help = "if the second is already deployed with this port, swap their ports \
+                            in fabkube.lock, and render again";
+                problems.push(
+                    Problem::new(Code::FK1058, message)
+                        .at(&self.place)
+                        .help(help),
+                );
+            }
+        }
+        lock.node_ports.retain(|_, ports| !ports.is_empty());
+    }
+}
+
+/// Whether a node port has two owners.
+pub(super) fn repeats_ports(lock: &Lock) -> bool {
+    let mut seen = BTreeSet::new();
+    let mut ports = lock.node_ports.values().flat_map(BTreeMap::values);
+    ports.any(|port| !seen.insert(port))
+}
+
+fn distinct<'a>(values: impl Iterator<Item = &'a Value>) -> Vec<&'a Value> {
+    let mut seen = BTreeSet::new();
+    values
+        .filter(|value| seen.insert(value.to_string()))
+        .collect()
+}
