@@ -21,6 +21,7 @@ mod applications;
 mod authorities;
 mod block;
 mod chains;
+mod branches;
 mod builds;
 mod chaincodes;
 mod channels;

@@ -7,19 +7,21 @@
 //! all administrators whose keys are here have a proof for it.
 
 use super::encryption::{self, Identities, Recipient, Unopened};
+use super::found::{self, FoundOrg};
 use super::msp::private_keys;
 use super::plan::Member;
-use super::{Request, Secret, found, layout};
+use super::sealed::digest;
+use super::{Request, Secret, layout, unused};
 use age::secrecy::ExposeSecret;
 use age::x25519;
 use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::fs::{Mode, SecretBytes};
+use fabkube_model::fs::SecretBytes;
 use fabkube_model::network::{Network, Org};
 use fabkube_model::store::{Generate, Keys, Store};
 use hkdf::Hkdf;
 use ring::hmac;
 use sha2::Sha256;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::path::Path;
 use std::sync::Arc;
@@ -122,14 +124,15 @@ pub(super) fn recipient_of(file: &[u8]) -> Option<String> {
 /// `backup.pub`, which age can read as a file of recipients.
 pub(super) struct PublicFile {
     pub recipient: String,
-    proofs: BTreeSet<String>,
+    /// Each with the [`digest`] of the key that has derived it, which older files lack.
+    proofs: BTreeMap<String, String>,
 }
 
 impl PublicFile {
     fn new(recipient: String) -> Self {
         Self {
             recipient,
-            proofs: BTreeSet::new(),
+            proofs: BTreeMap::new(),
         }
     }
 
@@ -137,22 +140,62 @@ impl PublicFile {
     pub fn read(store: &Store) -> Result<Option<Self>, Stop> {
         let bytes = store.read(layout::BACKUP_PUBLIC.as_ref())?;
         let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
-        let key = encryption::lines(&text).find_map(|line| line.parse::<x25519::Recipient>().ok());
-        let proofs = text.lines().filter_map(|line| line.strip_prefix(PROOF));
+        let mut keys = encryption::lines(&text).flat_map(str::parse::<x25519::Recipient>);
+        let key = keys.next();
+        if keys.any(|other| Some(other) != key) {
+            return Err(refusal(
+                store,
+                layout::BACKUP_PUBLIC,
+                "this file has a merge conflict between two keys for backups",
+                "take the whole file from the branch whose key has encrypted your backups",
+            ));
+        }
+        let proofs = text
+            .lines()
+            .filter_map(|line| line.trim_end().strip_prefix(PROOF));
+        let proofs = proofs.map(|line| line.split_once(' ').unwrap_or((line, "")));
         Ok(key.map(|key| Self {
             recipient: key.to_string(),
-            proofs: proofs.map(|proof| proof.trim().to_owned()).collect(),
+            proofs: proofs
+                .map(|(proof, key)| (proof.to_owned(), key.to_owned()))
+                .collect(),
         }))
     }
 
     /// The proofs that the keys in the keystore of an org's administrator derive.
-    fn proofs_of(&self, org: &Org, store: &Store) -> Result<BTreeSet<String>, Stop> {
+    fn proofs_of(&self, org: &Org, store: &Store) -> Result<BTreeMap<String, String>, Stop> {
         let Some(admin) = org.admin() else {
-            return Ok(BTreeSet::new());
+            return Ok(BTreeMap::new());
         };
         let keys = private_keys(store, &layout::keystore(org, Member::User(admin)))?;
         let purpose = format!("backup key {}", self.recipient);
-        Ok(keys.iter().filter_map(|key| key.proof(&purpose)).collect())
+        let proofs = keys
+            .iter()
+            .filter_map(|key| Some((key.proof(&purpose)?, digest(&key.fingerprint()?))));
+        Ok(proofs.collect())
+    }
+
+    /// Warns, without private keys, if a merge has left an org's administrator without a proof.
+    pub fn lacks_proof(&self, store: &Store, org: &Org, found: &FoundOrg) -> Option<Problem> {
+        let (admin, found) = found
+            .members_of(org)
+            .find(|(member, _)| member.is_admin())?;
+        let own = digest(&found.identity.fingerprint()?);
+        if self
+            .proofs
+            .values()
+            .any(|key| key.is_empty() || *key == own)
+        {
+            return None;
+        }
+        let message = format!(
+            "`{}` has not confirmed the key for backups, so a clone cannot unseal it",
+            admin.common_name()
+        );
+        let help = "where that administrator's key is, run `fabkube backup trust KEY` with the \
+                    last line of `backup.pub` in a commit that you trust, and commit";
+        let place = store.place(layout::BACKUP_PUBLIC.as_ref());
+        Some(Problem::new(Code::FK1053, message).at(&place).help(help))
     }
 
     /// Whether an administrator's key is here, and every key in their folders has a proof. A pull
@@ -166,7 +209,9 @@ impl PublicFile {
                 continue;
             }
             let admin = found::read_member(org, Member::User(admin), store)?.found;
-            if admin.identity.key().is_none() || !proofs.is_subset(&self.proofs) {
+            if admin.identity.key().is_none()
+                || !proofs.keys().all(|proof| self.proofs.contains_key(proof))
+            {
                 return Ok(false);
             }
             has_any = true;
@@ -194,7 +239,10 @@ impl PublicFile {
                         `fabkube crypto generate`";
             return Err(Problem::new(Code::FK0307, message).help(help).into());
         }
-        let proofs = self.proofs.iter().map(|proof| format!("{PROOF}{proof}\n"));
+        let proofs = self
+            .proofs
+            .iter()
+            .map(|(proof, key)| format!("{PROOF}{proof} {key}").trim_end().to_owned() + "\n");
         let text = format!("{HEADER}{}{}\n", proofs.collect::<String>(), self.recipient);
         store.replace(layout::BACKUP_PUBLIC.as_ref(), text.as_bytes())?;
         Ok(store.keep()?)
@@ -214,8 +262,8 @@ fn untrusted(store: &Store) -> Stop {
         "the keys of your administrators do not confirm the key for backups",
         "if their keys are missing, run `fabkube crypto unseal`. Otherwise, somebody may have \
          replaced `backup.pub` or `backup.key`: restore both. If you have replaced an \
-         administrator's key by hand, or in a run that was interrupted, run `fabkube backup trust \
-         KEY` with the last line of an older commit of `backup.pub`",
+         administrator's key by hand, on another branch, or in a run that was interrupted, run \
+         `fabkube backup trust KEY` with the last line of an older commit of `backup.pub`",
     )
 }
 
@@ -223,7 +271,8 @@ fn untrusted(store: &Store) -> Stop {
 fn read(network: &Network, store: &Store) -> Result<Option<x25519::Identity>, Stop> {
     let file = store.read_secret(layout::BACKUP_KEY.as_ref())?;
     match (file, PublicFile::read(store)?) {
-        (None, None) => Ok(None),
+        // A key without its public file is what another branch has left behind.
+        (_, None) => Ok(None),
         (None, Some(_)) => Err(refusal(
             store,
             layout::BACKUP_KEY,
@@ -272,8 +321,7 @@ fn generate(network: &Network, store: &Store) -> Result<x25519::Identity, Stop> 
     // The public file comes first. If the run is killed before it writes the key, the next run
     // explains how to get a new one.
     PublicFile::new(recipient).prove(network, store)?;
-    layout::ignore_keys(store)?;
-    store.add(layout::BACKUP_KEY.as_ref(), file.expose(), Mode::Secret)?;
+    unused::put(store, layout::BACKUP_KEY.as_ref(), file.expose())?;
     store.keep()?;
     Ok(identity)
 }

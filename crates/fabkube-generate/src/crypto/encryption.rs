@@ -74,9 +74,10 @@ pub(super) fn encrypt_as_text(to: &[Recipient], plain: &[u8]) -> Result<Vec<u8>,
         .map_err(|error| Stop::Internal(format!("cannot encrypt: {error}")))
 }
 
-/// Whether a file begins like one of age.
-pub(super) fn has_header(file: &[u8]) -> bool {
+/// Whether a file is one of age, as far as that shows without an identity.
+pub(super) fn is_well_formed(file: &[u8]) -> bool {
     Decryptor::new_buffered(ArmoredReader::new(file)).is_ok()
+        && io::copy(&mut ArmoredReader::new(file), &mut io::sink()).is_ok()
 }
 
 /// Why a file cannot be decrypted.

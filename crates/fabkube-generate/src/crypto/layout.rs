@@ -4,6 +4,7 @@ use super::plan::{Member, Usage};
 use fabkube_model::fs::{self, Mode};
 use fabkube_model::network::{Node, Org, Role, User};
 use fabkube_model::store::Store;
+use sha2::{Digest, Sha256};
 use std::path::{Path, PathBuf};
 
 /// The folder of the ordering orgs.
@@ -27,10 +28,9 @@ const CHAINCODES: &str = "chaincodes";
 /// The file name of a generated private key, as in cryptogen 2.x.
 pub(super) const KEY: &str = "priv_sk";
 
-/// A `.gitignore` for the files that [`KEY`] and [`key`] name, for keys from cfssl, and for the
+/// Git's patterns for the files that [`KEY`] and [`key`] name, for keys from cfssl, and for the
 /// unfinished files of a killed run.
-const GITIGNORE: &str =
-    "# Private keys. Commit the other files.\n*_sk\n*.key\n*-key.pem\n.fabkube-*\n";
+const PRIVATE: [&str; 4] = ["*_sk", "*.key", "*-key.pem", ".fabkube-*"];
 
 /// The age identity for backups, and its public key.
 pub(super) const BACKUP_KEY: &str = "backup.key";
@@ -45,13 +45,47 @@ pub(super) const RENEWED: &str = "renewed";
 /// The folder of a member or an org for keys that were found without their certificate.
 pub(super) const UNUSED: &str = "unused";
 
-/// Adds [`GITIGNORE`], unless the store has such a file. Call it before the first key is written.
+/// Where to keep a key that has to leave this path.
+pub(super) fn unused(path: &Path, key: &[u8]) -> PathBuf {
+    let digest = hex::encode(&Sha256::digest(key)[..8]);
+    if path == Path::new(BACKUP_KEY) {
+        return Path::new(UNUSED).join(format!("{digest}.{BACKUP_KEY}"));
+    }
+    let depth = if is_deployed(path) { 4 } else { 2 };
+    let holder: PathBuf = path.iter().take(depth).collect();
+    holder.join(UNUSED).join(format!("{digest}_sk"))
+}
+
+/// The paths of generated keys within the folder of an org or a member.
+pub(super) fn keys_of(holder: &Path) -> [PathBuf; 2] {
+    let identity = Path::new("msp/keystore").join(KEY);
+    match holder.iter().nth(2) {
+        None => Usage::BOTH.map(|usage| Path::new(authority_folder(usage)).join(KEY)),
+        Some(section) if section == USERS => [identity, "tls/client.key".into()],
+        Some(_) => [identity, "tls/server.key".into()],
+    }
+}
+
+/// Makes git ignore private keys, also in a repository that is created later. Call it before a key
+/// is written. The `.gitignore` lists itself, so that it stays when another commit is checked out.
 pub(super) fn ignore_keys(store: &Store) -> Result<(), fs::Error> {
+    exclude_keys(store);
     let path = Path::new(".gitignore");
     if store.has(path)? {
         return Ok(());
     }
-    store.add(path, GITIGNORE.as_bytes(), Mode::Public)
+    let rules = PRIVATE.join("\n");
+    let text = format!("# Private keys. Commit the other files.\n/.gitignore\n{rules}\n");
+    store.add(path, text.as_bytes(), Mode::Public)
+}
+
+/// Makes this clone ignore private keys even without the `.gitignore`. If any commit tracks that
+/// file, git overwrites it on the way there, and deletes it on the way back.
+pub fn exclude_keys(store: &Store) {
+    if store.generate().writes() {
+        // A read-only `.git` cannot stage keys either.
+        let _ = store.dir().exclude(&PRIVATE);
+    }
 }
 
 /// Whether this is the name of a folder with old certificates.

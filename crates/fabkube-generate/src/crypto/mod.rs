@@ -3,6 +3,7 @@
 //! a copy.
 
 mod armor;
+mod arrange;
 mod assemble;
 mod backup_key;
 mod bundle;
@@ -47,6 +48,7 @@ mod unused;
 mod verify;
 mod wallet;
 
+pub use arrange::open_keys;
 pub use backup_key::{
     BackupKey, BackupSecret, backup_key, backup_recipient, generate_backup_key, keeping_proofs,
     trust_backup_key,
@@ -58,7 +60,7 @@ pub use encryption::{Identities, Recipient};
 pub use former::{FormerCa, FormerKeys, former_keys};
 pub use inventory::{Entry, EntryRole, list};
 pub use key::password;
-pub use layout::{tls_root, user_dir};
+pub use layout::{exclude_keys, tls_root, user_dir};
 pub use material::{
     FabricCaKeys, HeldCertificate, IdentityPublic, Material, OrgPublic, PairKeys, PublicMaterial,
     TlsPublic,
@@ -73,7 +75,9 @@ pub use renew::{
     retire_admincerts, revoke, take_renewed,
 };
 pub use revocations::Revocations;
-pub use sealed::{Audience, Sealed, Unsealed, seal, unseal, warn_of_unsealed};
+pub use sealed::{
+    Audience, Sealed, Unsealed, seal, unseal, warn_of_undeployable, warn_of_unsealed,
+};
 pub use secret::Secret;
 pub use signing_identity::{
     SigningIdentity, administrators, former_administrators, removed_administrators,

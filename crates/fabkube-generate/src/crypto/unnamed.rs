@@ -4,6 +4,7 @@
 use super::layout;
 use super::plan::Member;
 use fabkube_model::diag::{Code, Problem, Problems, Stop, count};
+use fabkube_model::fs;
 use fabkube_model::network::{Network, Org, OrgKind};
 use fabkube_model::store::Store;
 use std::collections::BTreeSet;
@@ -65,6 +66,11 @@ fn folders(network: &Network, store: &Store) -> Result<Vec<PathBuf>, Stop> {
             }
         }
     }
+    // Keys without certificates are what another branch has left behind.
+    strays.retain(|dir| {
+        let files = store.dir().walk(dir);
+        !files.is_ok_and(|files| files.iter().all(|file| fs::is_key_file(file)))
+    });
     strays.sort();
     Ok(strays)
 }

@@ -1,31 +1,68 @@
 //! Keys without a certificate. A pull request may have planted them, so no CA certifies them. Their
-//! certificate may be on another branch, so they are never deleted.
+//! certificate may be on another branch, so they are never deleted: see `arrange.rs`.
 
 use super::found::FoundPair;
+use super::key::PrivateKey;
 use super::layout;
+use super::msp::files_with_keys;
 use fabkube_model::diag::Stop;
-use fabkube_model::fs::Mode;
+use fabkube_model::fs::{self, Mode};
 use fabkube_model::store::Store;
-use sha2::{Digest, Sha256};
 use std::path::Path;
 
-/// Moves the keys that are in the way of a new pair to [`layout::UNUSED`] in the folder `holder`.
-/// They cannot stay beside the new key, because applications take the first file in `keystore`.
-pub(super) fn set_aside(store: &Store, holder: &Path, pair: &FoundPair) -> Result<(), Stop> {
+/// Moves the keys that are in the way of a new pair to [`layout::unused`].
+pub(super) fn set_aside(store: &Store, pair: &FoundPair) -> Result<(), Stop> {
     if !store.generate().writes() {
         return Ok(());
     }
-    for path in &pair.others {
-        let Some(key) = store.read_secret(path)? else {
-            continue;
-        };
-        let name = format!("{}_sk", hex::encode(&Sha256::digest(key.expose())[..8]));
-        let kept = holder.join(layout::UNUSED).join(name);
-        if !store.has(&kept)? {
-            store.add(&kept, key.expose(), Mode::Secret)?;
-            store.keep()?;
+    pair.others
+        .iter()
+        .try_for_each(|path| move_away(store, path))
+}
+
+/// Writes a key, and sets aside those that are in its way.
+pub(super) fn put(store: &Store, path: &Path, key: &[u8]) -> Result<(), Stop> {
+    if holds(store, path, key)? {
+        return Ok(());
+    }
+    layout::ignore_keys(store)?;
+    move_away(store, path)?;
+    // Applications take the first file in `keystore`, whatever its name.
+    let dir = fs::parent(path);
+    if dir.ends_with("keystore") {
+        for file in files_with_keys(store, dir)? {
+            if PrivateKey::parse(file.bytes.expose()).is_some() {
+                move_away(store, &dir.join(file.name))?;
+            }
         }
+    }
+    Ok(store.add(path, key, Mode::Secret)?)
+}
+
+/// Removes a file if it is a copy of this key, which must be safe in another place.
+pub(super) fn remove_copy(store: &Store, path: &Path, key: &[u8]) -> Result<(), Stop> {
+    if holds(store, path, key)? {
         store.remove(path)?;
     }
     Ok(())
+}
+
+fn holds(store: &Store, path: &Path, key: &[u8]) -> Result<bool, Stop> {
+    Ok(store
+        .read_secret(path)?
+        .is_some_and(|file| file.expose() == key))
+}
+
+fn move_away(store: &Store, path: &Path) -> Result<(), Stop> {
+    // A link could lead to the key of another holder.
+    store.dir().writable(path)?;
+    let Some(key) = store.read_secret(path)? else {
+        return Ok(());
+    };
+    let kept = layout::unused(path, key.expose());
+    if !holds(store, &kept, key.expose())? {
+        store.add(&kept, key.expose(), Mode::Secret)?;
+        store.keep()?;
+    }
+    Ok(store.remove(path)?)
 }

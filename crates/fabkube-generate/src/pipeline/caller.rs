@@ -6,13 +6,13 @@ use crate::desired::joins;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
 use fabkube_model::network::{Beginning, Channel, Network, Org, OrgId, OrgKind, Stage};
 use fabkube_model::project::Project;
-use fabkube_model::store::{Generate, Store};
+use fabkube_model::store::Generate;
 use std::sync::Arc;
 
 /// The network of a project, and the wallets of its orgs.
 pub fn wallets(project: &Project, problems: &mut Problems) -> Result<(Network, Vec<Wallet>), Stop> {
     let network = network(project, Stage::Deployment, problems)?;
-    let store = Store::with_keys(&project.crypto_store(), Generate::Never)?;
+    let store = crypto::open_keys(&project.crypto_store(), Generate::Never)?;
     let lock = lock_file::lock(project, problems)?;
     let wallets = crypto::wallets(&crypto::Request::new(&network, &store, &lock), problems)?;
     Ok((network, wallets))

@@ -21,7 +21,7 @@ pub struct Signers {
 /// Reads the keys of the project's administrators.
 pub fn administrators(project: &Project, problems: &mut Problems) -> Result<Signers, Stop> {
     let network = network(project, Stage::Keys, problems)?;
-    let store = Store::with_keys(&project.crypto_store(), Generate::Never)?;
+    let store = crypto::open_keys(&project.crypto_store(), Generate::Never)?;
     let lock = lock_file::load(project, problems)?;
     crypto::warn_of_unignored(&store, problems);
     let request = crypto::Request::new(&network, &store, &lock);
@@ -72,7 +72,7 @@ pub fn verify(project: &Project, keys: Keys, problems: &mut Problems) -> Result<
         generate: Generate::InMemory,
         keys,
     };
-    let store = Store::with_keys(&project.crypto_store(), policy.generate)?;
+    let store = crypto::open_keys(&project.crypto_store(), policy.generate)?;
     let request = crypto::Request {
         pinned,
         rooted,
@@ -175,7 +175,7 @@ pub fn unseal(
 
 /// See [`crypto::backup_key`].
 pub fn backup_key(project: &Project, network: &Network) -> Result<Option<BackupKey>, Stop> {
-    let store = Store::with_keys(&project.crypto_store(), Generate::Never)?;
+    let store = crypto::open_keys(&project.crypto_store(), Generate::Never)?;
     crypto::backup_key(network, &store)
 }
 
@@ -247,7 +247,7 @@ fn exclusively<T>(
     progress: &dyn Progress,
     change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
-    let store = Store::with_keys(&project.crypto_store(), Generate::Missing)?;
+    let store = crypto::open_keys(&project.crypto_store(), Generate::Missing)?;
     let _claim = store.claim(problems, progress)?;
     store.clean()?;
     let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;

@@ -241,7 +241,7 @@ fn provision<'a>(
     } = options;
     let store = match policy.keys {
         Keys::Unopened => Store::open(&project.crypto_store(), policy.generate)?,
-        _ => Store::with_keys(&project.crypto_store(), policy.generate)?,
+        _ => crypto::open_keys(&project.crypto_store(), policy.generate)?,
     };
     // Keys can be generated before the other members of a channel have sent their certificates.
     if network.stage > Stage::Keys {
@@ -297,6 +297,7 @@ fn provision<'a>(
         remember_ports(options, network, &lock)?;
     }
     let material = checked.generate(progress)?;
+    crypto::exclude_keys(&store);
     crypto::warn_of_unignored(&store, problems);
     Ok(Provisioned {
         material,

@@ -50,7 +50,13 @@ pub fn check(
     chaincode::check_sources(&generated.network, problems)?;
     note_unnamed(project, &generated.network, problems)?;
     let store = Store::open(&project.crypto_store(), Generate::Never)?;
-    crypto::warn_of_unsealed(&store, problems)?;
+    let ungenerated = [
+        generated.material.made(),
+        generated.artifacts.made(),
+        &generated.ports,
+    ]
+    .concat();
+    crypto::warn_of_undeployable(&generated.network, &store, &ungenerated, problems)?;
     Ok(Checked {
         objects: objects.len(),
         network: generated.network,

@@ -115,7 +115,7 @@ fn assemble(
     problems: &mut Problems,
 ) -> Result<Prepared, Stop> {
     let network = &generated.network;
-    let store = Store::with_keys(&options.project.crypto_store(), Generate::Never)?;
+    let store = crypto::open_keys(&options.project.crypto_store(), Generate::Never)?;
     let keys = crypto::Request::new(network, &store, &generated.previous);
     let wallets = crypto::wallets(&keys, problems)?;
     crypto::warn_of_unsealed(&store, problems)?;
@@ -245,6 +245,6 @@ pub(super) fn save_block(project: &Project, channel: &str, block: &[u8]) -> Resu
 
 /// See [`crypto::former_keys`].
 pub(super) fn former_keys(project: &Project, network: &Network) -> Result<Vec<FormerKeys>, Stop> {
-    let store = Store::with_keys(&project.crypto_store(), Generate::Never)?;
+    let store = crypto::open_keys(&project.crypto_store(), Generate::Never)?;
     crypto::former_keys(network, &store)
 }

@@ -1,6 +1,8 @@
 //! Asks git which files it would commit. Only git knows all ignore files, and what it tracks.
+//! Also adds to the rules of a clone, which no commit can change.
 
-use super::Dir;
+use super::error::Result;
+use super::{Dir, Mode, slashed};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
@@ -55,6 +57,50 @@ impl Dir {
         }
         let text = String::from_utf8(ended.stdout).ok()?;
         text.lines().next().map(str::to_owned)
+    }
+
+    /// Adds patterns for file names anywhere in it to `.git/info/exclude`. Does nothing outside of a
+    /// work tree.
+    pub fn exclude(&self, patterns: &[&str]) -> Result<()> {
+        let Some((repository, below)) = self.repository().zip(self.below_work_tree()) else {
+            return Ok(());
+        };
+        let mut folder = String::new();
+        for character in slashed(&below.join("**")).trim_end_matches('*').chars() {
+            match character {
+                '*' | '?' | '[' | '\\' => folder.extend(['\\', character]),
+                '\n' | '\r' => folder.push('?'),
+                _ => folder.push(character),
+            }
+        }
+        let mut rules = "\n# Written by fabkube: private keys\n".to_owned();
+        for pattern in patterns {
+            rules.extend(["/", &folder, "**/", pattern, "\n"]);
+        }
+        let file = Path::new("info/exclude");
+        let mut text = repository.read(file)?.unwrap_or_default();
+        if String::from_utf8_lossy(&text).contains(&rules) {
+            return Ok(());
+        }
+        text.extend(rules.bytes());
+        repository.write(file, &text, Mode::Public)
+    }
+
+    /// The folder `.git`. Submodules and further work trees have files that lead to it
+    /// (gitrepository-layout(5)).
+    fn repository(&self) -> Option<Dir> {
+        let line = |dir: &Path, name: &str| {
+            let bytes = Dir::anywhere(dir).ok()?.read(name.as_ref()).ok()??;
+            Some(str::from_utf8(&bytes).ok()?.trim_end().to_owned())
+        };
+        let tree = self.work_tree()?;
+        let mut dir = tree.join(".git");
+        if dir.is_file() {
+            dir = tree.join(line(tree, ".git")?.strip_prefix("gitdir: ")?);
+        }
+        dir.extend(line(&dir, "commondir"));
+        line(&dir, "HEAD")?;
+        Dir::anywhere(&dir.canonicalize().ok()?).ok()
     }
 
     fn below_work_tree(&self) -> Option<&Path> {

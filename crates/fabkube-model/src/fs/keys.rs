@@ -45,6 +45,7 @@ pub fn is_key_file(path: &Path) -> bool {
     let is_unfinished =
         |part: &std::ffi::OsStr| part.as_encoded_bytes().starts_with(TEMPORARY.as_bytes());
     name == "backup.key"
+        || name.ends_with(".backup.key")
         || name.ends_with(".secret.yaml")
         || (is_named || folder.ends_with("keystore") && !is_sealed) && is_in_key_tree(folder)
         || path.iter().any(is_unfinished)

@@ -23,7 +23,7 @@ impl Maker<'_> {
         let mut files = Vec::new();
         for pair in &made.pairs {
             let found = self.found.members[made.missing.index].pair(pair.usage);
-            unused::set_aside(self.store, &dir, found)?;
+            unused::set_aside(self.store, found)?;
             files.push(File::key(
                 layout::key(self.org, member, pair.usage),
                 &pair.key,

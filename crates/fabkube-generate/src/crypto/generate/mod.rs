@@ -233,7 +233,7 @@ impl Maker<'_> {
                 issuer,
             });
         }
-        unused::set_aside(self.store, &self.org.dir(), found)?;
+        unused::set_aside(self.store, found)?;
         let key = &signer::new_key(self.org.ca.key_algorithm)?;
         let profile = Profile::of_authority(self.org, authority);
         let pem = issue::authority(&profile, key, self.now)?;

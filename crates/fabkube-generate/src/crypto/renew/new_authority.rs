@@ -16,9 +16,10 @@ use crate::crypto::issue::{self, Issuer};
 use crate::crypto::msp::files_with_keys;
 use crate::crypto::plan::{Profile, Usage};
 use crate::crypto::reissue::{self, OldNames};
-use crate::crypto::{Certificate, Request, bundle, layout, recorded, sealed, signer, stages};
+use crate::crypto::{
+    Certificate, Request, bundle, layout, recorded, sealed, signer, stages, unused,
+};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::Mode;
 use fabkube_model::guard;
 use fabkube_model::lock::{self, Lock, Replacing, Stage};
 use fabkube_model::network::{Network, Org, OrgKind};
@@ -243,9 +244,7 @@ impl<'a> Succession<'a> {
             let kept = keep_in(store, &org.dir(), &public, issue::now().date())?;
             for key in keys {
                 let path = kept.join(folder).join(&key.name);
-                if !store.has(&path)? {
-                    store.add(&path, key.bytes.expose(), Mode::Secret)?;
-                }
+                unused::put(store, &path, key.bytes.expose())?;
             }
         }
         for holder in self.holders() {
@@ -353,7 +352,7 @@ impl<'a> Succession<'a> {
         for file in files_with_keys(store, &dir)? {
             store.remove(&dir.join(file.name))?;
         }
-        store.add(&dir.join(layout::KEY), key.pem().as_bytes(), Mode::Secret)?;
+        unused::put(store, &dir.join(layout::KEY), key.pem().as_bytes())?;
         store.replace(&layout::authority_certificate(org, usage), &new.pem)?;
         Ok(issuer)
     }

@@ -5,12 +5,12 @@ use crate::crypto::certificate::Certificate;
 use crate::crypto::found::{FoundMember, Pair};
 use crate::crypto::issue::{self, Issuer};
 use crate::crypto::key::PrivateKey;
-use crate::crypto::msp::PemFile;
+use crate::crypto::msp::{PemFile, files_with_keys};
 use crate::crypto::plan::{Member, Profile, Usage};
 use crate::crypto::reissue::{OldNames, with_key_of};
 use crate::crypto::{layout, signer, unused};
 use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::fs::Mode;
+use fabkube_model::fs;
 use fabkube_model::lock::{self, Lock};
 use fabkube_model::network::{Network, Org, Role};
 use fabkube_model::store::Store;
@@ -165,10 +165,8 @@ impl Holder<'_> {
         let kept = keep_in(store, &dir, &files, issue::now().date())?;
         for &usage in usages {
             let path = kept.join(within(&layout::key(self.org, self.member, usage)));
-            if let Pair::Whole(_, key) = &self.found.pair(usage).pair
-                && !store.has(&path)?
-            {
-                store.add(&path, key.pem().as_bytes(), Mode::Secret)?;
+            if let Pair::Whole(_, key) = &self.found.pair(usage).pair {
+                unused::put(store, &path, key.pem().as_bytes())?;
             }
         }
         Ok(())
@@ -178,15 +176,14 @@ impl Holder<'_> {
     pub fn write(self, store: &Store, pairs: &[NewPair]) -> Result<(), Stop> {
         for pair in pairs {
             if let Some(key) = &pair.key {
-                let dir = layout::member_dir(self.org, self.member);
-                unused::set_aside(store, &dir, self.found.pair(pair.usage))?;
                 let path = layout::key(self.org, self.member, pair.usage);
-                // Applications take the first file in `keystore`, whatever its name.
-                match pair.usage {
-                    Usage::Identity => store.remove(&layout::keystore(self.org, self.member))?,
-                    Usage::Tls => store.remove(&path)?,
+                if let Some(old) = self.found.pair(pair.usage).key() {
+                    let dir = fs::parent(&path);
+                    for file in files_with_keys(store, dir)? {
+                        unused::remove_copy(store, &dir.join(file.name), old.pem().as_bytes())?;
+                    }
                 }
-                store.add(&path, key.pem().as_bytes(), Mode::Secret)?;
+                unused::put(store, &path, key.pem().as_bytes())?;
             }
             store.replace(&self.found.pair(pair.usage).path, &pair.certificate.pem)?;
         }

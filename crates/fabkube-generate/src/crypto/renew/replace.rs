@@ -113,10 +113,13 @@ pub(super) fn keep_in(
     today: Date,
 ) -> Result<PathBuf, Stop> {
     let named = |number| dir.join(dated(layout::RENEWED, today, number));
-    let mut number = 1;
-    while store.has(&named(number + 1))? {
-        number += 1;
-    }
+    // Numbers can have gaps, where another branch had left a folder behind.
+    let prefix = format!("{}.", dated(layout::RENEWED, today, 1));
+    let folders = store.list(dir)?;
+    let numbers = folders
+        .iter()
+        .filter_map(|name| name.strip_prefix(&prefix)?.parse::<u16>().ok());
+    let mut number = numbers.max().map_or(1, u32::from);
     loop {
         let folder = named(number);
         let mut new = Vec::new();

@@ -4,8 +4,10 @@
 //! So names show what is sealed, and for whom, without any identity. Nothing in the project decides
 //! who the recipients are.
 
+mod review;
 mod unseal;
 
+pub use review::warn_of_undeployable;
 pub use unseal::{Unsealed, unseal};
 
 use super::backup_key::{self, PublicFile};
@@ -78,13 +80,14 @@ impl Name {
         Path::new(layout::SEALED).join(format!("{}.{id}-{audience}.age", fs::slashed(path)))
     }
 
+    /// A key that was set aside comes back under another file name.
     fn is_of(&self, key: &Key) -> bool {
-        (&self.path, &self.id) == (&key.path, &key.id)
+        self.id == key.id && self.path.parent() == key.path.parent()
     }
 
     fn is_encrypted(&self, store: &Store) -> Result<bool, Stop> {
         let file = store.read(&self.file())?;
-        Ok(file.is_some_and(|file| encryption::has_header(&file)))
+        Ok(file.is_some_and(|file| encryption::is_well_formed(&file)))
     }
 
     /// Whether the key still belongs at its path, or has been replaced there.
@@ -99,7 +102,8 @@ impl Name {
     }
 }
 
-fn digest(text: &str) -> String {
+/// Enough of a hash to tell keys, or lists of recipients, apart.
+pub(super) fn digest(text: &str) -> String {
     hex::encode(&Sha256::digest(text)[..6])
 }
 
@@ -121,7 +125,7 @@ pub(super) fn is_used(store: &Store) -> bool {
 }
 
 /// The certificates to which a key at this path can belong.
-fn certificates_near(store: &Store, key: &Path) -> Result<Vec<Certificate>, Stop> {
+pub(super) fn certificates_near(store: &Store, key: &Path) -> Result<Vec<Certificate>, Stop> {
     for dir in layout::certificate_dirs(key) {
         let files = files_with_keys(store, &dir)?;
         let contents = files.iter().map(|file| file.bytes.expose());
@@ -261,20 +265,33 @@ pub fn warn_of_unsealed(store: &Store, problems: &mut Problems) -> Result<(), St
     let mut sealed = BTreeSet::new();
     for name in &names {
         if name.is_encrypted(store)? {
-            sealed.insert((&name.path, &name.id));
+            sealed.insert((name.path.parent(), &name.id));
         }
     }
     let mut keys = keys(store)?;
-    keys.retain(|key| !sealed.contains(&(&key.path, &key.id)));
-    if !keys.is_empty() {
-        let message = format!("{} not sealed yet", count(keys.len(), "private key"));
-        let places = keys.iter().map(|key| store.place(&key.path));
-        let help = "repeat your `fabkube crypto seal --to …` with all recipients, and commit";
-        problems.push(
-            Problem::new(Code::FK0375, message)
-                .at_all(places)
-                .help(help),
-        );
-    }
+    keys.retain(|key| !sealed.contains(&(key.path.parent(), &key.id)));
+    problems.extend(not_sealed(
+        store,
+        &keys.into_iter().map(|key| key.path).collect(),
+    ));
+    problems.extend(review::other_recipients(
+        store,
+        &review::current(store, &names)?,
+    ));
     Ok(())
+}
+
+fn not_sealed(store: &Store, keys: &BTreeSet<PathBuf>) -> Option<Problem> {
+    if keys.is_empty() {
+        return None;
+    }
+    let message = format!("{} not sealed yet", count(keys.len(), "private key"));
+    let places = keys.iter().map(|key| store.place(key));
+    let help = "where these keys are, repeat your `fabkube crypto seal --to …` with all \
+                recipients, and commit";
+    Some(
+        Problem::new(Code::FK0375, message)
+            .at_all(places)
+            .help(help),
+    )
 }

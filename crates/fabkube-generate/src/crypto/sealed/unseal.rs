@@ -1,17 +1,16 @@
 //! Restores missing keys from their sealed copies.
 
-use super::{Key, Name, digest, first_line, identify, keys, names};
+use super::{Key, Name, first_line, identify, keys, names};
 use crate::crypto::backup_key::PublicFile;
 use crate::crypto::encryption::{Identities, Unopened};
-use crate::crypto::key::PrivateKey;
-use crate::crypto::layout;
-use crate::crypto::msp::files_with_keys;
+use crate::crypto::{layout, unused};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::{Mode, SecretBytes};
+use fabkube_model::fs::SecretBytes;
+use fabkube_model::guard;
 use fabkube_model::network::Network;
 use fabkube_model::store::Store;
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// Numbers of sealed keys after [`unseal`].
 #[derive(Debug, Default)]
@@ -24,8 +23,7 @@ pub struct Unsealed {
 }
 
 /// Restores the keys that are missing, and that these identities can open. Checks all against
-/// their certificates before it writes the first. A key that somebody else has replaced gives way
-/// only if it is also restored to its folder `renewed-…`.
+/// their certificates before it writes the first. Other keys in their places are set aside.
 pub fn unseal(
     network: &Network,
     store: &Store,
@@ -54,27 +52,19 @@ pub fn unseal(
 
     let (present, missing): (Vec<&Key>, Vec<&Key>) = opened.iter().partition(|key| {
         here.iter()
-            .any(|other| other.path == key.path && other.id == key.id)
+            .any(|other| other.path.parent() == key.path.parent() && other.id == key.id)
     });
-    let known: BTreeSet<_> = here.iter().chain(&opened).map(|key| &key.id).collect();
-    let mut replaced = BTreeSet::new();
     for key in &missing {
         store.dir().writable(&key.path)?;
-        let dir = key.path.parent().unwrap_or(Path::new(""));
-        for file in files_with_keys(store, dir)? {
-            let path = dir.join(&file.name);
-            let old = PrivateKey::parse(file.bytes.expose()).and_then(|old| old.fingerprint());
-            let has_copy = old.is_some_and(|old| known.contains(&digest(&old)));
-            if has_copy && here.iter().all(|current| current.path != path) {
-                replaced.insert(path);
-            } else if path == key.path {
-                problems.push(in_the_way(store, &path));
-            }
+        if let Some(file) = store.read_secret(&key.path)?
+            && !guard::holds_key(file.expose())
+        {
+            problems.push(in_the_way(store, &key.path));
         }
     }
     problems.stop_on_errors()?;
 
-    restore(network, store, &missing, &replaced)?;
+    restore(network, store, &missing)?;
     Ok(Unsealed {
         restored: missing.len(),
         present: present.len(),
@@ -82,24 +72,14 @@ pub fn unseal(
     })
 }
 
-/// Writes the `missing` keys. It removes the `replaced` files only after their copies are on disk.
-fn restore(
-    network: &Network,
-    store: &Store,
-    missing: &[&Key],
-    replaced: &BTreeSet<PathBuf>,
-) -> Result<(), Stop> {
+/// Writes the `missing` keys.
+fn restore(network: &Network, store: &Store, missing: &[&Key]) -> Result<(), Stop> {
     layout::ignore_keys(store)?;
     let (for_backups, others): (Vec<&Key>, Vec<&Key>) = missing
         .iter()
         .partition(|key| key.path == Path::new(layout::BACKUP_KEY));
-    let (newer, new): (Vec<&Key>, Vec<&Key>) =
-        others.iter().partition(|key| replaced.contains(&key.path));
-    let add = |key: &Key| store.add(&key.path, key.file.expose(), Mode::Secret);
-    new.into_iter().try_for_each(add)?;
-    store.keep()?;
-    replaced.iter().try_for_each(|path| store.remove(path))?;
-    newer.into_iter().try_for_each(add)?;
+    let add = |key: &Key| unused::put(store, &key.path, key.file.expose());
+    others.into_iter().try_for_each(add)?;
     store.keep()?;
     // The key for backups comes last, because the administrators' keys must confirm it.
     for (key, public) in for_backups.into_iter().zip(PublicFile::read(store)?) {

@@ -1,0 +1,251 @@
+//! Two people do random things in their clones. `FABKUBE_GIT_HISTORIES` is the number of histories,
+//! and `FABKUBE_GIT_SEED` the seed of the first one.
+
+use super::{
+    CHECK, NEW_KEYS, OLD_RULES, assert_keys_are_ignored, clone, commit, git, keys, repository,
+    seal, try_git, unseal,
+};
+use crate::support::{Project, Ran};
+use std::collections::BTreeSet;
+
+const STEPS: usize = 10;
+
+/// SplitMix64.
+struct Random(u64);
+
+impl Random {
+    fn below(&mut self, end: usize) -> usize {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        usize::try_from(mixed >> 33).unwrap() % end
+    }
+
+    fn pick<'a>(&mut self, all: &[&'a str]) -> &'a str {
+        all[self.below(all.len())]
+    }
+}
+
+/// A command may refuse what a careless merge has left, but must not break.
+fn succeeds(what: &str, ran: &Ran) -> bool {
+    let mut lines = ran.stderr.lines().chain(ran.stdout.lines());
+    let error = lines.find(|line| line.starts_with("error"));
+    eprintln!("  {what}: {}", error.unwrap_or("ok"));
+    assert!(matches!(ran.code, 0 | 1), "{}", ran.stderr);
+    ran.code == 0
+}
+
+struct Person {
+    project: Project,
+    /// All that have ever been in this clone.
+    keys: BTreeSet<Vec<u8>>,
+    /// The commits that have rendered here.
+    rendered: Vec<String>,
+}
+
+impl Person {
+    fn check_keys(&mut self) {
+        assert_keys_are_ignored(&self.project);
+        let now = keys(&self.project);
+        assert!(now.is_superset(&self.keys), "a private key is lost");
+        self.keys = now;
+    }
+
+    fn git(&mut self, line: &str) -> bool {
+        let code = try_git(&self.project, line).code;
+        eprintln!("  git {line}: {code}");
+        self.check_keys();
+        code == 0
+    }
+
+    /// Runs a command, and unseals if keys are missing.
+    fn fabkube(&mut self, line: &str) -> bool {
+        let mut ran = self.project.fabkube(line);
+        if ["FK0307", "FK0308", "FK0330"]
+            .iter()
+            .any(|code| ran.stderr.contains(code))
+        {
+            succeeds("unseal", &unseal(&self.project, "owner.txt"));
+            ran = self.project.fabkube(line);
+        }
+        self.check_keys();
+        succeeds(line, &ran)
+    }
+
+    fn edit(&mut self, random: &mut Random) {
+        let number = random.below(3) + 1;
+        let replace = |file: &str, start: &str, rest: String| {
+            eprintln!("  edit {start}{rest}");
+            let text = self.project.read(file);
+            let line = text[text.find(start).unwrap()..].lines().next().unwrap();
+            self.project.replace(file, line, &format!("{start}{rest}"));
+        };
+        match random.below(9) {
+            0..=2 => {
+                let start = random.pick(&["Template: ", "Template: ", "Users: "]);
+                replace("crypto-config.yaml", start, format!("{{Count: {number}}}"));
+            }
+            3 => replace("configtx.yaml", "BatchTimeout: ", format!("{number}s")),
+            4 => {
+                let channel = format!(
+                    "    - {{name: c{}, profile: mychannel}}\n",
+                    random.below(999)
+                );
+                eprint!("  add{channel}");
+                self.project.append("network.yaml", &channel);
+            }
+            _ => {
+                self.fabkube(random.pick(&[
+                    NEW_KEYS,
+                    NEW_KEYS,
+                    "crypto renew --new-key --node org1-peer0",
+                    "crypto renew --new-key --node org1-peer0",
+                    "crypto renew --new-key --node User1@org1.example.com",
+                    "crypto renew --new-key --ca ca.org1.example.com",
+                    "crypto renew --node org1-peer0",
+                    "crypto revoke User1@org1.example.com",
+                ]));
+            }
+        }
+    }
+
+    /// Renders, seals and commits, but sometimes forgets one of the first two.
+    fn save(&mut self, random: &mut Random) {
+        let has_rendered = random.below(10) > 0 && self.fabkube("render");
+        if random.below(6) > 0 {
+            let deployer = random.pick(&["ci", "ci", "ssh"]);
+            succeeds(
+                &format!("seal for {deployer}"),
+                &seal(&self.project, deployer),
+            );
+            self.check_keys();
+        }
+        commit(&self.project);
+        if has_rendered {
+            self.rendered.push(git(&self.project, "rev-parse HEAD"));
+        }
+    }
+
+    /// Conflicts go to one side, and what remains of them is committed as it is.
+    fn combine(&mut self, random: &mut Random) {
+        let other = random.pick(&["main", "topic", "other/main", "other/topic"]);
+        let side = random.pick(&["ours", "theirs"]);
+        let verb = random.pick(&[
+            "merge",
+            "merge",
+            "merge --squash",
+            "rebase",
+            "cherry-pick",
+            "revert",
+        ]);
+        git(&self.project, "fetch -q other");
+        if !self.git(&format!("{verb} -X {side} {other}")) && verb == "rebase" {
+            self.git("rebase --abort");
+        }
+        // Nobody reverts the first commit.
+        if ["crypto-config", "configtx", "network", "values"]
+            .iter()
+            .any(|name| !self.project.join(format!("{name}.yaml")).exists())
+        {
+            self.git("checkout start -- .");
+        }
+        commit(&self.project);
+        review(&self.project);
+    }
+
+    fn step(&mut self, random: &mut Random) {
+        if random.below(2) == 0 {
+            self.git(random.pick(&["switch main", "switch topic"]));
+        }
+        match random.below(10) {
+            0..=4 => {
+                self.edit(random);
+                self.save(random);
+            }
+            5..=7 => self.combine(random),
+            8 => {
+                self.edit(random);
+                self.fabkube("render --secrets only --output-dir secrets");
+                self.git(random.pick(&["stash -u", "reset --hard"]));
+                self.git(random.pick(&["clean -fd", "stash apply"]));
+                self.git("reset");
+                self.save(random);
+            }
+            _ => {
+                self.git("switch -d start");
+                self.git("clean -fd");
+                self.git(random.pick(&["switch main", "switch -C topic main~"]));
+            }
+        }
+    }
+}
+
+/// If the check passes in a fresh clone, one of the deployers can deploy.
+fn review(project: &Project) {
+    let fresh = clone(project);
+    if !fresh.join("crypto-config/sealed").exists() || !succeeds(CHECK, &fresh.fabkube(CHECK)) {
+        return;
+    }
+    if unseal(&fresh, "ci.txt").code != 0 {
+        fresh.remove_private_keys("crypto-config");
+        unseal(&fresh, "ssh").ok();
+    }
+    fresh.ok("render --frozen");
+}
+
+fn play(seed: u64) {
+    eprintln!("history {seed}");
+    let random = &mut Random(seed);
+    let person = |project: Project| {
+        git(&project, "branch topic");
+        Person {
+            keys: keys(&project),
+            rendered: Vec::new(),
+            project,
+        }
+    };
+    let first = repository();
+    if random.below(2) == 0 {
+        first.write("crypto-config/.gitignore", OLD_RULES);
+    }
+    // Some histories generate or seal their first keys on several branches.
+    if random.below(8) > 0 {
+        first.ok("render");
+        if random.below(8) > 0 {
+            seal(&first, "ci").ok();
+        }
+    }
+    commit(&first);
+    let second = clone(&first);
+    for (own, other) in [(&first, &second), (&second, &first)] {
+        git(own, &format!("remote add other {}", other.path().display()));
+    }
+    let mut people = [first, second].map(person);
+    for _ in 0..STEPS {
+        let index = random.below(2);
+        eprintln!(" person {index}");
+        people[index].step(random);
+    }
+    for person in &mut people {
+        review(&person.project);
+        // What has rendered on a machine does so again, without `unseal`.
+        for commit in std::mem::take(&mut person.rendered) {
+            assert!(person.git(&format!("switch -d {}", commit.trim())));
+            person.project.ok("render --frozen");
+        }
+        assert!(person.git("switch -d start"));
+    }
+}
+
+#[test]
+#[ignore = "needs git"]
+fn random_histories_do_no_harm_with_git() {
+    let number =
+        |name, default: u64| std::env::var(name).map_or(default, |text| text.parse().unwrap());
+    let first = number("FABKUBE_GIT_SEED", 0);
+    let seeds = first..first + number("FABKUBE_GIT_HISTORIES", 3);
+    let failed: Vec<_> = seeds
+        .filter(|seed| std::panic::catch_unwind(|| play(*seed)).is_err())
+        .collect();
+    assert!(failed.is_empty(), "these seeds failed: {failed:?}");
+}
