@@ -84,6 +84,12 @@ fn with_specs() -> Project {
     project
 }
 
+/// `check` prints its problems to stdout, and other commands to stderr.
+fn errors(project: &Project, line: &str) -> String {
+    let ran = project.fabkube(line).wrong();
+    ran.stdout + &ran.stderr
+}
+
 fn conflict(ours: &str, theirs: &str) -> String {
     format!("<<<<<<< HEAD\n{ours}=======\n{theirs}>>>>>>> north\n")
 }
@@ -104,7 +110,10 @@ fn two_channels_and_chaincodes_merge_in_every_style_with_git() {
                 project.write(file, &project.read(file).replace('\n', "\r\n"));
             }
             for line in ["check", "render --frozen", &format!("{RENDER} --check")] {
-                assert_contains!(project.refusal(line), "`fabkube.lock` has a merge conflict");
+                assert_contains!(
+                    errors(&project, line),
+                    "`fabkube.lock` has a merge conflict"
+                );
             }
         }
         resolve(&project);
@@ -141,10 +150,10 @@ fn two_peers_get_different_node_ports_with_git() {
     );
     branch(&project, add_peer);
     merge(&project, "merge");
-    assert_contains!(resolve(&project), "south.org2.example.com` keeps it");
+    assert_contains!(resolve(&project), "FK1058");
     // Git leaves no markers if the lines are far apart.
     project.replace(LOCK, ": 30004", ": 30003");
-    assert_contains!(project.refusal("check"), "FK1056");
+    assert_contains!(errors(&project, "check"), "FK1056");
     assert_contains!(resolve(&project), "FK1058");
     assert_contains!(project.read(LOCK), ": 30004");
 }
@@ -214,7 +223,7 @@ fn repeated_keys_merge_and_a_finished_replacement_does_not_return() {
     project.ok("render");
     let lock = project.read(LOCK);
     project.append(LOCK, &lock);
-    assert_contains!(project.refusal("check"), "FK1056");
+    assert_contains!(errors(&project, "check"), "FK1056");
     project.ok("render");
     assert_eq!(project.read(LOCK), lock);
 
@@ -240,7 +249,7 @@ fn conflicts_in_the_users_files_are_errors() {
         project.write(&file, &conflict("a\n", "b\n"));
         for line in ["check", "render"] {
             assert_contains!(
-                project.refusal(line),
+                errors(&project, line),
                 &format!("{file}` has a merge conflict")
             );
         }

@@ -59,15 +59,22 @@ impl From<Refusal> for Problem {
 impl Problem {
     /// A merge conflict that only the user can resolve.
     pub fn conflict(file: &std::path::Path, line: u32) -> Self {
+        // All certificates of a node or user must come from one side.
+        let holder = file.ancestors().find(|dir| {
+            ["peers", "orderers", "users"]
+                .iter()
+                .any(|kind| crate::fs::parent(dir).ends_with(kind))
+                && crate::fs::is_in_key_tree(dir)
+        });
         let help = match file.extension().and_then(|extension| extension.to_str()) {
             _ if crate::fs::parent(file).ends_with("crls") => {
                 "keep both lists, or a revocation is lost: in this folder, run `git show :3:./FILE \
                  > other-FILE` and `git checkout --ours FILE`"
             }
-            Some("pem" | "crt" | "cer" | "pub") => {
-                "keep the side that is deployed: run `git restore -SW --source BRANCH PATH` with \
-                 its branch, for the whole folder of a node or user, or else for this file"
-            }
+            Some("pem" | "crt" | "cer" | "pub") => &format!(
+                "keep the side that is deployed: run `git restore -SW --source BRANCH {}` with its branch",
+                holder.unwrap_or(file).display()
+            ),
             _ => {
                 "edit the lines from `<<<<<<<` to `>>>>>>>`: keep what you need, and delete the markers"
             }
