@@ -180,6 +180,23 @@ fn a_pull_request_cannot_give_the_key_of_a_ca_to_a_user() {
 }
 
 #[test]
+fn sealed_keys_open_only_in_their_environment() {
+    let project = sealed();
+    let line = "mkdir -p environments/prod && mv fabkube.lock crypto-config channel-artifacts environments/prod";
+    project.execute(Command::new("sh").args(["-c", line]));
+    assert_contains!(clone(&project).stdout("check"), "not sealed yet");
+    seal(&project).ok();
+    unseal(&clone(&project), "owner.txt").ok();
+
+    let moved = clone(&project);
+    moved.execute(Command::new("mv").args(["environments/prod", "environments/stage"]));
+    assert_contains!(
+        unseal(&moved, "owner.txt").wrong().stderr,
+        "not sealed in this environment"
+    );
+}
+
+#[test]
 fn a_pull_request_cannot_add_a_recipient() {
     let project = Project::sample_with_stores();
     project.write("team.pub", &public("owner"));

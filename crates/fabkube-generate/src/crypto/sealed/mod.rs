@@ -17,6 +17,7 @@ use super::msp::files_with_keys;
 use super::{Certificate, layout};
 use fabkube_model::diag::{Code, Problem, Problems, Stop, count};
 use fabkube_model::fs::{self, SecretBytes};
+use fabkube_model::input::environments;
 use fabkube_model::store::Store;
 use rayon::prelude::*;
 use sha2::{Digest, Sha256};
@@ -59,7 +60,7 @@ struct Name {
     path: PathBuf,
     /// See [`Key::id`].
     id: String,
-    /// The [`digest`] of the recipients.
+    /// The [`digest`] of the recipients, and the [`environment_suffix`].
     audience: String,
 }
 
@@ -85,9 +86,16 @@ impl Name {
         self.id == key.id && self.path.parent() == key.path.parent()
     }
 
-    fn is_encrypted(&self, store: &Store) -> Result<bool, Stop> {
+    /// Whether it was sealed before its folder was moved to this environment.
+    fn is_from_elsewhere(&self, store: &Store) -> bool {
+        let suffix = self.audience.trim_start_matches(|c| c != '@');
+        suffix != environment_suffix(store)
+    }
+
+    fn is_usable(&self, store: &Store) -> Result<bool, Stop> {
         let file = store.read(&self.file())?;
-        Ok(file.is_some_and(|file| encryption::is_well_formed(&file)))
+        Ok(!self.is_from_elsewhere(store)
+            && file.is_some_and(|file| encryption::is_well_formed(&file)))
     }
 
     /// Whether the key still belongs at its path, or has been replaced there.
@@ -108,9 +116,17 @@ pub(super) fn digest(text: &str) -> String {
 }
 
 /// The first line of a sealed file. Without it, a pull request could move the key of a CA to a
-/// user whose Secret it can read. Readers of PEM and of age identities skip it.
-fn first_line(path: &Path) -> String {
-    format!("# {}\n", fs::slashed(path))
+/// user whose Secret it can read, or to another environment. Readers of PEM and of age identities
+/// skip it.
+fn first_line(store: &Store, path: &Path) -> String {
+    format!("# {}{}\n", fs::slashed(path), environment_suffix(store))
+}
+
+/// `@` and the [`digest`] of the name of the store's environment; empty without one.
+fn environment_suffix(store: &Store) -> String {
+    environments::enclosing(fs::parent(store.dir().real()))
+        .and_then(|project| project.environment)
+        .map_or_else(String::new, |name| format!("@{}", digest(&name)))
 }
 
 /// The sealed files in the store, sorted.
@@ -203,12 +219,12 @@ pub fn seal(store: &Store, audience: Audience<'_>) -> Result<Sealed, Stop> {
         let name = Name {
             path: key.path.clone(),
             id: key.id.clone(),
-            audience: audience.clone(),
+            audience: format!("{audience}{}", environment_suffix(store)),
         };
-        if name.is_encrypted(store)? {
+        if name.is_usable(store)? {
             sealed.unchanged += 1;
         } else {
-            let plain = [first_line(&key.path).as_bytes(), key.file.expose()].concat();
+            let plain = [first_line(store, &key.path).as_bytes(), key.file.expose()].concat();
             let file = encryption::encrypt_as_text(recipients, SecretBytes::new(plain).expose())?;
             store.replace(&name.file(), &file)?;
             if before.iter().any(|name| name.is_of(key)) {
@@ -264,7 +280,7 @@ pub fn warn_of_unsealed(store: &Store, problems: &mut Problems) -> Result<(), St
     warn_of_ignored(store, problems);
     let mut sealed = BTreeSet::new();
     for name in &names {
-        if name.is_encrypted(store)? {
+        if name.is_usable(store)? {
             sealed.insert((name.path.parent(), &name.id));
         }
     }

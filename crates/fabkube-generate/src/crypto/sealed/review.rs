@@ -49,7 +49,7 @@ pub fn warn_of_undeployable(
     let mut sealed = BTreeSet::new();
     for name in &current {
         sealed.insert((fs::parent(&name.path), &name.id));
-        if !name.is_encrypted(store)? {
+        if !name.is_usable(store)? {
             lacking.insert(name.path.clone());
         }
     }

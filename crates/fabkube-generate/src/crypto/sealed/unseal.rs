@@ -99,7 +99,7 @@ fn open(
         Ok(plain) => plain,
         Err(unopened) => return Ok(Err(unopened)),
     };
-    let line = first_line(&name.path);
+    let line = first_line(store, &name.path);
     let file = plain.expose().strip_prefix(line.as_bytes());
     let file = SecretBytes::copy_of(file.unwrap_or_default());
     let id = identify(store, &name.path, file.expose())?.filter(|id| *id == name.id);
@@ -108,6 +108,17 @@ fn open(
 }
 
 fn damaged(store: &Store, name: &Name) -> Problem {
+    if name.is_from_elsewhere(store) {
+        let help = "if you have moved the folder, repeat `fabkube crypto seal --to …` where the keys \
+                    are, or move it back to unseal them; otherwise, find out with `git log` who has \
+                    copied them";
+        return Problem::new(
+            Code::FK0376,
+            "some keys were not sealed in this environment",
+        )
+        .at(&store.place(layout::SEALED.as_ref()))
+        .help(help);
+    }
     let message = "this sealed file is damaged, or does not contain the key that its name says";
     Problem::new(Code::FK0376, message)
         .at(&store.place(&name.file()))
