@@ -98,6 +98,12 @@ fn conflict(ours: &str, theirs: &str) -> String {
 #[ignore = "needs git"]
 fn two_channels_and_chaincodes_merge_in_every_style_with_git() {
     let project = project();
+    // Git would make one conflict of two that are close, and its union would repeat a key.
+    project.replace(
+        "network.yaml",
+        "\n  chaincodes:",
+        "\n# a\n# b\n# c\n# d\n  chaincodes:",
+    );
     branch(&project, |project, name| {
         add_channel(project, name);
         add_chaincode(project, name);
@@ -219,7 +225,7 @@ fn the_user_chooses_between_two_cas_and_two_blocks_with_git() {
 
 #[test]
 fn repeated_keys_merge_and_a_finished_replacement_does_not_return() {
-    let project = Project::sample_with_stores();
+    let project = project();
     project.ok("render");
     let lock = project.read(LOCK);
     project.append(LOCK, &lock);
