@@ -126,10 +126,10 @@ impl Person {
         }
     }
 
-    /// Conflicts go to one side, and what remains of them is committed as it is.
+    /// Conflicts go to one side or to `render`, and what remains of them is committed as it is.
     fn combine(&mut self, random: &mut Random) {
         let other = random.pick(&["main", "topic", "other/main", "other/topic"]);
-        let side = random.pick(&["ours", "theirs"]);
+        let side = random.pick(&["ours", "theirs", "patience", "patience"]);
         let verb = random.pick(&[
             "merge",
             "merge",
@@ -148,6 +148,12 @@ impl Person {
             .any(|name| !self.project.join(format!("{name}.yaml")).exists())
         {
             self.git("checkout start -- .");
+        }
+        if side == "patience" {
+            self.git("checkout --ours -- crypto-config.yaml configtx.yaml network.yaml");
+            if self.fabkube("render") {
+                self.project.ok("render --frozen");
+            }
         }
         commit(&self.project);
         review(&self.project);
