@@ -92,14 +92,16 @@ fn renders_as(project: &Project, golden: &str) {
     project.ok(&format!(
         "render --frozen --output-dir out --set jobs.enabled={has_jobs}"
     ));
-    // Its digest would change with every manifest.
+    // It only lists the other files.
     project.remove("out/kustomization.yaml");
     let golden = root().join("tests/golden").join(golden);
     if blessing() && golden.exists() {
         std::fs::remove_dir_all(&golden).unwrap();
     }
     let expected = files(&golden);
-    let actual = project.tree("out");
+    let mut actual = project.tree("out");
+    // These would hide themselves and the golden Secrets from git.
+    actual.retain(|path, _| !path.ends_with(".gitignore"));
     for (path, bytes) in &actual {
         compare_with_file(&golden.join(path), std::str::from_utf8(bytes).unwrap());
     }
