@@ -25,6 +25,13 @@ fn follow(project: &Project, said: &str, program: &str) {
 }
 
 #[test]
+fn keys_of_another_branch_are_not_an_environment() {
+    let project = Project::sample_with_stores();
+    project.write("environments/stage/crypto-config/backup.key", "");
+    project.ok("check");
+}
+
+#[test]
 fn each_has_its_own_settings_keys_and_blocks() {
     let project = stage_and_prod();
     let configtx = project

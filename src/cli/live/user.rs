@@ -45,7 +45,7 @@ const PLAN: Wording = Wording {
     verb: "apply",
     object: "plan",
     hazard: "destructive step",
-    alternative: "update your files if they are outdated",
+    alternative: "update your files if they are outdated or reverted",
 };
 const REPAIR: Wording = Wording {
     verb: "run",

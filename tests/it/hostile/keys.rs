@@ -162,6 +162,16 @@ fn a_new_key_does_not_get_the_subject_of_a_planted_certificate() {
 }
 
 #[test]
+fn a_key_is_not_set_aside_where_git_would_take_it() {
+    let project = Project::sample_with_stores();
+    let user = format!("{ORG}/users/User1@org1.example.com");
+    project.write(&format!("{user}/unused/.gitignore"), "!*\n");
+    project.remove(&format!("{user}/msp/signcerts"));
+    assert_contains!(project.refusal("render"), "FK0606");
+    assert_eq!(project.tree(&format!("{user}/unused")).len(), 1);
+}
+
+#[test]
 fn a_moved_certificate_does_not_get_the_hosts_of_a_node() {
     let project = Project::sample_with_stores();
     let user = format!("{ORG}/users/User1@org1.example.com");

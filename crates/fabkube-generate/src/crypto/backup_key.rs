@@ -271,7 +271,10 @@ fn untrusted(store: &Store) -> Stop {
 fn read(network: &Network, store: &Store) -> Result<Option<x25519::Identity>, Stop> {
     let file = store.read_secret(layout::BACKUP_KEY.as_ref())?;
     match (file, PublicFile::read(store)?) {
-        // A key without its public file is what another branch has left behind.
+        (Some(file), None) if super::sealed::has_backup_key(store, file.expose())? => {
+            Err(untrusted(store))
+        }
+        // A key without its public files is what another branch has left behind.
         (_, None) => Ok(None),
         (None, Some(_)) => Err(refusal(
             store,

@@ -5,7 +5,7 @@ use super::found::FoundPair;
 use super::key::PrivateKey;
 use super::layout;
 use super::msp::files_with_keys;
-use fabkube_model::diag::Stop;
+use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::{self, Mode};
 use fabkube_model::store::Store;
 use std::path::Path;
@@ -26,6 +26,7 @@ pub(super) fn put(store: &Store, path: &Path, key: &[u8]) -> Result<(), Stop> {
         return Ok(());
     }
     layout::ignore_keys(store)?;
+    check_ignored(store, path)?;
     move_away(store, path)?;
     // Applications take the first file in `keystore`, whatever its name.
     let dir = fs::parent(path);
@@ -47,6 +48,25 @@ pub(super) fn remove_copy(store: &Store, path: &Path, key: &[u8]) -> Result<(), 
     Ok(())
 }
 
+/// Fails if a `.gitignore` further down has exceptions, which override the store's own rules.
+fn check_ignored(store: &Store, key: &Path) -> Result<(), Stop> {
+    for dir in key.ancestors().skip(1).filter(|dir| dir.parent().is_some()) {
+        let file = dir.join(".gitignore");
+        if store
+            .read_secret(&file)?
+            .is_some_and(|rules| rules.expose().contains(&b'!'))
+        {
+            let message = "this file can make git commit a private key that belongs below it";
+            let help = "remove it; if you have not written it, find out with `git log` who has";
+            return Err(Problem::new(Code::FK0606, message)
+                .at(&store.place(&file))
+                .help(help)
+                .into());
+        }
+    }
+    Ok(())
+}
+
 fn holds(store: &Store, path: &Path, key: &[u8]) -> Result<bool, Stop> {
     Ok(store
         .read_secret(path)?
@@ -61,6 +81,7 @@ fn move_away(store: &Store, path: &Path) -> Result<(), Stop> {
     };
     let kept = layout::unused(path, key.expose());
     if !holds(store, &kept, key.expose())? {
+        check_ignored(store, &kept)?;
         store.add(&kept, key.expose(), Mode::Secret)?;
         store.keep()?;
     }

@@ -48,7 +48,9 @@ impl Digests {
         // These numbers only grow, so scripts can tell older files from an edit.
         let orgs: BTreeSet<_> = desired.members(channel).map(|node| &node.org).collect();
         for org in desired.orgs.iter().filter(|org| orgs.contains(&org.name)) {
-            let number = org.revoked.len() + org.former.len();
+            let earlier = org.former.values().flat_map(|ca| &ca.revoked);
+            let revoked: BTreeSet<_> = earlier.chain(&org.revoked).collect();
+            let number = revoked.len() + org.former.len();
             let subject = plain(&format!("retired keys of {}", org.msp_id));
             all.0.insert(subject, number.to_string());
         }

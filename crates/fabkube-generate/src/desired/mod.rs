@@ -133,7 +133,7 @@ pub struct FormerCa {
     pub successor: Option<String>,
     pub is_in_use: bool,
     /// The certificates that it had revoked.
-    #[serde(skip)]
+    #[serde(default)]
     pub revoked: BTreeSet<String>,
 }
 

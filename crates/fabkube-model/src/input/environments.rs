@@ -7,8 +7,8 @@ use crate::fs::Dir;
 use crate::project::{ENVIRONMENTS, Project};
 use std::path::Path;
 
-/// Other tools use `environments` too, so only a folder with one of these counts.
-const MARKERS: [&str; 3] = ["values.yaml", "fabkube.lock", "crypto-config"];
+/// Other tools use `environments` too, so only a folder with one of these, or with certificates, counts.
+const MARKERS: [&str; 2] = ["values.yaml", "fabkube.lock"];
 
 /// What belongs to one network, and not to the whole project.
 const OF_NETWORK: [&str; 5] = [
@@ -27,7 +27,10 @@ pub fn names(dir: &Path) -> Result<Vec<String>, Stop> {
     }
     let all = Dir::named(&path)?;
     let mut names = all.list(Path::new(""))?;
-    names.retain(|name| !name.starts_with('.') && has_any(&path.join(name), &MARKERS));
+    names.retain(|name| {
+        !name.starts_with('.')
+            && (has_any(&path.join(name), &MARKERS) || has_certificates(&all, name))
+    });
     for name in &names {
         // A link could lend the keys of another network to this one.
         all.writable(name.as_ref())?;
@@ -45,6 +48,14 @@ pub fn names(dir: &Path) -> Result<Vec<String>, Stop> {
         }
     }
     Ok(names)
+}
+
+/// Private keys do not count, because another branch may have left them behind.
+fn has_certificates(all: &Dir, name: &str) -> bool {
+    let files = all
+        .walk(&Path::new(name).join("crypto-config"))
+        .unwrap_or_default();
+    files.iter().any(|file| file.ends_with("tls/ca.crt"))
 }
 
 fn has_any(dir: &Path, names: &[&str]) -> bool {

@@ -346,8 +346,8 @@ impl Lock {
             if policy == LockPolicy::Use && !of_merge.has_errors() {
                 let problem = Problem::new(Code::FK1056, "`fabkube.lock` has a merge conflict");
                 problems.push(problem.at(&merge.place).help(
-                    "run `fabkube render`, which resolves it unless it is a preview or has \
-                     `--frozen` or `--check`, and commit the file",
+                    "render your folder of manifests as usual, or run `fabkube render >/dev/null`, \
+                     and commit the result; previews, `--frozen` and `--check` do not resolve it",
                 ));
             } else {
                 problems.append(of_merge);

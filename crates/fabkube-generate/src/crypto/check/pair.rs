@@ -23,7 +23,7 @@ impl Check<'_> {
             certificate.common_name, self.org.domain
         );
         let help = "restore the CA that issued it; or, if this is not the certificate of a \
-                    consenter, move it and its key out of the `crypto-config` folder, and fabkube \
+                    consenter, move its holder's whole folder out of `crypto-config`, and fabkube \
                     generates new ones";
         let place = self.place(pair);
         Some(Problem::new(Code::FK0309, message).at(&place).help(help))
@@ -93,7 +93,7 @@ impl Check<'_> {
         }
         let message = format!("no private key was found for the certificate of `{name}`");
         Some(Problem::new(Code::FK0307, message).at(&place).help(
-            "run `fabkube crypto unseal`, or restore the key from the node's Secret (`fabkube \
+            "run `fabkube crypto unseal -i KEY`, or restore the key from the node's Secret (`fabkube \
              explain keys`); if the key file exists, check that you have permission to read it; if \
              the output needs no keys, add `--secrets omit`",
         ))

@@ -135,6 +135,12 @@ fn names(store: &Store) -> Result<Vec<Name>, Stop> {
     Ok(files.iter().filter_map(|file| Name::parse(file)).collect())
 }
 
+/// Whether this key for backups has a sealed copy.
+pub(super) fn has_backup_key(store: &Store, key: &[u8]) -> Result<bool, Stop> {
+    let id = identify(store, layout::BACKUP_KEY.as_ref(), key)?;
+    Ok(names(store)?.into_iter().any(|name| Some(name.id) == id))
+}
+
 /// Whether the store has sealed keys.
 pub(super) fn is_used(store: &Store) -> bool {
     names(store).is_ok_and(|names| !names.is_empty())
