@@ -3,6 +3,9 @@
 
 use crate::block;
 use crate::support::Project;
+use fabkube_generate::{desired, pipeline};
+use fabkube_model::diag::Problems;
+use fabkube_model::network::Stage;
 
 const SYSTEM_CHANNEL: &str = "network:\n  genesisProfile: SystemChannelGenesis\n  \
                               systemChannelID: ordering\n  channels:\n    - name: mychannel\n";
@@ -187,4 +190,28 @@ fn block_with_other_brokers_can_be_replaced() {
     assert_contains!(project.refusal("render"), "FK0414");
     project.ok("channel genesis --replace --channel testchainid");
     project.ok("render");
+}
+
+#[test]
+fn peers_do_not_join_a_channel_because_their_org_is_listed_under_orderer() {
+    let folder = Project::other_sample("solo");
+    folder.replace(
+        "configtx.yaml",
+        "- *OrdererOrg",
+        "- *OrdererOrg\n        - *Org1\n        - *Org2",
+    );
+    folder.append("network.yaml", "      orgs: [Org1]\n");
+    let project = fabkube_model::project::Project::in_dir(folder.path());
+    let network = pipeline::network(&project, Stage::Deployment, &mut Problems::new()).unwrap();
+    let members = |name: &str| -> Vec<&str> {
+        let channel = network.channels.iter().find(|channel| channel.name == name);
+        network
+            .orgs
+            .iter()
+            .filter(|org| desired::joins(&network, org.id, channel.unwrap()))
+            .map(|org| org.msp_id.as_str())
+            .collect()
+    };
+    assert_eq!(members("system"), ["OrdererMSP"]);
+    assert_eq!(members("mychannel"), ["OrdererMSP", "Org1MSP"]);
 }

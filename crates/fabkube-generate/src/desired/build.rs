@@ -225,13 +225,17 @@ fn partner_namespaces(network: &Network) -> BTreeSet<String> {
 
 /// Whether the nodes of an org have a channel's ledger.
 pub fn joins(network: &Network, org: OrgId, channel: &network::Channel) -> bool {
+    // A peer org can be listed under `Orderer` too, but that gives its peers no ledger.
+    if network.org(org).kind == network::OrgKind::Peer {
+        return channel.members.contains(&org);
+    }
     let orders = |channel: &network::Channel| channel.config.is_ordered_by(org);
     let mut system = network
         .channels
         .iter()
         .filter(|other| other.begins_with == Beginning::SystemBlock);
     let inherits_orderers = channel.config.orderer_orgs().is_empty();
-    channel.members.contains(&org) || orders(channel) || inherits_orderers && system.any(orders)
+    orders(channel) || inherits_orderers && system.any(orders)
 }
 
 fn volumes(network: &Network) -> Vec<Volume> {
