@@ -7,7 +7,7 @@ use super::{
 use crate::diag::{Place, Problems};
 use crate::input::{STRICT, STRICT_BUT_PARTIAL};
 use crate::memo::Memo;
-use crate::yaml::{self, Content, Node, Spanned};
+use crate::yaml::{self, Content, Node, Spanned, Style};
 use serde::de::DeserializeOwned;
 
 /// Reports unknown keys and wrong values in the user's values.
@@ -37,7 +37,8 @@ struct Level {
 impl Values {
     /// Reads the settings from a tree that contains the defaults and the user's values, which
     /// [`check`] has checked.
-    pub fn read(tree: Node) -> Option<Self> {
+    pub fn read(mut tree: Node) -> Option<Self> {
+        quote_variables(&mut tree, &[]);
         let settings = yaml::read_again(&tree.clone().without_nulls(), STRICT)?;
         Some(Self {
             settings,
@@ -195,6 +196,36 @@ fn written(node: &Node) -> Option<&Place> {
         Content::Mapping(entries) => entries.iter().find_map(|(_, value)| written(value)),
         Content::Scalar(_) if node.is_null() => None,
         Content::Scalar(_) | Content::Sequence(_) => Some(&node.place),
+    }
+}
+
+/// Makes the variables of the user's containers text, as those of `extraEnv` are. Only the tree
+/// still has the spelling of `1.10` and `yes`.
+fn quote_variables(node: &mut Node, path: &[&str]) {
+    match &mut node.content {
+        Content::Mapping(entries) => {
+            for (key, value) in entries {
+                quote_variables(value, &[path, &[key.text().unwrap_or_default()]].concat());
+            }
+        }
+        Content::Sequence(items) => {
+            for item in items {
+                quote_variables(item, path);
+            }
+        }
+        Content::Scalar(scalar) => {
+            if let [
+                ..,
+                "extraContainers" | "extraInitContainers",
+                "env",
+                "value",
+            ] = path
+                && !scalar.is_null()
+            {
+                scalar.style = Style::Quoted;
+                scalar.tag = None;
+            }
+        }
     }
 }
 

@@ -300,10 +300,34 @@ fn bare_service_name_only_resolves_in_its_own_namespace() {
     );
 }
 
+#[test]
+fn unusual_sidecars_pass_and_their_variables_become_text() {
+    let values = "
+peer:
+  podAnnotations: {Example.com/at: '12:30'}
+  extraContainers:
+  - name: side
+    image: side:1
+    env: [{name: A, value: 1.10}]
+    ports: [{name: '', containerPort: 80.0}, {name: '', containerPort: 81}]
+    resources: {limits: {cpu: 0.5, memory: 1Gi}}
+    volumeMounts: [{name: data, mountPath: /a}, {name: data, mountPath: /b}]
+";
+    let (network, problems) = resolved(&configtx(&["one:7050"], CONSENTERS, &[]), values);
+    assert!(!reported(&problems).contains(&Code::FK1066));
+    let peer = &network.org(network.channels[0].members[0]).nodes[0];
+    assert_eq!(
+        peer.pod.containers[0]["env"][0]["value"].as_str(),
+        Some("1.10")
+    );
+}
+
 /// `pod` checks the settings that all kinds of pods have. New kinds of pods get the same checks.
 #[test]
 fn every_kind_of_pod_refuses_the_same_mistakes() {
-    const MISTAKES: [(&str, Code); 4] = [
+    const MISTAKES: [(&str, Code); 6] = [
+        ("podLabels: {at: '12:30'}", Code::FK1021),
+        ("nodeSelector: {'a b': c}", Code::FK1021),
         ("podLabels: {app.kubernetes.io/name: mine}", Code::FK0293),
         ("podAnnotations: {checksum/config: mine}", Code::FK0293),
         ("affinity: {nodeafinity: {}}", Code::FK0104),

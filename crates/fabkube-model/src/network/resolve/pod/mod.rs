@@ -3,7 +3,9 @@
 //! level.
 
 pub mod host_aliases;
+pub mod labels;
 pub mod own;
+mod references;
 pub mod pod_security;
 pub mod settings;
 pub mod structures;
@@ -85,7 +87,7 @@ pub fn template(cx: &Context<'_>, settings: &NodeSettings, base: Base<'_>) -> Po
         image: base.image,
         pull_secrets: settings::pull_secrets(cx),
         resources: settings::resources(cx, &settings.resources),
-        node_selector: texts(&settings.node_selector),
+        node_selector: labels::checked_labels(cx, &settings.node_selector),
         tolerations: settings::tolerations(&settings.tolerations),
     }
 }
@@ -94,6 +96,7 @@ pub fn template(cx: &Context<'_>, settings: &NodeSettings, base: Base<'_>) -> Po
 fn pod(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) -> Pod {
     check_fields(cx, settings);
     check_own(cx, settings, base);
+    references::check(cx, settings);
 
     let mut security = base.security;
     for container in settings
@@ -114,8 +117,11 @@ fn pod(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) -> Pod {
     let priority = &settings.priority_class_name;
     Pod {
         labels,
-        annotations: texts(annotations),
-        service_account_annotations: texts(&settings.service_account.annotations),
+        annotations: labels::checked_annotations(cx, annotations),
+        service_account_annotations: labels::checked_annotations(
+            cx,
+            &settings.service_account.annotations,
+        ),
         priority_class: given(priority).then(|| priority.value.clone()),
         affinity: settings.affinity.data(),
         anti_affinity: anti_affinity(cx, settings, base.siblings.as_ref()),
@@ -213,6 +219,8 @@ fn data(list: &[Spanned<FreeMap>]) -> Vec<Value> {
 
 /// The user's variables for a node's main container; `base` are those that fabkube sets.
 pub fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], base: &[EnvVar]) -> Vec<EnvVar> {
+    let names = list.iter().map(|variable| variable.name.clone());
+    references::check_unique(cx, "variable", names);
     let mut env = Vec::new();
     for variable in list {
         let EnvSettings {
@@ -244,7 +252,7 @@ pub fn own_labels(cx: &Context<'_>, settings: &Ordered<Spanned<String>>, base: &
     for (key, _) in settings.iter() {
         check_name(cx, key, "label", &own);
     }
-    texts(settings)
+    labels::checked_labels(cx, settings)
 }
 
 /// The keys and values of labels or annotations.

@@ -157,7 +157,7 @@ impl Target {
                 "write `tlsEnabled: true` in network.yaml; or use `nodePort` or `loadBalancer`";
             cx.report_at(Code::FK0706, &kind.place, message, help);
         }
-        let mut annotations = pod::texts(&settings.annotations);
+        let mut annotations = pod::labels::checked_annotations(cx, &settings.annotations);
         if let ExposedBy::Ingress { .. } = by {
             let openshift = cx.inputs.values.settings.openshift.enabled;
             let of_openshift = openshift.then_some(PASSTHROUGH_OPENSHIFT);

@@ -1,0 +1,69 @@
+//! Kubernetes' rules for labels and annotations, wherever the user writes them.
+
+use super::texts;
+use crate::diag::Code;
+use crate::network::Labels;
+use crate::network::resolve::context::Context;
+use crate::yaml::{Ordered, Spanned};
+use std::collections::BTreeMap;
+
+const FORM: &str = "use at most 63 letters, digits, `-`, `_` and `.`, with a letter or digit at \
+                    both ends";
+
+/// Labels or a selector. Reports the entries that Kubernetes refuses.
+pub fn checked_labels(cx: &Context<'_>, labels: &Ordered<Spanned<String>>) -> Labels {
+    for (key, value) in labels.iter() {
+        check_label(cx, key, value);
+    }
+    texts(labels)
+}
+
+/// Annotations. Reports the keys that Kubernetes refuses.
+pub fn checked_annotations(
+    cx: &Context<'_>,
+    annotations: &Ordered<Spanned<String>>,
+) -> BTreeMap<String, String> {
+    for (key, _) in annotations.iter() {
+        // `ValidateAnnotations` in apimachinery ignores case.
+        if !is_key(&key.to_lowercase()) {
+            report_key(cx, key, "annotation");
+        }
+    }
+    texts(annotations)
+}
+
+/// Reports a key or value that Kubernetes refuses.
+fn check_label(cx: &Context<'_>, key: &Spanned<String>, value: &Spanned<String>) {
+    if !is_key(key) {
+        report_key(cx, key, "label");
+    }
+    if !value.is_empty() && !is_word(value) {
+        let message = format!("Kubernetes refuses the value of the label `{key}`");
+        let help = format!("{FORM}; only annotations can hold any text");
+        cx.report_at(Code::FK1021, &value.place, message, help);
+    }
+}
+
+fn report_key(cx: &Context<'_>, key: &Spanned<String>, what: &str) {
+    let message = format!("Kubernetes refuses the {what} `{key}`");
+    let help = format!("{FORM}; a domain can come first, as in `example.com/team`");
+    cx.report_at(Code::FK1021, &key.place, message, help);
+}
+
+/// `IsQualifiedName` in apimachinery's `pkg/util/validation`.
+fn is_key(key: &str) -> bool {
+    let Some((domain, name)) = key.split_once('/') else {
+        return is_word(key);
+    };
+    is_word(name)
+        && domain.split('.').all(is_word)
+        && !domain.contains(|c: char| c == '_' || c.is_ascii_uppercase())
+}
+
+fn is_word(text: &str) -> bool {
+    let is_plain = |c: char| c.is_ascii_alphanumeric();
+    text.len() <= 63
+        && text.starts_with(is_plain)
+        && text.ends_with(is_plain)
+        && text.chars().all(|c| is_plain(c) || "-_.".contains(c))
+}
