@@ -58,6 +58,19 @@ fn strict_policies_that_the_project_satisfies_pass() {
 }
 
 #[test]
+fn scripts_ask_two_peers_if_a_policy_needs_them() {
+    let project = Project::sample();
+    let both = "AND('Org1MSP.peer', 'Org1MSP.peer')";
+    project.replace("configtx.yaml", "OR('Org1MSP.peer')", both);
+    project.append(
+        "network.yaml",
+        "  chaincodes: [{name: basic, image: a/b:1, channels: [mychannel]}]\n",
+    );
+    let approval_and_commit = "|(@Org1MSP >1)|((@Org1MSP >1)+(@Org2MSP >0)>=2)|";
+    assert_contains!(project.stdout("render"), approval_and_commit);
+}
+
+#[test]
 fn sign_warns_of_an_update_that_would_break_the_files() {
     let project = Project::sample_with_stores();
     project.replace(

@@ -494,8 +494,11 @@ fn other_parties_endorse_when_the_policy_requires_it() {
     harbor.replace("configtx.yaml", "Organizations: [*Harbor]", BOTH);
     let network = harbor.read("network.yaml");
     for (policy, asked) in [
-        ("", "harbor millmsp.elsewhere"),
-        (", policy: \"OR('HarborMSP.peer')\"", "harbor"),
+        ("", "harbor ((@HarborMSP >0)+(@MillMSP >0)>=2)"),
+        (
+            ", policy: \"OR('HarborMSP.peer')\"",
+            "harbor (@HarborMSP >0)",
+        ),
     ] {
         let chaincode = format!(
             "  chaincodes: [{{name: store, image: 'a/b:1', initRequired: true, channels: \

@@ -243,7 +243,7 @@ fn a_proposal_counts_the_valid_signatures_of_administrators() {
     let right = proposal(&second);
     *second.last_mut().unwrap() ^= 1;
     first.merge(&proposal(&second));
-    assert!(!review(&block, &first).signers.contains("MillMSP"));
+    assert!(!review(&block, &first).signers.contains_key("MillMSP"));
 
     first.merge(&right);
     assert_eq!(review(&block, &first).missing(), None);

@@ -107,7 +107,7 @@ pub(super) async fn sign(
         user.note(&format!(
             "submitted the proposal to `{}`, signed by {}",
             proposal.channel,
-            first(10, review.signers.iter())
+            first(10, review.signers.keys())
         ));
         return Ok(None);
     };

@@ -8,7 +8,7 @@ use super::source::Error;
 use super::transaction::Transaction;
 use fabkube_generate::channel::{Verdict, endorsement_rule, signature_rule};
 use fabkube_model::diag::first;
-use fabkube_model::network::{Principal, PrincipalRole, Rule};
+use fabkube_model::network::{PrincipalRole, Rule};
 use fabric_proto::configtx::Config;
 use fabric_proto::peer::ApplicationPolicy;
 use fabric_proto::{BlockTransaction, StateKey, key_policy};
@@ -32,7 +32,9 @@ pub(super) fn explain(
         ));
     }
     let signers = described.signers.iter();
-    let orgs: &BTreeSet<_> = &signers.map(|signer| &*signer.msp_id).collect();
+    // A peer that has signed twice counts once.
+    let peers: BTreeSet<_> = signers.map(|peer| (&*peer.msp_id, &peer.name)).collect();
+    let orgs: &Vec<_> = &peers.into_iter().map(|(msp_id, _)| msp_id).collect();
     if index.first()? > 0 {
         return Ok(Explanation::new(
             format!(
@@ -75,7 +77,7 @@ pub(super) fn explain(
 fn explain_key(
     key: &StateKey,
     transaction: &BlockTransaction,
-    orgs: &BTreeSet<&str>,
+    orgs: &[&str],
     config: &Config,
     index: &Index,
 ) -> Result<Option<Explanation>, Error> {
@@ -102,17 +104,13 @@ fn explain_key(
 fn inherited(
     key: &StateKey,
     transaction: &BlockTransaction,
-    orgs: &BTreeSet<&str>,
+    orgs: &[&str],
     config: &Config,
     index: &Index,
 ) -> Result<Option<Explanation>, Error> {
     let collection = format!("the collection `{}`", key.collection);
     if let Some(msp_id) = key.collection.strip_prefix("_implicit_org_") {
-        let rule = Rule::SignedBy(Principal {
-            msp_id: msp_id.to_owned(),
-            role: PrincipalRole::Member,
-        });
-        return Ok(unmet(orgs, &collection, &rule));
+        return Ok(unmet(orgs, &collection, &Rule::member_of(msp_id)));
     }
 
     let definition = index.definition(&key.chaincode, transaction.height)?;
@@ -132,24 +130,10 @@ fn inherited(
     Ok(rule.and_then(|rule| unmet(orgs, &owner, &rule)))
 }
 
-/// `None` if the endorsers' organizations satisfy the rule.
-fn unmet(orgs: &BTreeSet<&str>, owner: &str, rule: &Rule) -> Option<Explanation> {
-    let signs =
-        |principal: &Principal| principal.role.is_of_peers() && orgs.contains(&*principal.msp_id);
-    if rule.holds(&signs) {
-        return None;
-    }
-
-    let mut missing = BTreeSet::new();
-    let mut pending = vec![rule];
-    while let Some(rule) = pending.pop() {
-        match rule {
-            Rule::SignedBy(principal) => drop(missing.insert(principal.to_string())),
-            Rule::OutOf { rules, .. } => {
-                pending.extend(rules.iter().filter(|rule| !rule.holds(&signs)));
-            }
-        }
-    }
+/// `None` if the endorsers satisfy the rule. `orgs` has an MSP ID for each.
+fn unmet(orgs: &[&str], owner: &str, rule: &Rule) -> Option<Explanation> {
+    let lacking = rule.lacks_besides(PrincipalRole::Peer, orgs)?;
+    let missing: BTreeSet<_> = lacking.iter().map(ToString::to_string).collect();
     Some(Explanation {
         policy: Some(rule.to_string()),
         missing: missing.into_iter().collect(),
@@ -164,9 +148,10 @@ fn unmet(orgs: &BTreeSet<&str>, owner: &str, rule: &Rule) -> Option<Explanation>
     })
 }
 
-fn endorsed(orgs: &BTreeSet<&str>) -> String {
+fn endorsed(orgs: &[&str]) -> String {
     if orgs.is_empty() {
         return "nobody endorsed it".to_owned();
     }
+    let orgs: BTreeSet<_> = orgs.iter().collect();
     format!("it was endorsed by {}", first(10, orgs.iter()))
 }

@@ -347,6 +347,7 @@ impl Config {
             replaced: replaced.map(|(consenter, _)| newest(consenter)).collect(),
             state: ConsensusState::Normal,
             doubts: BTreeMap::new(),
+            approval_policies: BTreeMap::new(),
             commit_policy: self.majority(PrincipalRole::Peer),
         }
     }

@@ -1,9 +1,7 @@
 //! Endorsement in a channel's Application section: who has to endorse, and whether peers accept
 //! chaincode definitions.
 
-use super::fabric::policy::{ImplicitRule, at_least};
-use super::{ApplicationConfig, Capabilities, Endorsement, MemberOrg, Policy};
-use std::borrow::Cow;
+use super::{ApplicationConfig, Capabilities, Endorsement, ImplicitRule, MemberOrg, Policy, Rule};
 
 /// The path of the policies in a channel's Application section.
 const APPLICATION: &str = "/Channel/Application/";
@@ -34,51 +32,39 @@ impl ApplicationConfig {
 
     /// The endorsement policy for the commit of a chaincode definition; the default is a majority
     /// (fabric `core/chaincode/lifecycle/lifecycle.go`, LifecycleEndorsementPolicyAsBytes).
-    pub fn commit_endorsement(&self) -> Cow<'_, Policy> {
-        match self.policy("LifecycleEndorsement") {
-            Some(policy) => Cow::Borrowed(policy),
-            None => Cow::Owned(Policy::ImplicitMeta {
-                rule: ImplicitRule::Majority,
-                sub_policy: DEFAULT.to_owned(),
-            }),
+    pub fn commit_rule(&self) -> Rule {
+        if let Some(policy) = self.policy("LifecycleEndorsement") {
+            return self.rule(policy);
         }
+        let members = self.orgs.iter().map(|org| Rule::member_of(&org.msp_id));
+        Rule::of_policies(
+            ImplicitRule::Majority.needed(members.len()),
+            members.collect(),
+        )
     }
 
-    /// Whether the peers of all orgs for which `signs` is true satisfy a policy.
-    pub fn is_endorsed(&self, policy: &Policy, signs: &dyn Fn(&MemberOrg) -> bool) -> bool {
+    /// The signatures that satisfy a policy of this section.
+    pub fn rule(&self, policy: &Policy) -> Rule {
         match policy {
-            Policy::ImplicitMeta { rule, .. } => {
-                self.orgs.iter().filter(|member| signs(member)).count()
-                    >= rule.needed(self.orgs.len())
-            }
-            Policy::Signature(rule) => rule.holds(&|principal| {
-                let mut members = self
+            Policy::Signature(rule) => rule.clone(),
+            Policy::ImplicitMeta { rule, sub_policy } => {
+                let rules = self
                     .orgs
                     .iter()
-                    .filter(|member| member.msp_id == principal.msp_id)
-                    .peekable();
-                // An org that is not a member is reported elsewhere.
-                principal.role.is_of_peers() && (members.peek().is_none() || members.any(signs))
-            }),
+                    .map(|org| org.rule(sub_policy).unwrap_or_else(Rule::never));
+                Rule::of_policies(rule.needed(rules.len()), rules.collect())
+            }
         }
     }
+}
 
-    /// The same as an arithmetic expression of the shell, once each term `@Org1MSP ` is replaced by
-    /// 1 or 0.
-    pub fn endorsement_sum(&self, policy: &Policy) -> String {
-        let term = |msp_id: &str| format!("@{msp_id} ");
-        match policy {
-            Policy::ImplicitMeta { rule, .. } => at_least(
-                rule.needed(self.orgs.len()),
-                self.orgs.iter().map(|member| term(&member.msp_id)),
-            ),
-            Policy::Signature(rule) => rule.sum(&|principal| {
-                if principal.role.is_of_peers() {
-                    term(&principal.msp_id)
-                } else {
-                    "0".to_owned()
-                }
-            }),
+impl MemberOrg {
+    /// The signatures that satisfy one of its policies; a guess if others define the org.
+    pub fn rule(&self, name: &str) -> Option<Rule> {
+        match self.policies.iter().find(|(known, _)| known == name) {
+            Some((_, Policy::Signature(rule))) => Some(rule.clone()),
+            None if self.foreign.is_none() => None,
+            _ => Some(Rule::member_of(&self.msp_id)),
         }
     }
 }

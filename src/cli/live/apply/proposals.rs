@@ -44,7 +44,7 @@ pub fn text(proposal: &Signable, review: &Review) -> String {
     lines.push(if review.signers.is_empty() {
         "  it has no valid signature of an administrator".to_owned()
     } else {
-        format!("  signed by {}", first(usize::MAX, review.signers.iter()))
+        format!("  signed by {}", first(usize::MAX, review.signers.keys()))
     });
     lines.extend(review.missing().map(|missing| {
         format!(

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-be151b90de
+  name: ordered-by-kafka-job-ed59c4176c
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -731,6 +731,10 @@ spec:
                 else case $why in *"could not fetch approved"* | *"public hash"*) ;; *) return 1 ;; esac; fi
                 set -- --waitForEvent=$waits
                 [ -z "$package" ] || set -- "$@" --package-id "$package"
+                if [ -n "$approvers" ]; then
+                  choose "$approvers" has_channel || return 1
+                  set -- "$@" $endorsing
+                fi
                 with by_orderer approveformyorg "$@" && return 0
                 case $why in
                   *"different parameters"* | *"existing collection"*) refuse "$what: the channel has another definition" ;;
@@ -740,18 +744,26 @@ spec:
               }
 
               choose() {
-                endorsing='' chosen=''
+                endorsing='' chosen='' sum=$1
                 while read -r org msp root addresses; do
                   case " $1 " in *" $org "* | *"@$msp "*) ;; *) continue ;; esac
+                  ready=0
                   for address in $addresses; do
                     options="--peerAddresses $address"
                     if [ "$TLS" = true ]; then options="$options --tlsRootCertFiles $files/$root"; fi
-                    if "$2"; then endorsing="$endorsing $options" chosen="$chosen $msp" && break; fi
+                    "$2" || continue
+                    endorsing="$endorsing $options" ready=$((ready + 1))
+                    case $1 in *"@$msp >"[1-9]*) ;; *) break ;; esac
                   done
+                  [ "$ready" != 0 ] || continue
+                  chosen="$chosen $msp" sum=$(printf '%s' "$sum" | sed "s/@$msp /$ready/g")
                 done <<END
               $PEERS
               END
+                why="too few peers are ready for the endorsement policy"
+                [ $(($(printf '%s' "$sum" | sed 's/^[^(]*//; s/@[^ ]* /0/g'))) = 1 ]
               }
+              has_channel() { ask lifecycle chaincode querycommitted -C "$channel" $options; }
               has_approval() { with ask checkcommitreadiness $options && says "\"$msp\":true"; }
               has_definition() { ask lifecycle chaincode querycommitted -C "$channel" -n "$name" $options; }
 
@@ -762,22 +774,23 @@ spec:
                 why="no organization has committed it yet"
                 [ -n "$endorsers" ] || return 1
                 [ "$endorsers" != others ] || refuse "$what: only other companies can commit it"
-                choose "$endorsers" has_approval
-                sum=$endorsers why="too few organizations have approved it:$chosen"
-                [ -n "$chosen" ] || why="$why none"
-                for msp in $chosen; do sum=$(printf '%s' "$sum" | sed "s/@$msp /1/g"); done
-                [ $(($(printf '%s' "$sum" | sed 's/@[^ ]* /0/g'))) = 1 ] && with by_orderer commit $endorsing
+                if ! choose "$endorsers" has_approval; then
+                  why="too few organizations have approved it:$chosen"
+                  [ -n "$chosen" ] || why="$why none"
+                  return 1
+                fi
+                with by_orderer commit $endorsing
               }
 
               initializes() {
-                choose "$init" has_definition
+                choose "$init" has_definition || return 1
                 by_orderer chaincode invoke -C "$channel" -n "$name" --isInit -c "$arguments" --waitForEvent $endorsing ||
                   case $why in *"already initialized"*) ;; *) return 1 ;; esac
               }
 
               set_up_chaincodes() {
                 while IFS='|' read -r channel name version sequence init arguments \
-                  endorsement validation file package endorsers kind policy; do
+                  endorsement validation file package approvers endorsers kind policy; do
                   [ -n "$channel" ] || continue
                   [ -n "$sequence" ] || sequence=0
                   what="$channel: $name $version"

@@ -134,7 +134,7 @@ fn new_rule(rule: &Rule, identities: &mut Vec<MspPrincipal>) -> SignaturePolicy 
             });
             signed_by(identities.len() - 1)
         }
-        Rule::OutOf { n, rules } => {
+        Rule::OutOf { n, rules } | Rule::Policies { n, rules } => {
             let mut encoded = vec![SignaturePolicy::default(); rules.len()];
             for inner_gates in [true, false] {
                 for (encoded, rule) in encoded.iter_mut().zip(rules) {
@@ -161,7 +161,8 @@ pub fn read_policy(policy: &Policy) -> Option<network::Policy> {
         }
         POLICY_SIGNATURE => {
             let envelope = SignaturePolicyEnvelope::decode(policy.value.as_slice()).ok()?;
-            read_rule(&envelope.rule?, &envelope.identities).map(network::Policy::Signature)
+            read_rule(&envelope.rule?, &|i| read_role(envelope.identities.get(i)?))
+                .map(network::Policy::Signature)
         }
         _ => None,
     }
@@ -186,31 +187,37 @@ pub fn find<'a>(
 /// The signatures that satisfy a policy; see [`find`]. Nothing satisfies a missing one. One that
 /// cannot be read needs no signature, so that orderers decide.
 pub fn required(root: &ConfigGroup, path: &[&str], name: &str) -> Rule {
-    let Some((path, policy)) = find(root, path, name) else {
-        return out_of(1, Vec::new());
-    };
-    match read_policy(policy) {
-        None => out_of(0, Vec::new()),
+    resolve(root, path, name, &|policy| match read_policy(policy) {
         Some(network::Policy::Signature(rule)) => rule,
-        Some(network::Policy::ImplicitMeta { rule, sub_policy }) => {
-            // A path in place of a name could refer to this policy again.
-            if sub_policy.contains('/') {
-                return out_of(1, Vec::new());
-            }
-            let rules: Vec<_> = root
-                .groups_at(&path)
-                .keys()
-                .map(|key| required(root, &[&path[..], &[key]].concat(), &sub_policy))
-                .collect();
-            out_of(rule.needed(rules.len()), rules)
-        }
-    }
+        _ => Rule::of_policies(0, Vec::new()),
+    })
 }
 
-/// The rule that needs `n` of `rules`.
-pub fn out_of(n: usize, rules: Vec<Rule>) -> Rule {
-    let n = n.try_into().unwrap_or(u32::MAX);
-    Rule::OutOf { n, rules }
+/// Follows `ImplicitMeta` policies down to the others, which `read` turns into rules.
+pub fn resolve<P>(
+    root: &ConfigGroup,
+    path: &[&str],
+    name: &str,
+    read: &impl Fn(&Policy) -> Rule<P>,
+) -> Rule<P> {
+    let Some((path, policy)) = find(root, path, name) else {
+        return Rule::never();
+    };
+    let implicit = (policy.r#type == POLICY_IMPLICIT_META).then_some(policy);
+    let Some(network::Policy::ImplicitMeta { rule, sub_policy }) = implicit.and_then(read_policy)
+    else {
+        return read(policy);
+    };
+    // A path in place of a name could refer to this policy again.
+    if sub_policy.contains('/') {
+        return Rule::never();
+    }
+    let rules: Vec<_> = root
+        .groups_at(&path)
+        .keys()
+        .map(|key| resolve(root, &[&path[..], &[key]].concat(), &sub_policy, read))
+        .collect();
+    Rule::of_policies(rule.needed(rules.len()), rules)
 }
 
 /// The signatures that satisfy the endorsement policy of a chaincode or a collection. `None` if it
@@ -231,19 +238,21 @@ pub fn signature_rule(policy: &SignaturePolicyEnvelope) -> Option<Rule> {
     if policy.identities.iter().any(|id| id.principal.len() > 128) {
         return None;
     }
-    read_rule(policy.rule.as_ref()?, &policy.identities).map(simplified)
+    read_rule(policy.rule.as_ref()?, &|i| {
+        read_role(policy.identities.get(i)?)
+    })
+    .map(simplified)
 }
 
 /// Removes gates around a single rule.
-fn simplified(rule: Rule) -> Rule {
-    match rule {
-        Rule::OutOf { n: 1, mut rules } if rules.len() == 1 => simplified(rules.remove(0)),
-        Rule::OutOf { n, rules } => Rule::OutOf {
-            n,
-            rules: rules.into_iter().map(simplified).collect(),
-        },
-        Rule::SignedBy(_) => rule,
+fn simplified(mut rule: Rule) -> Rule {
+    if let Rule::OutOf { n, rules } | Rule::Policies { n, rules } = &mut rule {
+        *rules = rules.drain(..).map(simplified).collect();
+        if *n == 1 && rules.len() == 1 {
+            return rules.remove(0);
+        }
     }
+    rule
 }
 
 /// The MSP IDs of the roles in a signature policy.
@@ -255,26 +264,29 @@ pub fn msp_ids(policy: &SignaturePolicyEnvelope) -> impl Iterator<Item = String>
         .filter_map(|principal| Some(MspRole::decode(&*principal.principal).ok()?.msp_identifier))
 }
 
-fn read_rule(rule: &SignaturePolicy, identities: &[MspPrincipal]) -> Option<Rule> {
+fn read_role(principal: &MspPrincipal) -> Option<Principal> {
+    if principal.principal_classification != PRINCIPAL_ROLE {
+        return None;
+    }
+    let named = MspRole::decode(principal.principal.as_slice()).ok()?;
+    let mut roles = PrincipalRole::ALL.into_iter();
+    Some(Principal {
+        role: roles.find(|known| *known as i32 == named.role)?,
+        msp_id: named.msp_identifier,
+    })
+}
+
+/// Decodes a rule, with the `principal` for each index.
+pub fn read_rule<P>(
+    rule: &SignaturePolicy,
+    principal: &impl Fn(usize) -> Option<P>,
+) -> Option<Rule<P>> {
     match (&rule.signed_by, &rule.n_out_of) {
-        (Some(index), None) => {
-            let principal = identities.get(usize::try_from(*index).ok()?)?;
-            if principal.principal_classification != PRINCIPAL_ROLE {
-                return None;
-            }
-            let named = MspRole::decode(principal.principal.as_slice()).ok()?;
-            let known = PrincipalRole::ALL
-                .into_iter()
-                .find(|known| *known as i32 == named.role)?;
-            Some(Rule::SignedBy(Principal {
-                msp_id: named.msp_identifier,
-                role: known,
-            }))
-        }
+        (Some(index), None) => principal(usize::try_from(*index).ok()?).map(Rule::SignedBy),
         (None, Some(NOutOf { n, rules })) => {
             let rules = rules
                 .iter()
-                .map(|rule| read_rule(rule, identities))
+                .map(|rule| read_rule(rule, principal))
                 .collect::<Option<_>>()?;
             Some(Rule::OutOf {
                 n: u32::try_from(*n).ok()?,

@@ -198,7 +198,9 @@ fn needs_roles(channel: &Channel, org: &MemberOrg) -> bool {
     let application = channel.config.application.as_ref();
     let endorses = application.is_some_and(|config| take_definitions(&config.capabilities));
     let holds_for = |rule: &Rule, roles: &[PrincipalRole]| {
-        rule.holds(&|principal| principal.msp_id == org.msp_id && roles.contains(&principal.role))
+        rule.is_open_to(|principal| {
+            principal.msp_id == org.msp_id && roles.contains(&principal.role)
+        })
     };
     org.policies.iter().any(|(name, policy)| match policy {
         Policy::Signature(rule) => {

@@ -36,7 +36,7 @@ impl FirstBlock {
                 .chain([&org.mod_policy]);
             for name in org.policies.keys().chain(guards) {
                 let rule = required(&self.group, &path, name);
-                if rule.holds(&|principal| principal.msp_id != msp_id) {
+                if rule.is_open_to(|principal| principal.msp_id != msp_id) {
                     found.push(name.clone());
                 }
             }

@@ -68,6 +68,7 @@ impl Current {
         valid_signer(&update, signature, |id, certificate| {
             self.accepts(id, certificate)
         })
+        .map(|signer| signer.msp_id)
     }
 }
 

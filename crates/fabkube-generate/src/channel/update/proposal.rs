@@ -40,24 +40,25 @@ pub struct Review {
     pub fatal: Option<String>,
     /// Each must be met by its signatures.
     pub guards: Vec<Rule>,
-    /// The MSP IDs of the administrators whose signatures are valid.
-    pub signers: BTreeSet<String>,
+    /// The fingerprints of the administrators' keys whose signatures are valid, by MSP ID.
+    pub signers: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl Review {
     /// The MSP IDs that can contribute a missing signature; `None` if none is missing.
     pub fn missing(&self) -> Option<BTreeSet<&str>> {
-        let unmet: Vec<_> = self
-            .guards
-            .iter()
-            .filter(|rule| !rule.is_signed_by(|msp_id| self.signers.contains(msp_id)))
+        let orgs = self.signers.iter();
+        let admins: Vec<_> = orgs
+            .flat_map(|(id, keys)| vec![&**id; keys.len()])
             .collect();
-        if unmet.is_empty() {
-            return None;
-        }
-        let mut missing: BTreeSet<_> = unmet.iter().flat_map(|rule| rule.msp_ids()).collect();
-        missing.retain(|msp_id| !self.signers.contains(*msp_id));
-        Some(missing)
+        Rule::missing_admins(&self.guards, &admins)
+    }
+
+    /// Whether the signature of an administrator would fill a gap.
+    pub fn needs(&self, msp_id: &str, admin: &Certificate) -> bool {
+        let keys = self.signers.get(msp_id);
+        keys.is_none_or(|keys| !keys.contains(&admin.key_fingerprint))
+            && self.missing().is_some_and(|ids| ids.contains(msp_id))
     }
 }
 

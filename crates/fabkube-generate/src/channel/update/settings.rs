@@ -6,8 +6,8 @@ use super::wanted::Wanted;
 use super::{changes, checks};
 use crate::channel::config::consensus::{self, consenters, is_bft};
 use crate::channel::config::membership::Membership;
-use crate::channel::config::orgs::msp_of;
-use crate::channel::config::policy::{out_of, required};
+use crate::channel::config::orgs::{msp_id_of, msp_of};
+use crate::channel::config::policy::required;
 use crate::channel::inspect::summary::{Facts, REVOKED, digest, is_revocation};
 use crate::crypto::{MspFolder, Revocations, Trusted, key_fingerprint};
 use fabkube_model::diag::{Code, Problem, Problems};
@@ -70,6 +70,8 @@ pub struct Comparison {
     pub state: ConsensusState,
     /// Whose peers must endorse the commit of a chaincode definition.
     pub commit_policy: Rule,
+    /// Who must endorse a member's approvals, by MSP ID, if it has a policy for that.
+    pub approval_policies: BTreeMap<String, Rule>,
     /// Why the change to the files needs consent. The keys stay the same across releases.
     pub doubts: BTreeMap<String, String>,
 }
@@ -215,6 +217,14 @@ impl Wanted {
     }
 }
 
+impl Comparison {
+    /// Whether so many peers of an org are enough to endorse its approval of a definition.
+    pub fn can_approve(&self, msp_id: &str, peers: usize) -> bool {
+        let policy = self.approval_policies.get(msp_id);
+        peers > 0 && policy.is_none_or(|rule| rule.is_endorsed_by(&vec![msp_id; peers]))
+    }
+}
+
 impl Current {
     /// Compares it with the files. Fails with the reasons why no update can lead to them.
     pub fn compare(&self, wanted: &Wanted) -> Result<Comparison, Vec<Problem>> {
@@ -257,6 +267,7 @@ impl Current {
             replaced: replaced.into_keys().collect(),
             state: state.try_into().unwrap_or(ConsensusState::Normal),
             commit_policy: commit_policy(&self.group),
+            approval_policies: approval_policies(&self.group),
             doubts: objections.doubts,
         })
     }
@@ -322,7 +333,19 @@ fn commit_policy(root: &ConfigGroup) -> Rule {
         .keys()
         .map(|org| required(root, &["Application", org], "Readers"))
         .collect();
-    out_of(rules.len() / 2 + 1, rules)
+    Rule::of_policies(rules.len() / 2 + 1, rules)
+}
+
+/// fabric `core/chaincode/lifecycle/deployedcc_infoprovider.go`,
+/// ImplicitCollectionEndorsementPolicyAsBytes.
+fn approval_policies(root: &ConfigGroup) -> BTreeMap<String, Rule> {
+    let orgs = root.groups_at(&["Application"]).iter();
+    orgs.filter(|(_, org)| org.policies.contains_key("Endorsement"))
+        .filter_map(|(name, org)| {
+            let rule = required(root, &["Application", name], "Endorsement");
+            Some((msp_id_of(org)?, rule))
+        })
+        .collect()
 }
 
 pub(super) fn settings(root: &ConfigGroup) -> Settings {
@@ -417,7 +440,7 @@ mod tests {
     fn adding_a_member_needs_a_majority_of_administrators() {
         let all = settings(&group(&raft_two_orgs(), Hosts::AsWritten));
         let guard = &all[&SettingKey::new(&["Application"], Part::Group)].guard;
-        assert!(guard.holds(&|principal| principal.msp_id.starts_with("Org")));
-        assert!(!guard.holds(&|principal| principal.msp_id == "Org1MSP"));
+        assert!(guard.is_open_to(|principal| principal.msp_id.starts_with("Org")));
+        assert!(!guard.is_open_to(|principal| principal.msp_id == "Org1MSP"));
     }
 }

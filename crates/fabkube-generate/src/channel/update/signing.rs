@@ -15,7 +15,7 @@ use fabric_proto::configtx::{ConfigSignature, ConfigUpdate, ConfigUpdateEnvelope
 use fabric_proto::msp::SerializedIdentity;
 use prost::Message;
 use sha2::{Digest, Sha256};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// A config update to sign.
@@ -124,15 +124,19 @@ impl Signable {
         true
     }
 
-    /// The MSP IDs of the signers whose signatures are right, and whom `accepts` accepts.
+    /// By MSP ID, the fingerprints of the keys whose signatures are right, and whose holders
+    /// `accepts` accepts.
     pub(super) fn valid_signers(
         &self,
         accepts: impl Fn(&str, &Certificate) -> bool,
-    ) -> BTreeSet<String> {
-        let signatures = self.update.signatures.iter();
-        signatures
-            .filter_map(|signature| valid_signer(&self.update.config_update, signature, &accepts))
-            .collect()
+    ) -> BTreeMap<String, BTreeSet<String>> {
+        let mut signers = BTreeMap::<_, BTreeSet<_>>::new();
+        for signature in &self.update.signatures {
+            if let Some(signer) = valid_signer(&self.update.config_update, signature, &accepts) {
+                signers.entry(signer.msp_id).or_default().insert(signer.key);
+            }
+        }
+        signers
     }
 
     /// Whether an identity has already signed.
@@ -233,18 +237,27 @@ impl Signable {
     }
 }
 
-/// The MSP ID of a signer, if the signature of the update is right and `accepts` accepts the
-/// signer.
+/// Somebody who has signed.
+pub(super) struct ValidSigner {
+    pub msp_id: String,
+    /// Its fingerprint.
+    key: String,
+}
+
+/// The signer, if the signature of the update is right and `accepts` accepts the signer.
 pub(super) fn valid_signer(
     update: &[u8],
     signature: &ConfigSignature,
     accepts: impl Fn(&str, &Certificate) -> bool,
-) -> Option<String> {
+) -> Option<ValidSigner> {
     let signer = creator(signature)?;
     let certificate = Certificate::parse(&signer.id_bytes).ok()?;
     let message = [signature.signature_header.as_slice(), update].concat();
     (accepts(&signer.mspid, &certificate) && certificate.has_signed(&message, &signature.signature))
-        .then_some(signer.mspid)
+        .then(|| ValidSigner {
+            msp_id: signer.mspid,
+            key: certificate.key_fingerprint.clone(),
+        })
 }
 
 fn signature_header(identity: &SigningIdentity) -> Result<SignatureHeader, Stop> {

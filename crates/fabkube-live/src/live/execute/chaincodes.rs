@@ -74,8 +74,14 @@ impl Executor<'_> {
             peer.endorse(proposal).await.map_err(at(node))
         });
         let mut answers = concurrently(answers).await;
-        // One peer is enough. Another may still lack the private data of earlier approvals.
-        if call == Call::Approve && answers.iter().any(Result::is_ok) {
+        // A peer may still lack the private data of earlier approvals.
+        let found = self.observed.channels.get(channel);
+        let compared = found.and_then(|found| found.comparison.as_ref()?.as_ref().ok());
+        let peers = answers.iter().flatten().count();
+        let are_enough = compared.map_or(peers > 0, |compared| {
+            compared.comparison.can_approve(&first.msp_id, peers)
+        });
+        if call == Call::Approve && are_enough {
             answers.retain(Result::is_ok);
         }
         let answers: Result<Vec<_>, _> = answers.into_iter().collect();
@@ -84,7 +90,6 @@ impl Executor<'_> {
             .map_err(at(first))?;
         self.submit(transaction).await?;
 
-        let found = self.observed.channels.get(channel);
         let height = found.map_or(0, |found| found.height);
         let peer = self.peer(first, CALL_DEADLINE)?;
         let commit = peer.wait_for_commit(transaction, height).await;

@@ -66,7 +66,7 @@ impl<'a> Proposals<'a> {
             let Standing::Open(review) = &standing else {
                 break;
             };
-            if review.missing().is_some_and(|missing| missing.contains(id))
+            if review.needs(id, admin.certificate())
                 && live.desired.scope.signers.contains(id)
                 && current.accepts(id, admin.certificate())
             {

@@ -250,7 +250,14 @@ impl<'a> Planner<'a> {
 
     /// All peers of the org endorse, so that each has the approval's private data without gossip.
     fn approve(&self, rollout: &Rollout<'_, 'a>, org: &str, definition: Definition) -> Step {
-        let mut step = rollout.call(Call::Approve, definition, &self.endorsing(rollout, org));
+        let peers = self.endorsing(rollout, org);
+        let mut step = rollout.call(Call::Approve, definition, &peers);
+        let comparison = rollout.view.comparison;
+        if !peers.is_empty() && comparison.is_some_and(|found| !found.can_approve(org, peers.len()))
+        {
+            let reason = format!("{org}: too few peers are ready for its policy `Endorsement`");
+            step.wait = Some(Wait::Network(reason));
+        }
         step.subject = org.into();
         step.signers = vec![org.to_owned()];
         step.later_if(!rollout.found.approved.contains_key(org))
@@ -266,16 +273,26 @@ impl<'a> Planner<'a> {
             ..
         } = *rollout;
         let has_approved = |org: &str| self.acts_for(rollout, org) || found.is_approved_by(org);
-        let mut endorsers: Vec<_> = orgs
-            .keys()
-            .filter(|org| has_approved(org))
-            .filter_map(|org| self.endorsing(rollout, org).first().copied())
-            .collect();
+        let policy = view.comparison.map(|comparison| &comparison.commit_policy);
+        let suffice = |peers: &Vec<&Node>| {
+            let msp_ids: Vec<_> = peers.iter().map(|peer| &*peer.msp_id).collect();
+            policy.is_none_or(|rule| rule.is_endorsed_by(&msp_ids))
+        };
+        let of_each_org = |count: usize| -> Vec<_> {
+            let approving = orgs.keys().filter(|org| has_approved(org));
+            approving
+                .flat_map(|org| self.endorsing(rollout, org).into_iter().take(count))
+                .collect()
+        };
+        let most = orgs.values().map(Vec::len).max().unwrap_or(0);
+        let enough = (1..=most).map(of_each_org).find(suffice);
+        let mut endorsers = enough.unwrap_or_else(|| of_each_org(1));
         endorsers.sort_by_key(|peer| !self.desired.manages(&peer.org));
 
-        let policy = view.comparison.map(|comparison| &comparison.commit_policy);
         let reached: BTreeSet<_> = endorsers.iter().map(|peer| &*peer.msp_id).collect();
-        let call = if is_endorsed(policy, |org| reached.contains(org)) {
+        let with_late_peers = reached.iter().flat_map(|org| &orgs[org]).copied().collect();
+        let awaits_peers = !suffice(&endorsers) && suffice(&with_late_peers);
+        let call = if suffice(&endorsers) || awaits_peers {
             Call::Commit
         } else {
             Call::CommitWithOthers
@@ -290,7 +307,9 @@ impl<'a> Planner<'a> {
         // A partner approves when its peers and its server are ready for the commit.
         let partners = self.desired.partners().map(|partner| &*partner.msp_id);
         let mut missing: BTreeSet<_> = partners.filter(|org| orgs.contains_key(org)).collect();
-        let has_enough_approvals = is_endorsed(policy, has_approved);
+        let has_enough_approvals = policy.is_none_or(|rule| {
+            rule.is_open_to(|who| who.role.is_of_peers() && has_approved(&who.msp_id))
+        });
         if !has_enough_approvals {
             missing.extend(policy.into_iter().flat_map(Rule::msp_ids));
         }
@@ -301,7 +320,7 @@ impl<'a> Planner<'a> {
         }
 
         let mut managed = orgs.keys().filter(|org| self.acts_for(rollout, org));
-        step.later_if(
+        step.later_if(awaits_peers).later_if(
             managed.any(|org| !reached.contains(org) || self.awaits_package(rollout, org)),
         )
     }
@@ -410,13 +429,6 @@ impl Rollout<'_, '_> {
         };
         Step::new(action, effect, title, &channel).later_if(peers.is_empty())
     }
-}
-
-/// Whether the peers of the orgs that `endorses` accepts satisfy a policy, or it is unknown.
-fn is_endorsed(policy: Option<&Rule>, endorses: impl Fn(&str) -> bool) -> bool {
-    policy.is_none_or(|rule| {
-        rule.holds(&|principal| principal.role.is_of_peers() && endorses(&principal.msp_id))
-    })
 }
 
 /// The definition that an org approves. Members that do not run the chaincode approve it too,

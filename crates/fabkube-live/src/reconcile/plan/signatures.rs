@@ -14,7 +14,14 @@ use std::collections::BTreeSet;
 
 impl<'a> Planner<'a> {
     pub(super) fn can_sign(&self, rule: &Rule) -> bool {
-        rule.is_signed_by(|id| self.signs_for(id))
+        Rule::missing_admins([rule], &self.admins_with([])).is_none()
+    }
+
+    /// An MSP ID for each administrator who signs here, and for one of each of `others`.
+    fn admins_with(&self, others: impl IntoIterator<Item = &'a str>) -> Vec<&'a str> {
+        let own = self.desired.scope.signers.iter().map(String::as_str);
+        let orgs: BTreeSet<_> = own.chain(others).collect();
+        orgs.into_iter().collect()
     }
 
     fn signs_for(&self, msp_id: &str) -> bool {
@@ -34,11 +41,9 @@ impl<'a> Planner<'a> {
             .filter(|signature| signature.edit == edit)
             .map(|signature| &*signature.msp_id)
             .collect();
-        let has_signature = |id: &str| self.signs_for(id) || published.contains(id);
-        let lacking: Vec<_> = guards
-            .iter()
-            .filter(|rule| !rule.is_signed_by(|id| has_signature(id)))
-            .collect();
+        let missing = |admins: &[&str]| Rule::missing_admins(guards.iter().copied(), admins);
+        let admins = self.admins_with(published.iter().copied());
+        let others = missing(&admins);
 
         let members = view.members().unwrap_or_default();
         let named: BTreeSet<_> = guards.iter().flat_map(|guard| guard.msp_ids()).collect();
@@ -48,11 +53,9 @@ impl<'a> Planner<'a> {
             .map(str::to_owned)
             .collect();
 
-        let is_partner = |id: &String| self.desired.partners().any(|partner| partner.msp_id == *id);
-        let asks_partners = !lacking.is_empty()
-            && lacking
-                .iter()
-                .all(|rule| rule.is_signed_by(|id| self.signs_for(id) || is_partner(id)))
+        let partners = self.desired.partners().map(|partner| &*partner.msp_id);
+        let asks_partners = others.is_some()
+            && missing(&self.admins_with(partners.chain(published.iter().copied()))).is_none()
             && signers.iter().any(|id| !published.contains(&**id));
         let action = Action::Update {
             channel: view.name().to_owned(),
@@ -69,12 +72,10 @@ impl<'a> Planner<'a> {
             },
         };
 
-        let mut others: BTreeSet<_> = lacking.iter().flat_map(|rule| rule.msp_ids()).collect();
-        others.retain(|id| !has_signature(id));
         Step {
             signers,
-            others: others.into_iter().map(str::to_owned).collect(),
-            wait: (!lacking.is_empty() && !asks_partners).then_some(Wait::Others),
+            wait: (others.is_some() && !asks_partners).then_some(Wait::Others),
+            others: others.into_iter().flatten().map(str::to_owned).collect(),
             ..Step::new(action, Effect::Change, "update channel", &view.name())
         }
     }

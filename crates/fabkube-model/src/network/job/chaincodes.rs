@@ -1,12 +1,12 @@
 //! Peers install the chaincodes of network.yaml, their orgs approve the definitions, and one org
 //! commits each.
 
+use super::endorsers::{condition, external_peers, of_first_call, own_peers};
 use super::instantiation::instantiation;
 use super::variables::{Variables, with_peers};
-use super::{elsewhere, endorsers};
 use crate::network::{
-    Chaincode, ChaincodeChannel, Channel, Endorsement, Lifecycle, MemberOrg, Network, Node, Org,
-    OrgId, addresses, names,
+    Chaincode, ChaincodeChannel, Endorsement, Lifecycle, Network, Node, Org, OrgId, addresses,
+    names,
 };
 
 fn label(chaincode: &Chaincode) -> String {
@@ -110,16 +110,27 @@ fn definition(
     if !approving.iter().any(|member| member.id == org.id) {
         return None;
     }
+    let mut peers = own_peers(network, &channel.members);
+    peers.extend(application.orgs.iter().flat_map(external_peers));
+    let member = application
+        .orgs
+        .iter()
+        .find(|member| member.msp_id == org.msp_id);
+    let approvers = member
+        .and_then(|member| member.rule("Endorsement"))
+        .filter(|rule| !rule.is_endorsed_by(&[&org.msp_id]))
+        .map(|rule| condition(&rule, &own_peers(network, &[org.id])));
+    let commit = application.commit_rule();
     // One org commits, and the others wait for it.
-    let endorsers = if !can_commit(channel, &approving) {
+    let endorsers = if !commit.is_endorsed_by(&peers) {
         "others".to_owned()
     } else if approving[0].id == org.id {
-        application.endorsement_sum(&application.commit_endorsement())
+        condition(&commit, &peers)
     } else {
         String::new()
     };
     let initializers = if chaincode.init_required {
-        endorsers::endorsers(network, of)
+        of_first_call(network, application, of)
     } else {
         String::new()
     };
@@ -143,21 +154,12 @@ fn definition(
         chaincode.plugins.validation.clone().unwrap_or_default(),
         given_collections(chaincode),
         package.map_or_else(String::new, |package| package.id.clone()),
+        approvers.unwrap_or_default(),
         endorsers,
         kind.to_owned(),
         policy,
     ];
     Some(fields.join("|"))
-}
-
-/// Whether peers of some orgs are enough to endorse the commit of a definition.
-fn can_commit(channel: &Channel, approving: &[&Org]) -> bool {
-    let Some(application) = &channel.config.application else {
-        return true;
-    };
-    application.is_endorsed(&application.commit_endorsement(), &|member: &MemberOrg| {
-        elsewhere::is_reached(member) || approving.iter().any(|org| member.org() == Some(org.id))
-    })
 }
 
 /// A chaincode, and a channel that it is defined in.

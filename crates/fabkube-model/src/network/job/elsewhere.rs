@@ -72,7 +72,7 @@ pub(super) fn peers(network: &Network) -> Vec<String> {
 }
 
 /// Its name for scripts, which no org of this network can have.
-pub(super) fn name(member: &MemberOrg) -> String {
+fn name(member: &MemberOrg) -> String {
     format!("{}.elsewhere", names::slug(&member.msp_id))
 }
 

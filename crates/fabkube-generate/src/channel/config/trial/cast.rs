@@ -1,17 +1,18 @@
-//! The identities that act in a channel, and Fabric's evaluation of policies with them.
+//! The identities that act in a channel, and the principals that they fit.
 
 use crate::channel::config::orgs::{msp_id_of, msp_of, msp_version, orgs_in, orgs_with_paths};
-use crate::channel::config::policy::{find, read_policy};
+use crate::channel::config::policy::{read_rule, resolve};
 use crate::crypto::{Certificate, ChannelMsp};
-use fabkube_model::network::{Policy, PrincipalRole};
+use fabkube_model::network::{PrincipalRole, Rule};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::msp::{
     MspPrincipal, MspRole, OrganizationUnit, PRINCIPAL_IDENTITY, PRINCIPAL_ORGANIZATION_UNIT,
     PRINCIPAL_ROLE, SerializedIdentity,
 };
-use fabric_proto::policies::{POLICY_SIGNATURE, SignaturePolicy, SignaturePolicyEnvelope};
+use fabric_proto::policies::{POLICY_SIGNATURE, SignaturePolicyEnvelope};
 use prost::Message;
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 /// How many identities of each kind [`Assumption::Generous`] gives an organization.
 const MANY: usize = 8;
@@ -186,25 +187,16 @@ impl<'a> Cast<'a> {
     /// Whether the signatures of `signers` satisfy a policy. `name` is absolute, or relative to the
     /// group at `path`. Nothing satisfies one that is missing or invalid.
     pub fn satisfies(&self, signers: &[&Actor], path: &[&str], name: &str) -> bool {
-        let Some((group, policy)) = find(self.root, path, name) else {
-            return false;
-        };
-        if policy.r#type == POLICY_SIGNATURE {
-            return SignaturePolicyEnvelope::decode(&*policy.value)
-                .is_ok_and(|policy| signs(signers, &policy));
-        }
-
-        // fabric `common/policies/implicitmeta.go`.
-        let Some(Policy::ImplicitMeta { rule, sub_policy }) = read_policy(policy) else {
-            return false;
-        };
-        let below = self.root.groups_at(&group);
-        let satisfied = below.keys().filter(|key| {
-            // A path in place of a name could refer to this policy again.
-            !sub_policy.contains('/')
-                && self.satisfies(signers, &[&group[..], &[key]].concat(), &sub_policy)
-        });
-        satisfied.count() >= rule.needed(below.len())
+        let rule = resolve(
+            self.root,
+            path,
+            name,
+            &|policy| match SignaturePolicyEnvelope::decode(&*policy.value) {
+                Ok(envelope) if policy.r#type == POLICY_SIGNATURE => rule_of(envelope),
+                _ => Rule::never(),
+            },
+        );
+        rule.lacks(signers, |actor, who| actor.is(who)).is_none()
     }
 }
 
@@ -242,33 +234,15 @@ fn assumed_roles(
 
 /// Whether the signatures of `signers` satisfy a signature policy.
 pub(super) fn signs(signers: &[&Actor], policy: &SignaturePolicyEnvelope) -> bool {
-    let mut unused = signers.to_vec();
-    policy
-        .rule
-        .as_ref()
-        .is_some_and(|rule| consume(rule, &policy.identities, &mut unused))
+    let rule = rule_of(policy.clone());
+    rule.lacks(signers, |actor, who| actor.is(who)).is_none()
 }
 
-/// Each signature counts once, for the first principal that it fits, even if the gate of that
-/// principal already holds (fabric `common/cauthdsl/cauthdsl.go`).
-fn consume(rule: &SignaturePolicy, principals: &[MspPrincipal], unused: &mut Vec<&Actor>) -> bool {
-    if let Some(gate) = &rule.n_out_of {
-        let mut satisfied = 0;
-        for rule in &gate.rules {
-            let mut left = unused.clone();
-            if consume(rule, principals, &mut left) {
-                *unused = left;
-                satisfied += 1;
-            }
-        }
-        return satisfied >= gate.n;
-    }
-    let principal = rule
-        .signed_by
-        .and_then(|index| principals.get(usize::try_from(index).ok()?));
-    let signer =
-        principal.and_then(|principal| unused.iter().position(|actor| actor.is(principal)));
-    signer.map(|index| unused.remove(index)).is_some()
+/// The principals are shared, because a policy can name a huge one many times.
+fn rule_of(policy: SignaturePolicyEnvelope) -> Rule<Rc<MspPrincipal>> {
+    let principals: Vec<_> = policy.identities.into_iter().map(Rc::new).collect();
+    let rule = policy.rule.unwrap_or_default();
+    read_rule(&rule, &|i| principals.get(i).cloned()).unwrap_or_else(Rule::never)
 }
 
 impl Actor {

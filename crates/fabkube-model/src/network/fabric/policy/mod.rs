@@ -1,6 +1,7 @@
 //! Policies of a channel's configuration. `parser` reads Fabric's policy strings; `channel` encodes
 //! policies.
 
+mod evaluate;
 mod parser;
 
 use serde::Serialize;
@@ -86,49 +87,50 @@ impl fmt::Display for ImplicitRule {
 /// A signature rule.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Rule {
+pub enum Rule<P = Principal> {
     /// A signature of this principal.
-    SignedBy(Principal),
+    SignedBy(P),
     /// At least `n` of the rules hold; `AND` is all of them, `OR` one of them.
-    OutOf { n: u32, rules: Vec<Rule> },
+    OutOf { n: u32, rules: Vec<Self> },
+    /// An `ImplicitMeta` policy: at least `n` of the rules hold, and each gets all signatures.
+    Policies { n: u32, rules: Vec<Self> },
+}
+
+impl<P> Rule<P> {
+    /// The rule that needs `n` of some policies.
+    pub fn of_policies(n: usize, rules: Vec<Self>) -> Self {
+        let n = n.try_into().unwrap_or(u32::MAX);
+        Rule::Policies { n, rules }
+    }
+
+    /// The rule that nothing satisfies.
+    pub fn never() -> Self {
+        Self::of_policies(1, Vec::new())
+    }
+
+    /// The principals, as often as it names them.
+    pub fn principals(&self) -> Vec<&P> {
+        match self {
+            Rule::SignedBy(principal) => vec![principal],
+            Rule::OutOf { rules, .. } | Rule::Policies { rules, .. } => {
+                rules.iter().flat_map(Rule::principals).collect()
+            }
+        }
+    }
 }
 
 impl Rule {
-    /// Whether the signatures of all principals for which `signs` is true satisfy the rule.
-    pub fn holds(&self, signs: &dyn Fn(&Principal) -> bool) -> bool {
-        match self {
-            Rule::SignedBy(principal) => signs(principal),
-            Rule::OutOf { n, rules } => {
-                rules.iter().filter(|rule| rule.holds(signs)).count() >= *n as usize
-            }
-        }
-    }
-
-    /// Whether the administrators of the MSPs for which `signs` is true satisfy the rule.
-    pub fn is_signed_by(&self, signs: impl Fn(&String) -> bool) -> bool {
-        self.holds(&|principal| {
-            matches!(principal.role, PrincipalRole::Admin | PrincipalRole::Member)
-                && signs(&principal.msp_id)
+    /// The rule that any identity of an MSP satisfies.
+    pub fn member_of(msp_id: &str) -> Self {
+        Rule::SignedBy(Principal {
+            msp_id: msp_id.to_owned(),
+            role: PrincipalRole::Member,
         })
-    }
-
-    /// The same as [`Self::holds`], as an arithmetic expression of the shell, which is 1 or 0, with
-    /// `term` for each principal.
-    pub fn sum(&self, term: &dyn Fn(&Principal) -> String) -> String {
-        match self {
-            Rule::SignedBy(principal) => term(principal),
-            Rule::OutOf { n, rules } => {
-                at_least(*n as usize, rules.iter().map(|rule| rule.sum(term)))
-            }
-        }
     }
 
     /// The MSP IDs that it names, each once.
     pub fn msp_ids(&self) -> BTreeSet<&str> {
-        match self {
-            Rule::SignedBy(principal) => BTreeSet::from([principal.msp_id.as_str()]),
-            Rule::OutOf { rules, .. } => rules.iter().flat_map(Rule::msp_ids).collect(),
-        }
+        self.principals().iter().map(|who| &*who.msp_id).collect()
     }
 }
 
@@ -136,17 +138,12 @@ impl fmt::Display for Rule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Rule::SignedBy(principal) => write!(f, "'{principal}'"),
-            Rule::OutOf { n, rules } => {
+            Rule::OutOf { n, rules } | Rule::Policies { n, rules } => {
                 let rules: Vec<String> = rules.iter().map(ToString::to_string).collect();
                 f.write_str(&gate(*n, &rules))
             }
         }
     }
-}
-
-/// An arithmetic expression of the shell: whether at least `n` of some terms are 1.
-pub fn at_least(n: usize, terms: impl Iterator<Item = String>) -> String {
-    format!("({}>={n})", terms.collect::<Vec<_>>().join("+"))
 }
 
 /// A gate as text: `OR(…)`, `AND(…)`, else `OutOf(n, …)`.

@@ -190,7 +190,9 @@ fn endorsement_of(
 fn is_any_of(rule: &Rule) -> bool {
     match rule {
         Rule::SignedBy(_) => true,
-        Rule::OutOf { n, rules } => *n == 1 && rules.iter().all(is_any_of),
+        Rule::OutOf { n, rules } | Rule::Policies { n, rules } => {
+            *n == 1 && rules.iter().all(is_any_of)
+        }
     }
 }
 

@@ -66,15 +66,19 @@ pub fn check_reach(
         return;
     };
     let runs = |member: &MemberOrg| member.org().is_none_or(|org| of.orgs.contains(&org));
-    if application.is_endorsed(policy, &runs) {
-        return;
-    }
     let running: Vec<&str> = application
         .orgs
         .iter()
         .filter(|member| runs(member))
         .map(|member| member.msp_id.as_str())
         .collect();
+    let needed = application.rule(policy);
+    // More orgs do not help with a policy that no peers satisfy, which FK0438 reports.
+    if needed.is_open_to(|who| who.role.is_of_peers() && running.contains(&&*who.msp_id))
+        || !needed.is_open_to(|who| who.role.is_of_peers())
+    {
+        return;
+    }
     let message = format!(
         "the chaincode `{chaincode}` cannot be endorsed in `{}`: the policy is `{policy}`, but \
          only peers of `{}` run it",

@@ -122,7 +122,7 @@ fn warn_of_unknown_msps(
             // Channels often share policies, which name the members of all of them.
             if policy.msp_ids().is_subset(&defined)
                 && (!is_used(config, name)
-                    || rule.holds(&|signer| known.contains(signer.msp_id.as_str())))
+                    || rule.is_open_to(|signer| known.contains(signer.msp_id.as_str())))
             {
                 continue;
             }

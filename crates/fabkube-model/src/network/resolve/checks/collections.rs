@@ -2,7 +2,7 @@
 
 use crate::diag::{Code, Problem, count};
 use crate::network::resolve::context::Context;
-use crate::network::{Channel, Collection, Network, Policy, Principal};
+use crate::network::{Channel, Collection, Network, Policy};
 
 /// Compares each collection with the peers of its channels.
 pub fn check(cx: &Context<'_>, network: &Network) {
@@ -74,7 +74,7 @@ fn peers(network: &Network, policy: &Policy, channel: &Channel) -> Option<usize>
     }
     let mut peers = 0;
     for member in orgs {
-        if rule.holds(&|who: &Principal| who.msp_id == member.msp_id && who.role.is_of_peers()) {
+        if rule.is_endorsed_by(&[&member.msp_id]) {
             let org = network.org(member.org()?);
             if channel.members.contains(&org.id) {
                 peers += org.nodes.len();

@@ -1,0 +1,108 @@
+//! Decides whether signatures satisfy a policy, and whose are missing (fabric
+//! `common/cauthdsl/cauthdsl.go`, `common/policies/implicitmeta.go`).
+
+use super::{Principal, PrincipalRole, Rule};
+use std::collections::BTreeSet;
+
+impl<P> Rule<P> {
+    /// `None` if `signers`, who are all different, satisfy the rule. Otherwise, the principals of
+    /// its unmet parts for which no signature is left.
+    pub fn lacks<S>(&self, signers: &[S], fits: impl Fn(&S, &P) -> bool) -> Option<Vec<&P>> {
+        self.evaluate(&mut Vec::new(), &|principal, used| {
+            (0..signers.len()).find(|i| fits(&signers[*i], principal) && !used.contains(i))
+        })
+    }
+
+    /// Whether the principals that `signs` accepts satisfy the rule if there are enough of each.
+    pub fn is_open_to(&self, signs: impl Fn(&P) -> bool) -> bool {
+        self.evaluate(&mut Vec::new(), &|principal, _| {
+            signs(principal).then_some(0)
+        })
+        .is_none()
+    }
+
+    /// Each signature counts once, for the first principal that it fits, even if the gate of that
+    /// principal already holds. `find` returns the first signer who fits and is not `used`.
+    fn evaluate(
+        &self,
+        used: &mut Vec<usize>,
+        find: &impl Fn(&P, &[usize]) -> Option<usize>,
+    ) -> Option<Vec<&P>> {
+        let (n, rules) = match self {
+            Rule::SignedBy(principal) => {
+                let signer = find(principal, used);
+                used.extend(signer);
+                return signer.is_none().then(|| vec![principal]);
+            }
+            Rule::OutOf { n, rules } | Rule::Policies { n, rules } => (*n as usize, rules),
+        };
+        let mut unmet = Vec::new();
+        for rule in rules {
+            let before = used.len();
+            let lacking = rule.evaluate(used, find);
+            if lacking.is_some() || matches!(self, Rule::Policies { .. }) {
+                used.truncate(before);
+            }
+            unmet.extend(lacking);
+        }
+        (rules.len() - unmet.len() < n).then(|| unmet.concat())
+    }
+}
+
+impl Rule {
+    /// [`Self::lacks`] for signers who all have one role. `signers` has an MSP ID for each.
+    pub fn lacks_besides(&self, role: PrincipalRole, signers: &[&str]) -> Option<Vec<&Principal>> {
+        self.lacks(signers, |msp_id, principal| {
+            principal.msp_id == *msp_id && [role, PrincipalRole::Member].contains(&principal.role)
+        })
+    }
+
+    /// Whether some peers satisfy the rule. `peers` has an MSP ID for each.
+    pub fn is_endorsed_by(&self, peers: &[&str]) -> bool {
+        self.lacks_besides(PrincipalRole::Peer, peers).is_none()
+    }
+
+    /// The MSP IDs that can add a signature to those of `admins`, which has an MSP ID for each
+    /// administrator. `None` if these satisfy all `rules`.
+    pub fn missing_admins<'a>(
+        rules: impl IntoIterator<Item = &'a Rule>,
+        admins: &[&str],
+    ) -> Option<BTreeSet<&'a str>> {
+        let mut unmet = rules
+            .into_iter()
+            .filter_map(|rule| rule.lacks_besides(PrincipalRole::Admin, admins))
+            .peekable();
+        unmet.peek()?;
+        Some(unmet.flatten().map(|who| &*who.msp_id).collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::parser::signature;
+    use super::*;
+
+    #[test]
+    fn a_signature_counts_once_and_in_order() {
+        for (rule, peers, is_met) in [
+            ("AND('A.peer', 'A.member')", &["A"][..], false),
+            ("AND('A.peer', 'A.member')", &["A", "A"], true),
+            ("AND(OR('A.peer', 'B.peer'), 'B.peer')", &["A", "B"], false),
+            ("AND('B.peer', OR('A.peer', 'B.peer'))", &["A", "B"], true),
+            ("OR(AND('A.peer', 'B.peer'), 'A.peer')", &["A"], true),
+            ("OR('A.admin')", &["A"], false),
+        ] {
+            assert_eq!(
+                signature(rule).unwrap().is_endorsed_by(peers),
+                is_met,
+                "{rule}"
+            );
+        }
+    }
+
+    #[test]
+    fn each_sub_policy_gets_all_signatures() {
+        let rules = vec![signature("OR('A.peer')").unwrap(); 2];
+        assert!(Rule::of_policies(2, rules).is_endorsed_by(&["A"]));
+    }
+}
