@@ -49,6 +49,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::FK0927, "needs a running network"),
     (Code::FK0929, "needs a cluster"),
     (Code::FK1045, "needs a cluster"),
+    (Code::FK1060, "needs a running network"),
     (Code::FK0606, "needs a private key"),
     (Code::FK0930, "needs two projects"),
     (Code::FK0931, "needs two projects"),

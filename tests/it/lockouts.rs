@@ -71,6 +71,21 @@ fn scripts_ask_two_peers_if_a_policy_needs_them() {
 }
 
 #[test]
+fn two_administrators_satisfy_a_policy_wherever_their_keys_are() {
+    let project = Project::sample();
+    project.write("values.yaml", "orgs: {Org1: {users: {bob: {role: admin}}}}");
+    let both = "AND('Org1MSP.admin', 'Org1MSP.admin')";
+    project.replace("configtx.yaml", "OR('Org1MSP.admin')", both);
+    for command in ["check", "render", "check"] {
+        assert!(!project.stderr(command).contains("FK043"), "{command}");
+    }
+    project.remove_private_keys(
+        "crypto-config/peerOrganizations/org1.example.com/users/bob@org1.example.com",
+    );
+    project.ok("render");
+}
+
+#[test]
 fn sign_warns_of_an_update_that_would_break_the_files() {
     let project = Project::sample_with_stores();
     project.replace(

@@ -78,6 +78,8 @@ pub struct Scope {
     pub chaincodes: Option<BTreeSet<String>>,
     /// The MSP IDs of the administrators who sign.
     pub signers: BTreeSet<String>,
+    /// An MSP ID for each further administrator who can sign.
+    pub further_admins: Vec<String>,
     /// Of the [`Bundle`] of these files; empty if no pod runs fabkube.
     pub checksum: String,
     /// The nodes whose databases this run has emptied.

@@ -2,7 +2,7 @@
 
 use crate::cluster::Manifests;
 use crate::live::Deployment;
-use fabkube_generate::crypto::{self, FormerKeys, Wallet};
+use fabkube_generate::crypto::{self, Credentials, FormerKeys, Wallet};
 use fabkube_generate::desired::{self, Scope};
 use fabkube_generate::desired::{Bundle, Desired};
 use fabkube_generate::pipeline::{
@@ -15,9 +15,12 @@ use fabkube_model::lock::Lock;
 use fabkube_model::network::{Beginning, Network, Org, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Policy, Store};
+use fabric_proto::Signer;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::rc::Rc;
+use std::sync::Arc;
+use time::OffsetDateTime;
 
 /// Who applies the manifests.
 #[derive(Clone, Copy, Debug)]
@@ -152,16 +155,22 @@ fn assemble(
         administrators.extend(removed);
     }
 
+    let further_admins = further_admins(network, &wallets, &signers);
     let scope = Scope {
         mode,
         orgs: only.map(|org| [desired.orgs[org.id.index()].name.clone()].into()),
         signers,
+        further_admins: further_admins
+            .iter()
+            .map(|admin| admin.identity().mspid)
+            .collect(),
         checksum: Manifests::bundle_checksum(&all),
         ..Scope::default()
     };
     let deployment = Deployment {
         authorities: authorities(&generated.previous, &desired),
         administrators,
+        further_admins,
         manifests,
         payload,
     };
@@ -207,6 +216,26 @@ fn signers(network: &Network, wallets: &[Wallet], only: Option<&Org>) -> BTreeSe
         }
     }
     signers
+}
+
+/// The named administrators of `signers` whose keys are here, and whose certificates are valid.
+fn further_admins(
+    network: &Network,
+    wallets: &[Wallet],
+    signers: &BTreeSet<String>,
+) -> Vec<Arc<Credentials>> {
+    let orgs = network.orgs.iter().zip(wallets);
+    orgs.filter(|(org, _)| signers.contains(&org.msp_id))
+        .flat_map(|(org, wallet)| {
+            org.users
+                .iter()
+                .filter(|user| user.administers() && !user.admin)
+                .filter_map(|user| wallet.users.get(&user.common_name))
+                .filter(|admin| !wallet.revocations.has(&admin.certificate))
+        })
+        .filter(|admin| admin.certificate.not_after > OffsetDateTime::now_utc())
+        .cloned()
+        .collect()
 }
 
 /// See [`Deployment::authorities`].

@@ -144,6 +144,7 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
             manifests: Manifests::default(),
             payload,
             administrators,
+            further_admins: Vec::new(),
             authorities: BTreeSet::new(),
         },
     })
@@ -274,7 +275,7 @@ impl Agent {
             _ => None,
         });
         let ending = tokio::select! {
-            ending = run => Some(ending),
+            ending = run => Some(self.refuse_further_admins(ending)),
             _ = stop => None,
         };
         self.live.cluster.release(&self.live.leases()).await;
@@ -285,6 +286,32 @@ impl Agent {
         ending
     }
 
+    /// An agent has one administrator of each org, and no other agent can add a second one.
+    fn refuse_further_admins(&self, ending: Ending) -> Ending {
+        if let Ending::Others(plan) = &ending
+            && let Some(msp_id) = self.lacks_own_admin(plan)
+        {
+            let message = format!("an update needs another administrator of `{msp_id}`");
+            return Ending::Refused(Plan {
+                refusals: vec![Problem::new(Code::FK1060, message).help("run `fabkube apply`")],
+                ..Plan::default()
+            });
+        }
+        ending
+    }
+
+    /// An org for which this agent signs, but whose signature a step still lacks.
+    fn lacks_own_admin<'p>(&self, plan: &'p Plan) -> Option<&'p String> {
+        let own = &self.live.desired.scope.signers;
+        let waiting = plan
+            .steps
+            .iter()
+            .filter(|step| step.wait == Some(Wait::Others));
+        waiting
+            .flat_map(|step| &step.others)
+            .find(|msp_id| own.contains(*msp_id))
+    }
+
     /// Whether the agents of other namespaces may still do what a plan waits for.
     fn awaits_partners(&self, plan: &Plan) -> bool {
         let others: BTreeSet<_> = plan.steps.iter().flat_map(|step| &step.others).collect();
@@ -292,6 +319,7 @@ impl Agent {
             .desired
             .partners()
             .any(|org| others.contains(&org.msp_id))
+            && self.lacks_own_admin(plan).is_none()
     }
 
     /// One run of the loop. It continues after errors of the cluster, and after each ending for

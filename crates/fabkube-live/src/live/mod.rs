@@ -128,6 +128,8 @@ pub struct Deployment {
     pub payload: Payload,
     /// Those who sign updates of channels, with each certificate by which a channel may know them.
     pub administrators: Vec<SigningIdentity>,
+    /// Named users who sign too if a policy needs several administrators of their org.
+    pub further_admins: Vec<Arc<Credentials>>,
     /// Fingerprints of the keys of all CAs that the project has had, also those of removed orgs.
     pub authorities: BTreeSet<String>,
 }

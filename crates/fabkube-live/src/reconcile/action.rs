@@ -361,7 +361,7 @@ pub struct Step {
     pub hazards: Vec<Hazard>,
     /// Whether calls of clients can fail or wait meanwhile.
     pub interrupts: bool,
-    /// The MSP IDs of the administrators who sign it here.
+    /// An MSP ID for each administrator who signs it here.
     pub signers: Vec<String>,
     /// The MSP IDs of other companies that it depends on.
     pub others: Vec<String>,

@@ -177,6 +177,7 @@ impl Fake {
         let mut live = Live::new(desired, Vec::new(), cluster);
         live.nodes = Box::new(self.clone());
         let deployment = Deployment {
+            further_admins: Vec::new(),
             manifests: manifests(&self.api().controller.files).into(),
             payload: Payload::default(),
             administrators: Vec::new(),

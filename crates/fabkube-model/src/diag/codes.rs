@@ -667,6 +667,8 @@ codes! {
         "An organization has one CA, and a channel has one genesis block. Only you know which is deployed; if\nneither is, keep either. Git keeps one side of a block without marking it, so always restore the file.\nIf only one side has changed the value, run `git checkout --conflict=diff3 fabkube.lock`: `render` then\nsees which."
     FK1058 Warning "a node port that two branches have assigned"
         "Each branch took the next free port. One node keeps it, and the other gets a new one. fabkube cannot\nsee which of them is deployed."
+    FK1060 Error "an update that needs several administrators"
+        "The cluster has the key of only one administrator of each organization. If a policy needs more,\nmake the change with `fabkube apply` (`fabkube explain keys`)."
     FK1065 Error "a duplicate name in a pod"
         "The containers and volumes of a pod need different names. So do the variables, ports and mount paths\nof a container. Kubernetes refuses duplicates, or drops one of them."
     FK1066 Warning "a mount without a volume"

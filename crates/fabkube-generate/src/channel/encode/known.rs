@@ -41,7 +41,7 @@ pub fn known(channel: &Channel, encoding: Encoding<'_>) -> Known {
             .iter()
             .zip(&public.users)
             .filter(|(_, user)| !public.revocations.has(&user.certificate))
-            .partition(|(user, _)| user.admin);
+            .partition(|(user, _)| user.administers());
         clients.truncate(MOST_CLIENTS);
         identities.extend(admins.iter().map(|(_, user)| identity(Kind::Admin, user)));
         identities.extend(clients.iter().map(|(_, user)| identity(Kind::Client, user)));

@@ -203,7 +203,7 @@ impl Signable {
     }
 
     /// Like [`Signable::sign`], even if the file claims that this identity has signed.
-    pub fn add_signature(&mut self, identity: &SigningIdentity) -> Result<(), Stop> {
+    pub fn add_signature(&mut self, identity: &dyn fabric_proto::Signer) -> Result<(), Stop> {
         let signature = ConfigSignature::new(&self.update.config_update, identity);
         let signature = signature.map_err(|error| Stop::Internal(error.to_string()))?;
         self.update.signatures.push(signature);

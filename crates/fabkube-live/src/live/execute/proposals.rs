@@ -7,6 +7,7 @@ use crate::reconcile::action::{Action, Step};
 use fabkube_generate::channel::{Current, Signable, Standing};
 use fabkube_model::diag::{Place, Problems};
 use fabkube_model::network::Role;
+use fabric_proto::Signer;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -61,14 +62,20 @@ impl<'a> Proposals<'a> {
         } = self.0;
         let wanted = deployment.payload.configs.get(&proposal.channel);
         let mut standing = current.review(proposal, wanted);
-        for admin in &deployment.administrators {
-            let id = admin.msp_id();
+        let further = deployment.further_admins.iter();
+        let admins = deployment
+            .administrators
+            .iter()
+            .map(|admin| (admin as &dyn Signer, admin.certificate()))
+            .chain(further.map(|admin| (&**admin as &dyn Signer, &admin.certificate)));
+        for (admin, certificate) in admins {
+            let id = &admin.identity().mspid;
             let Standing::Open(review) = &standing else {
                 break;
             };
-            if review.needs(id, admin.certificate())
+            if review.needs(id, certificate)
                 && live.desired.scope.signers.contains(id)
-                && current.accepts(id, admin.certificate())
+                && current.accepts(id, certificate)
             {
                 proposal
                     .add_signature(admin)

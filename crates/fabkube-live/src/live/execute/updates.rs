@@ -232,13 +232,21 @@ impl Executor<'_> {
         self.live.config(node, channel).await.map_err(at(node))
     }
 
-    /// The administrators of these MSPs.
+    /// The administrators of these MSPs: `Admin`, and a further one each time an ID is repeated.
     fn signers(&self, msp_ids: &[String]) -> Vec<&dyn Signer> {
+        let further = msp_ids.iter().enumerate().filter_map(|(i, id)| {
+            let earlier = msp_ids[..i].iter().filter(|other| *other == id).count();
+            let admins = self.deployment.further_admins.iter();
+            admins
+                .filter(|admin| admin.identity().mspid == *id)
+                .nth(earlier.checked_sub(1)?)
+        });
         self.deployment
             .administrators
             .iter()
             .filter(|admin| msp_ids.iter().any(|id| id == admin.msp_id()))
             .map(|admin| admin as &dyn Signer)
+            .chain(further.map(|admin| &**admin as &dyn Signer))
             .collect()
     }
 }

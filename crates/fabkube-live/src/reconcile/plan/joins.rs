@@ -35,9 +35,12 @@ impl<'a> Planner<'a> {
             return out.plan.obstacles.push(problem.help(help));
         }
         let members: BTreeSet<_> = view.peers.iter().map(|peer| peer.msp_id.clone()).collect();
+        // The policy for new channels is not observed, so all administrators sign.
+        let further = self.desired.scope.further_admins.iter();
         let step = Step {
             signers: members
                 .intersection(&self.desired.scope.signers)
+                .chain(further.filter(|msp_id| members.contains(*msp_id)))
                 .cloned()
                 .collect(),
             ..Step::new(

@@ -17,11 +17,13 @@ impl<'a> Planner<'a> {
         Rule::missing_admins([rule], &self.admins_with([])).is_none()
     }
 
-    /// An MSP ID for each administrator who signs here, and for one of each of `others`.
+    /// An MSP ID for each administrator who signs here, and for one of each of `others`. Further
+    /// administrators come first.
     fn admins_with(&self, others: impl IntoIterator<Item = &'a str>) -> Vec<&'a str> {
         let own = self.desired.scope.signers.iter().map(String::as_str);
         let orgs: BTreeSet<_> = own.chain(others).collect();
-        orgs.into_iter().collect()
+        let further = self.desired.scope.further_admins.iter();
+        further.map(String::as_str).chain(orgs).collect()
     }
 
     fn signs_for(&self, msp_id: &str) -> bool {
@@ -42,16 +44,25 @@ impl<'a> Planner<'a> {
             .map(|signature| &*signature.msp_id)
             .collect();
         let missing = |admins: &[&str]| Rule::missing_admins(guards.iter().copied(), admins);
-        let admins = self.admins_with(published.iter().copied());
+        let mut admins = self.admins_with(published.iter().copied());
         let others = missing(&admins);
 
         let members = view.members().unwrap_or_default();
         let named: BTreeSet<_> = guards.iter().flat_map(|guard| guard.msp_ids()).collect();
-        let signers: Vec<_> = named
+        let mut signers: Vec<_> = named
             .into_iter()
             .filter(|id| self.signs_for(id) && members.contains(id))
             .map(str::to_owned)
             .collect();
+        // Further administrators sign only if that makes a difference.
+        for i in (0..self.desired.scope.further_admins.len()).rev() {
+            let msp_id = admins.remove(i);
+            if missing(&admins) != others {
+                admins.push(msp_id);
+                signers.push(msp_id.to_owned());
+            }
+        }
+        signers.sort();
 
         let partners = self.desired.partners().map(|partner| &*partner.msp_id);
         let asks_partners = others.is_some()

@@ -36,3 +36,16 @@ fn an_approval_waits_for_all_peers_that_its_policy_needs() {
     comparison(&mut case).approval_policies = [("a".into(), two_of("a"))].into();
     assert_eq!(case.ready(), [""; 0]);
 }
+
+#[test]
+fn as_many_administrators_sign_as_the_policy_needs() {
+    let mut case = Case::new(|world| world.files.batch_size = 1);
+    case.desired.scope.further_admins = vec!["o".into(); 2];
+    assert_eq!(case.first().signers, ["o"]);
+    for setting in comparison(&mut case).running.values_mut() {
+        setting.guard = two_of("o");
+    }
+    assert_eq!(case.first().signers, ["o", "o"]);
+    case.desired.scope.further_admins.clear();
+    assert_eq!(case.plan().steps[0].others, ["o"]);
+}
