@@ -125,7 +125,8 @@ commits() {
 
 # Peers refuse a second initialization before they call the chaincode.
 initializes() {
-  choose "$init" has_definition || return 1
+  # If other companies have committed it, they may also have initialized it.
+  choose "$init" has_definition || [ "$endorsers" = others ] || return 1
   by_orderer chaincode invoke -C "$channel" -n "$name" --isInit -c "$arguments" --waitForEvent $endorsing ||
     case $why in *"already initialized"*) ;; *) return 1 ;; esac
 }

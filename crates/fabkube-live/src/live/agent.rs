@@ -4,7 +4,7 @@ use super::metrics::Metrics;
 use super::{Deployment, Engine, Event, Journal, Live, Route, Run, summary};
 use crate::cluster::{Cluster, EventKind, Manifests, Outdated};
 use crate::reconcile::Plan;
-use crate::reconcile::action::{Step, Wait};
+use crate::reconcile::action::{Action, Step, Wait};
 use crate::reconcile::history::{Command, Outcome};
 use crate::reconcile::progress::{Consent, Ending, Progress};
 use crate::reconcile::status::Commands;
@@ -300,13 +300,12 @@ impl Agent {
         ending
     }
 
-    /// An org for which this agent signs, but whose signature a step still lacks.
+    /// An org for which this agent signs, but whose signature an update still lacks.
     fn lacks_own_admin<'p>(&self, plan: &'p Plan) -> Option<&'p String> {
         let own = &self.live.desired.scope.signers;
-        let waiting = plan
-            .steps
-            .iter()
-            .filter(|step| step.wait == Some(Wait::Others));
+        let waiting = plan.steps.iter().filter(|step| {
+            step.wait == Some(Wait::Others) && matches!(step.action, Action::Update { .. })
+        });
         waiting
             .flat_map(|step| &step.others)
             .find(|msp_id| own.contains(*msp_id))

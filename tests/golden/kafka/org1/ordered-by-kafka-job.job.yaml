@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-ed59c4176c
+  name: ordered-by-kafka-job-618dd22354
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -783,7 +783,7 @@ spec:
               }
 
               initializes() {
-                choose "$init" has_definition || return 1
+                choose "$init" has_definition || [ "$endorsers" = others ] || return 1
                 by_orderer chaincode invoke -C "$channel" -n "$name" --isInit -c "$arguments" --waitForEvent $endorsing ||
                   case $why in *"already initialized"*) ;; *) return 1 ;; esac
               }

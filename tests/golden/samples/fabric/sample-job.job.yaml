@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-dd1cf25964
+  name: sample-job-32dde53d58
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -795,7 +795,7 @@ spec:
               }
 
               initializes() {
-                choose "$init" has_definition || return 1
+                choose "$init" has_definition || [ "$endorsers" = others ] || return 1
                 by_orderer chaincode invoke -C "$channel" -n "$name" --isInit -c "$arguments" --waitForEvent $endorsing ||
                   case $why in *"already initialized"*) ;; *) return 1 ;; esac
               }

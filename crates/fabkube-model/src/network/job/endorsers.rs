@@ -55,7 +55,9 @@ pub(super) fn condition(rule: &Rule, peers: &[&str]) -> String {
         // Parts that do not compete for signatures can be counted, which keeps a majority short.
         Rule::Policies { n, rules } | Rule::OutOf { n, rules }
             if matches!(rule, Rule::Policies { .. })
-                || rule.principals().len() == rule.msp_ids().len() =>
+                || *n == 1
+                || rules.iter().map(|part| part.msp_ids().len()).sum::<usize>()
+                    == rule.msp_ids().len() =>
         {
             at_least(
                 *n as usize,
