@@ -180,7 +180,13 @@ fn pod(case: &Case, set: &Value) {
             }
         }
         let mounts = container["volumeMounts"].as_array().unwrap();
+        let mut paths_in_use = BTreeSet::new();
         for mount in mounts {
+            assert!(
+                paths_in_use.insert(mount["mountPath"].as_str()),
+                "{name}: {of} mounts two volumes at {}",
+                mount["mountPath"]
+            );
             let volume = files
                 .get(mount["name"].as_str().unwrap())
                 .unwrap_or_else(|| panic!("{name}: {of} mounts {mount}"));

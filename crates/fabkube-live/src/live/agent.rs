@@ -116,7 +116,7 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
             tls_roots: org.tls_roots.clone().into_bytes(),
             ..Wallet::default()
         };
-        let dir = Path::new(KEYS).join(&org.admin);
+        let dir = Path::new(KEYS).join(&org.secret.name);
         if org.secret.namespace == bundle.namespace && dir.is_dir() {
             let name = &org.admin;
             let (admin, identities) = mounted_admin(org, &dir)

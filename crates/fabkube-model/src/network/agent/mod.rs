@@ -13,7 +13,8 @@ use crate::diag::{Code, Problem};
 use serde::Serialize;
 use std::collections::BTreeSet;
 
-/// A pod mounts each administrator's `msp` and `tls` below this folder and the common name.
+/// A pod mounts each administrator's `msp` and `tls` below this folder and the name of the org's
+/// MSP Secret. Common names are not unique: orderers and peers can have the same domain.
 pub const KEYS: &str = "/etc/fabkube";
 
 /// Where the CronJob mounts the claim for backups.
@@ -123,10 +124,7 @@ pub fn missing_image(what: &str, instead: &str) -> Problem {
 
 /// The folder in which a pod mounts the `msp` and `tls` of an org's administrator.
 pub fn admin_folder(org: &Org) -> String {
-    format!(
-        "{KEYS}/{}",
-        org.admin().map_or("", |user| &user.common_name)
-    )
+    format!("{KEYS}/{}", org.secrets.msp)
 }
 
 /// Whether scheduled backups need an org's administrator to see which orderer has all blocks.
