@@ -645,6 +645,8 @@ codes! {
         "Earlier versions of `fabkube init` wrote `*.secret.yaml` into .gitignore, which also hides redacted\nSecrets. Remove that line: `render` now writes a .gitignore beside real Secrets.\n`git check-ignore -v FILE` finds the rule."
     FK1024 Error "a folder with other manifests"
         "Each environment needs its own folder, and so do redacted manifests. Otherwise, `render` would delete\nthe other manifests, or list them in the same kustomization."
+    FK1025 Warning "an orderer address that is not a consenter's"
+        "An orderer that is not a consenter only copies the channel's blocks. It refuses transactions, and the\ngateway of a peer then tries no other orderer, so a share of all calls fails."
     FK1030 Error "two holders with the same key"
         "Each of them could act as the other, and revoking one would not stop it. If you have not copied\nthe certificate yourself, find out with `git log` who has."
     FK1031 Error "a key for backups that nobody has agreed to"

@@ -20,7 +20,11 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
         let kind = match channel.config.consensus() {
             Some(Consensus::Solo) => "solo",
             Some(Consensus::Kafka { .. }) => "kafka",
-            Some(Consensus::Raft { .. } | Consensus::Bft { .. }) | None => continue,
+            Some(Consensus::Raft { .. } | Consensus::Bft { .. }) => {
+                check_endpoints(cx, channel);
+                continue;
+            }
+            None => continue,
         };
         if channel.begins_with == Beginning::Block {
             // Orderers can only join channels with consenters (fabric
@@ -36,6 +40,33 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
         } else if kind == "solo" {
             check_solo(cx, &orderers, channel);
         }
+    }
+}
+
+/// Warns of addresses that lead clients to an orderer which does not order the channel.
+fn check_endpoints(cx: &Context<'_>, channel: &Channel) {
+    let config = &channel.config;
+    let consenters = config.consenters();
+    let channel_wide = config.orderer.iter().flat_map(|orderer| &orderer.addresses);
+    let of_orgs = config
+        .orderer_orgs()
+        .iter()
+        .flat_map(|org| &org.orderer_endpoints);
+    for address in channel_wide.chain(of_orgs) {
+        if address.node.is_none()
+            || consenters
+                .iter()
+                .any(|consenter| consenter.node() == address.node)
+        {
+            continue;
+        }
+        let message = format!(
+            "transactions of `{}` fail at the orderer `{}`, because it is not a consenter",
+            channel.name, address.written
+        );
+        let help = "in configtx.yaml, remove it from `OrdererEndpoints` and `Addresses`, or add it \
+                    to the consenters";
+        cx.report_at(Code::FK1025, &channel.place, message, help);
     }
 }
 
