@@ -78,7 +78,7 @@ fn sample(name: &str, brought: &[&'static str]) -> Case {
 }
 
 fn made_up(seed: u64) -> Case {
-    let generated = generated::network(seed);
+    let generated = generated::names::network(seed);
     let folder = Project::empty();
     folder.write("crypto-config.yaml", &generated.crypto_config);
     folder.write("configtx.yaml", &generated.configtx);
@@ -102,7 +102,7 @@ fn made_up(seed: u64) -> Case {
     )
 }
 
-fn case(
+pub fn case(
     name: String,
     folder: Project,
     external: Vec<String>,

@@ -20,22 +20,36 @@ use rayon::prelude::*;
 
 #[test]
 fn invariants_hold_for_all_networks() {
-    for_all(|case| {
-        dialled::every_address_has_a_listener(case);
-        dialled::external_hosts_are_in_certificates(case);
-        dialled::monitor_and_profile_hosts_are_in_certificates(case);
-        references::every_reference_resolves(case);
-        selectors::services_select_only_their_pods(case);
-        selectors::budgets_cover_one_node_type_and_do_not_overlap(case);
-        selectors::policies_and_monitors_select_their_targets(case);
-        objects::names_are_unique_and_within_limits(case);
-        objects::namespaces_and_orderer_budgets_are_consistent(case);
-        restricted::pods_are_restricted_unless_they_use_docker(case);
-        secrets::stay_in_secrets(case);
-        secrets::private_keys_are_in_one_secret(case);
-        secrets::are_never_printed(case);
-        secrets::modes_agree(case);
-    });
+    for_all(assert_invariants);
+}
+
+/// Asserts the invariants for a project that needs nothing outside the cluster.
+pub fn assert_invariants_of(project: Project) {
+    let name = "the project".to_owned();
+    assert_invariants(&case::case(
+        name,
+        project,
+        Vec::new(),
+        Vec::new(),
+        String::new,
+    ));
+}
+
+fn assert_invariants(case: &case::Case) {
+    dialled::every_address_has_a_listener(case);
+    dialled::external_hosts_are_in_certificates(case);
+    dialled::monitor_and_profile_hosts_are_in_certificates(case);
+    references::every_reference_resolves(case);
+    selectors::services_select_only_their_pods(case);
+    selectors::budgets_cover_one_node_type_and_do_not_overlap(case);
+    selectors::policies_and_monitors_select_their_targets(case);
+    objects::names_are_unique_and_within_limits(case);
+    objects::namespaces_and_orderer_budgets_are_consistent(case);
+    restricted::pods_are_restricted_unless_they_use_docker(case);
+    secrets::stay_in_secrets(case);
+    secrets::private_keys_are_in_one_secret(case);
+    secrets::are_never_printed(case);
+    secrets::modes_agree(case);
 }
 
 #[test]

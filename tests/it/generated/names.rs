@@ -1,32 +1,7 @@
-//! Generates the files of valid but unusual networks from a seed. `properties` checks the
-//! invariants that must hold for them.
+//! Valid networks with unusual names, addresses and settings. They are rendered, but never run.
 
+use super::Dice;
 use std::fmt::Write as _;
-
-/// A seeded pseudorandom number generator.
-pub struct Dice(u64);
-
-impl Dice {
-    pub fn new(seed: u64) -> Self {
-        Self(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1)
-    }
-
-    /// A number below `end`.
-    pub fn below(&mut self, end: usize) -> usize {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        (self.0 >> 11) as usize % end
-    }
-
-    pub fn one_in(&mut self, n: usize) -> bool {
-        self.below(n) == 0
-    }
-
-    pub fn pick<'a, T: ?Sized>(&mut self, from: &[&'a T]) -> &'a T {
-        from[self.below(from.len())]
-    }
-}
 
 /// A generated network.
 pub struct Generated {

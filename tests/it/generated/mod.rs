@@ -1,0 +1,135 @@
+//! Generates networks from seeds, and tests that those which `check` accepts work.
+//!
+//! `SEEDS=n` sets the number of networks. A failure is reported with the smallest network that
+//! still fails.
+
+mod choices;
+pub mod names;
+mod rules;
+
+use crate::properties;
+use crate::support::{Project, copy_tree, program, root};
+use choices::Choices;
+use rayon::prelude::*;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// A seeded pseudorandom number generator.
+pub struct Dice(u64);
+
+impl Dice {
+    pub fn new(seed: u64) -> Self {
+        Self(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1)
+    }
+
+    /// A number below `end`.
+    pub fn below(&mut self, end: usize) -> usize {
+        self.0 ^= self.0 << 13;
+        self.0 ^= self.0 >> 7;
+        self.0 ^= self.0 << 17;
+        (self.0 >> 11) as usize % end
+    }
+
+    pub fn one_in(&mut self, n: usize) -> bool {
+        self.below(n) == 0
+    }
+
+    pub fn pick<'a, T: ?Sized>(&mut self, from: &[&'a T]) -> &'a T {
+        from[self.below(from.len())]
+    }
+}
+
+fn seeds(default: usize) -> usize {
+    std::env::var("SEEDS").map_or(default, |text| text.parse().unwrap())
+}
+
+fn is_accepted(project: &Project) -> bool {
+    project.fabkube("check --deny-warnings").code == 0
+}
+
+/// Copies a project to a folder that outlives the test.
+fn keep(project: &Project, name: &str) -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR"))
+        .join("networks")
+        .join(name);
+    let _ = std::fs::remove_dir_all(&folder);
+    copy_tree(project.path(), &folder);
+    folder
+}
+
+/// Fails the test with the smallest variant of a seed's network for which `fails` is still true.
+fn shrink(seed: usize, fails: impl Fn(Project) -> bool) -> ! {
+    let mut choices = Choices::random(seed);
+    rules::network(&mut choices);
+    let mut smallest = choices.shrink(|choices| fails(rules::network(choices)));
+    let folder = keep(&rules::network(&mut smallest), "smallest");
+    panic!(
+        "seed {seed} fails with only `{smallest}`: see {}",
+        folder.display()
+    );
+}
+
+#[test]
+fn render_agrees_with_check() {
+    let fails = |project| catch_unwind(AssertUnwindSafe(|| assert_one_verdict(project))).is_err();
+    let failure = (0..seeds(8))
+        .into_par_iter()
+        .find_first(|seed| fails(rules::network(&mut Choices::random(*seed))));
+    if let Some(seed) = failure {
+        shrink(seed, fails);
+    }
+}
+
+fn assert_one_verdict(project: Project) {
+    let before = project.fabkube("check");
+    let render = project.fabkube("render");
+    let after = project.fabkube("check");
+    assert_eq!(before.code, render.code, "{}", render.stderr);
+    assert_eq!(verdict(&before.stdout), verdict(&render.stderr));
+    assert_eq!(verdict(&before.stdout), verdict(&after.stdout));
+    if render.code == 0 {
+        properties::assert_invariants_of(project);
+    }
+}
+
+/// The first line of each error and warning.
+fn verdict(report: &str) -> Vec<&str> {
+    report
+        .lines()
+        .filter(|line| line.starts_with("error") || line.starts_with("warning"))
+        .collect()
+}
+
+#[test]
+#[ignore = "needs KUBECONFIG, and what tests/cluster/networks needs"]
+fn accepted_networks_work_on_a_cluster() {
+    let mut networks: Vec<_> = (0..)
+        .map(|seed| (seed, rules::network(&mut Choices::random(seed))))
+        .filter(|(_, project)| is_accepted(project))
+        .map(|(seed, project)| (seed, keep(&project, &seed.to_string())))
+        .take(seeds(50))
+        .collect();
+    networks.retain(|(seed, folder)| !works(folder, *seed));
+    if let Some(&(seed, _)) = networks.first() {
+        shrink(seed, |project| {
+            is_accepted(&project) && !works(project.path(), seed)
+        });
+    }
+}
+
+/// Deploys the networks of even seeds by the pipe, and the others by `apply`.
+fn works(folder: &Path, seed: usize) -> bool {
+    let programs = program().parent().unwrap().display();
+    let status = Command::new(root().join("tests/cluster/networks"))
+        .arg(folder)
+        .env("BY", ["pipe", "apply"][seed % 2])
+        .env(
+            "PATH",
+            format!("{programs}:{}", std::env::var("PATH").unwrap()),
+        )
+        .status()
+        .unwrap();
+    assert_ne!(status.code(), Some(2), "the script cannot run");
+    status.success()
+}
