@@ -1,9 +1,8 @@
-//! Checks the signatures in a transaction against the MSPs of its channel.
+//! Checks the signatures in a transaction or an update against the MSPs of its channel.
 
 use super::orgs::{all_orgs, msp_of, msp_version};
 use crate::crypto::{Certificate, ChannelMsp, KeyKind};
 use fabric_proto::BlockTransaction;
-use fabric_proto::block::ClaimedSignature;
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::configuration::Capabilities;
 use fabric_proto::msp::SerializedIdentity;
@@ -41,36 +40,37 @@ pub fn verdicts(transaction: &BlockTransaction, config: &Config) -> Vec<Verdict>
     let most = MOST_SIGNATURES.min(MOST_BYTES / transaction.signed.len().max(1));
     for (verdict, signature) in verdicts.iter_mut().zip(&transaction.signatures).take(most) {
         let msp = msps.get(&signature.signer.mspid);
-        *verdict = check(signature, &transaction.message_of(signature), msp, root);
+        let message = transaction.message_of(signature);
+        *verdict = match verify(&signature.signer, &message, &signature.bytes, root) {
+            Ok(signer) if msp.is_some_and(|msp| !msp.roles(&signer).is_empty()) => Verdict::Valid,
+            Ok(_) => Verdict::Invalid,
+            Err(verdict) => verdict,
+        };
     }
     verdicts
 }
 
-fn check(
-    signature: &ClaimedSignature,
+/// The certificate of `signer`, if it has signed the message with a key that the channel supports.
+/// The caller asks the MSP for its roles.
+pub fn verify(
+    signer: &SerializedIdentity,
     message: &[u8],
-    msp: Option<&ChannelMsp<'_>>,
+    signature: &[u8],
     root: &ConfigGroup,
-) -> Verdict {
-    let Some(certificate) = certificate_of(&signature.signer) else {
-        return Verdict::Unverified;
-    };
+) -> Result<Certificate, Verdict> {
+    let certificate = certificate_of(signer).ok_or(Verdict::Unverified)?;
     let is_supported = match &certificate.key_kind {
         KeyKind::Ecdsa(curve) if ["P-256", "P-384"].contains(&&**curve) => true,
-        KeyKind::Ecdsa(_) => return Verdict::Unverified,
+        KeyKind::Ecdsa(_) => return Err(Verdict::Unverified),
         KeyKind::Ed25519 => root
             .value::<Capabilities>("Capabilities")
             .is_some_and(|found| found.capabilities.contains_key("V3_0")),
         KeyKind::Rsa(_) | KeyKind::Other(_) => false,
     };
-    if is_supported
-        && !certificate.is_ca
-        && msp.is_some_and(|msp| !msp.roles(&certificate).is_empty())
-        && certificate.has_signed(message, &signature.bytes)
-    {
-        Verdict::Valid
+    if is_supported && !certificate.is_ca && certificate.has_signed(message, signature) {
+        Ok(certificate)
     } else {
-        Verdict::Invalid
+        Err(Verdict::Invalid)
     }
 }
 

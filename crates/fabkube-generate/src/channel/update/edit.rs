@@ -65,10 +65,7 @@ impl Current {
         signature: &ConfigSignature,
     ) -> Option<String> {
         let update = self.update(wanted, edit, &mut Problems::new()).ok()??;
-        valid_signer(&update, signature, |id, certificate| {
-            self.accepts(id, certificate)
-        })
-        .map(|signer| signer.msp_id)
+        valid_signer(&update, signature, self).map(|signer| signer.msp_id)
     }
 }
 

@@ -95,7 +95,7 @@ impl Current {
         hazards.extend(objections.doubts.into_values());
         Standing::Open(Review {
             fatal: objections.fatal,
-            signers: proposal.valid_signers(|id, certificate| self.accepts(id, certificate)),
+            signers: proposal.valid_signers(self),
             guards: walk.guards,
             changes,
             deviations,

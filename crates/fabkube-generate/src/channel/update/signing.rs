@@ -2,12 +2,14 @@
 //! `sanityCheckAndSignConfigTx`). `crypto` provides the keys.
 
 use super::checks::named_msp_ids;
+use super::current::Current;
 use crate::channel::config::block::{Stamp, now, payload, transaction};
 use crate::channel::config::orgs::{all_orgs, msp_of};
+use crate::channel::config::signatures::{certificate_of, verify};
 use crate::channel::config::update_file::{self, Wrapping};
 use crate::channel::file::file_bytes;
 use crate::channel::inspect::inspection::Inspection;
-use crate::crypto::{Certificate, SigningIdentity};
+use crate::crypto::SigningIdentity;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, alike_msp_ids};
 use fabkube_model::guard;
 use fabric_proto::common::{Envelope, SignatureHeader};
@@ -124,15 +126,11 @@ impl Signable {
         true
     }
 
-    /// By MSP ID, the fingerprints of the keys whose signatures are right, and whose holders
-    /// `accepts` accepts.
-    pub(super) fn valid_signers(
-        &self,
-        accepts: impl Fn(&str, &Certificate) -> bool,
-    ) -> BTreeMap<String, BTreeSet<String>> {
+    /// By MSP ID, the fingerprints of the keys of a channel's administrators who have signed.
+    pub(super) fn valid_signers(&self, channel: &Current) -> BTreeMap<String, BTreeSet<String>> {
         let mut signers = BTreeMap::<_, BTreeSet<_>>::new();
         for signature in &self.update.signatures {
-            if let Some(signer) = valid_signer(&self.update.config_update, signature, &accepts) {
+            if let Some(signer) = valid_signer(&self.update.config_update, signature, channel) {
                 signers.entry(signer.msp_id).or_default().insert(signer.key);
             }
         }
@@ -144,8 +142,8 @@ impl Signable {
         let mut signers = self.update.signatures.iter().filter_map(creator);
         signers.any(|known| {
             known.mspid == identity.msp_id()
-                && Certificate::parse(&known.id_bytes)
-                    .is_ok_and(|certificate| certificate.is_same_as(identity.certificate()))
+                && certificate_of(&known)
+                    .is_some_and(|certificate| certificate.is_same_as(identity.certificate()))
         })
     }
 
@@ -244,16 +242,17 @@ pub(super) struct ValidSigner {
     key: String,
 }
 
-/// The signer, if the signature of the update is right and `accepts` accepts the signer.
+/// The signer, if the signature of the update is right and that of a channel's administrator.
 pub(super) fn valid_signer(
     update: &[u8],
     signature: &ConfigSignature,
-    accepts: impl Fn(&str, &Certificate) -> bool,
+    channel: &Current,
 ) -> Option<ValidSigner> {
     let signer = creator(signature)?;
-    let certificate = Certificate::parse(&signer.id_bytes).ok()?;
     let message = [signature.signature_header.as_slice(), update].concat();
-    (accepts(&signer.mspid, &certificate) && certificate.has_signed(&message, &signature.signature))
+    let certificate = verify(&signer, &message, &signature.signature, &channel.group).ok()?;
+    channel
+        .accepts(&signer.mspid, &certificate)
         .then(|| ValidSigner {
             msp_id: signer.mspid,
             key: certificate.key_fingerprint.clone(),
