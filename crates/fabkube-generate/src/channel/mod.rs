@@ -15,7 +15,10 @@ mod update;
 pub use config::membership::Membership;
 pub use config::orgs::KnownRoots;
 pub use config::outline::Outline;
-pub use config::policy::{endorsement, endorsement_rule, msp_ids, signature_rule};
+pub use config::policy::{
+    commit_policy, endorsement, endorsement_rule, implicit_collection_policies, msp_ids,
+    signature_rule,
+};
 pub use config::signatures::{Verdict, certificate_of, verdicts};
 pub use config::update_file::Wrapping;
 pub use encode::creation::{AnchorsOf, ArtifactFile, anchor_peers, channel_creation, without_time};

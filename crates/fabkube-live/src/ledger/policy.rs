@@ -6,11 +6,12 @@ use super::index::Index;
 use super::key::Key;
 use super::source::Error;
 use super::transaction::Transaction;
-use fabkube_generate::channel::{Verdict, endorsement_rule, signature_rule};
+use fabkube_generate::channel::{
+    Verdict, commit_policy, endorsement_rule, implicit_collection_policies, signature_rule,
+};
 use fabkube_model::diag::first;
 use fabkube_model::network::{PrincipalRole, Rule};
 use fabric_proto::configtx::Config;
-use fabric_proto::peer::ApplicationPolicy;
 use fabric_proto::{BlockTransaction, StateKey, key_policy};
 use std::collections::BTreeSet;
 
@@ -109,22 +110,21 @@ fn inherited(
     index: &Index,
 ) -> Result<Option<Explanation>, Error> {
     let collection = format!("the collection `{}`", key.collection);
+    let chaincode = format!("the chaincode `{}`", key.chaincode);
+    let root = config.channel_group.as_ref();
     if let Some(msp_id) = key.collection.strip_prefix("_implicit_org_") {
-        return Ok(unmet(orgs, &collection, &Rule::member_of(msp_id)));
+        let rule = root.and_then(|root| implicit_collection_policies(root).remove(msp_id));
+        return Ok(rule.and_then(|rule| unmet(orgs, &collection, &rule)));
+    }
+    if key.chaincode == "_lifecycle" {
+        return Ok(root.and_then(|root| unmet(orgs, &chaincode, &commit_policy(root))));
     }
 
     let definition = index.definition(&key.chaincode, transaction.height)?;
-    let lifecycle = (key.chaincode == "_lifecycle").then(|| ApplicationPolicy {
-        signature_policy: None,
-        channel_config_policy_reference: Some("/Channel/Application/LifecycleEndorsement".into()),
-    });
     let of_collection = definition.collection(&key.collection);
     let (owner, policy) = match of_collection.and_then(|found| found.endorsement_policy.clone()) {
         Some(policy) => (collection, Some(policy)),
-        None => (
-            format!("the chaincode `{}`", key.chaincode),
-            lifecycle.or(definition.policy),
-        ),
+        None => (chaincode, definition.policy),
     };
     let rule = policy.and_then(|policy| endorsement_rule(config, &policy));
     Ok(rule.and_then(|rule| unmet(orgs, &owner, &rule)))

@@ -1,7 +1,7 @@
 //! Endorsement in a channel's Application section: who has to endorse, and whether peers accept
 //! chaincode definitions.
 
-use super::{ApplicationConfig, Capabilities, Endorsement, ImplicitRule, MemberOrg, Policy, Rule};
+use super::{ApplicationConfig, Capabilities, Endorsement, MemberOrg, Policy, Rule};
 
 /// The path of the policies in a channel's Application section.
 const APPLICATION: &str = "/Channel/Application/";
@@ -30,17 +30,12 @@ impl ApplicationConfig {
         }
     }
 
-    /// The endorsement policy for the commit of a chaincode definition; the default is a majority
-    /// (fabric `core/chaincode/lifecycle/lifecycle.go`, LifecycleEndorsementPolicyAsBytes).
+    /// The endorsement policy for the commit of a chaincode definition.
     pub fn commit_rule(&self) -> Rule {
         if let Some(policy) = self.policy("LifecycleEndorsement") {
             return self.rule(policy);
         }
-        let members = self.orgs.iter().map(|org| Rule::member_of(&org.msp_id));
-        Rule::of_policies(
-            ImplicitRule::Majority.needed(members.len()),
-            members.collect(),
-        )
+        Rule::default_for_commits(self.orgs.iter().map(|org| &org.msp_id))
     }
 
     /// The signatures that satisfy a policy of this section.

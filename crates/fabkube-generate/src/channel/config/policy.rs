@@ -1,6 +1,7 @@
 //! Encodes and decodes policies (fabric `common/policydsl`, `common/policies`). `network` parses
 //! and prints the policies of configtx.yaml.
 
+use super::orgs::msp_id_of;
 use fabkube_model::network::{self, Endorsement, ImplicitRule, Principal, PrincipalRole, Rule};
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::msp::{
@@ -13,6 +14,7 @@ use fabric_proto::policies::{
 };
 use fabric_proto::smartbft::Consenter;
 use prost::Message;
+use std::collections::BTreeMap;
 
 /// Encodes a policy of configtx.yaml.
 pub fn new_policy(policy: &network::Policy) -> Policy {
@@ -230,6 +232,33 @@ pub fn endorsement_rule(config: &Config, policy: &ApplicationPolicy) -> Option<R
         }
         None => signature_rule(policy.signature_policy.as_ref()?),
     }
+}
+
+/// Who must endorse the commit of a chaincode definition.
+pub fn commit_policy(root: &ConfigGroup) -> Rule {
+    let path = ["Application"];
+    if find(root, &path, "LifecycleEndorsement").is_some() {
+        return simplified(required(root, &path, "LifecycleEndorsement"));
+    }
+    Rule::default_for_commits(root.groups_at(&path).values().filter_map(msp_id_of))
+}
+
+/// By MSP ID, who must endorse writes to a member's implicit collection, such as its approvals
+/// (fabric `core/chaincode/lifecycle/deployedcc_infoprovider.go`).
+pub fn implicit_collection_policies(root: &ConfigGroup) -> BTreeMap<String, Rule> {
+    let mut policies = BTreeMap::new();
+    for (name, org) in root.groups_at(&["Application"]) {
+        let Some(msp_id) = msp_id_of(org) else {
+            continue;
+        };
+        let rule = if org.policies.contains_key("Endorsement") {
+            simplified(required(root, &["Application", name], "Endorsement"))
+        } else {
+            Rule::member_of(&msp_id)
+        };
+        policies.insert(msp_id, rule);
+    }
+    policies
 }
 
 /// The signatures that satisfy a signature policy. `None` if it cannot be read.

@@ -6,8 +6,8 @@ use super::wanted::Wanted;
 use super::{changes, checks};
 use crate::channel::config::consensus::{self, consenters, is_bft};
 use crate::channel::config::membership::Membership;
-use crate::channel::config::orgs::{msp_id_of, msp_of};
-use crate::channel::config::policy::required;
+use crate::channel::config::orgs::msp_of;
+use crate::channel::config::policy::{commit_policy, implicit_collection_policies, required};
 use crate::channel::inspect::summary::{Facts, REVOKED, digest, is_revocation};
 use crate::crypto::{MspFolder, Revocations, Trusted, key_fingerprint};
 use fabkube_model::diag::{Code, Problem, Problems};
@@ -70,7 +70,7 @@ pub struct Comparison {
     pub state: ConsensusState,
     /// Whose peers must endorse the commit of a chaincode definition.
     pub commit_policy: Rule,
-    /// Who must endorse a member's approvals, by MSP ID, if it has a policy for that.
+    /// Who must endorse a member's approvals, by MSP ID.
     pub approval_policies: BTreeMap<String, Rule>,
     /// Why the change to the files needs consent. The keys stay the same across releases.
     pub doubts: BTreeMap<String, String>,
@@ -267,7 +267,7 @@ impl Current {
             replaced: replaced.into_keys().collect(),
             state: state.try_into().unwrap_or(ConsensusState::Normal),
             commit_policy: commit_policy(&self.group),
-            approval_policies: approval_policies(&self.group),
+            approval_policies: implicit_collection_policies(&self.group),
             doubts: objections.doubts,
         })
     }
@@ -319,33 +319,6 @@ fn addresses_by_key(group: &ConfigGroup) -> BTreeMap<String, String> {
 
 fn consenter_key(tls_key: String) -> SettingKey {
     SettingKey::new(&["Orderer"], Part::Consenter(tls_key))
-}
-
-/// The default is a majority (fabric `core/chaincode/lifecycle/lifecycle.go`,
-/// LifecycleEndorsementPolicyAsBytes).
-fn commit_policy(root: &ConfigGroup) -> Rule {
-    let application = root.at(&["Application"]);
-    if application.is_some_and(|group| group.policies.contains_key("LifecycleEndorsement")) {
-        return required(root, &["Application"], "LifecycleEndorsement");
-    }
-    let rules: Vec<_> = root
-        .groups_at(&["Application"])
-        .keys()
-        .map(|org| required(root, &["Application", org], "Readers"))
-        .collect();
-    Rule::of_policies(rules.len() / 2 + 1, rules)
-}
-
-/// fabric `core/chaincode/lifecycle/deployedcc_infoprovider.go`,
-/// ImplicitCollectionEndorsementPolicyAsBytes.
-fn approval_policies(root: &ConfigGroup) -> BTreeMap<String, Rule> {
-    let orgs = root.groups_at(&["Application"]).iter();
-    orgs.filter(|(_, org)| org.policies.contains_key("Endorsement"))
-        .filter_map(|(name, org)| {
-            let rule = required(root, &["Application", name], "Endorsement");
-            Some((msp_id_of(org)?, rule))
-        })
-        .collect()
 }
 
 pub(super) fn settings(root: &ConfigGroup) -> Settings {

@@ -128,6 +128,13 @@ impl Rule {
         })
     }
 
+    /// Who commits chaincode definitions without a policy `LifecycleEndorsement`: most members
+    /// (fabric `core/chaincode/lifecycle/lifecycle.go`, LifecycleEndorsementPolicyAsBytes).
+    pub fn default_for_commits(msp_ids: impl Iterator<Item = impl AsRef<str>>) -> Self {
+        let members: Vec<_> = msp_ids.map(|id| Self::member_of(id.as_ref())).collect();
+        Self::of_policies(ImplicitRule::Majority.needed(members.len()), members)
+    }
+
     /// The MSP IDs that it names, each once.
     pub fn msp_ids(&self) -> BTreeSet<&str> {
         self.principals().iter().map(|who| &*who.msp_id).collect()
