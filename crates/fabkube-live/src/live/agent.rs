@@ -4,7 +4,7 @@ use super::metrics::Metrics;
 use super::{Deployment, Engine, Event, Journal, Live, Route, Run, summary};
 use crate::cluster::{Cluster, EventKind, Manifests, Outdated};
 use crate::reconcile::Plan;
-use crate::reconcile::action::{Action, Step, Wait};
+use crate::reconcile::action::{Step, Wait};
 use crate::reconcile::history::{Command, Outcome};
 use crate::reconcile::progress::{Consent, Ending, Progress};
 use crate::reconcile::status::Commands;
@@ -275,7 +275,7 @@ impl Agent {
             _ => None,
         });
         let ending = tokio::select! {
-            ending = run => Some(self.refuse_further_admins(ending)),
+            ending = run => Some(ending),
             _ = stop => None,
         };
         self.live.cluster.release(&self.live.leases()).await;
@@ -286,31 +286,6 @@ impl Agent {
         ending
     }
 
-    /// An agent has one administrator of each org, and no other agent can add a second one.
-    fn refuse_further_admins(&self, ending: Ending) -> Ending {
-        if let Ending::Others(plan) = &ending
-            && let Some(msp_id) = self.lacks_own_admin(plan)
-        {
-            let message = format!("an update needs another administrator of `{msp_id}`");
-            return Ending::Refused(Plan {
-                refusals: vec![Problem::new(Code::FK1060, message).help("run `fabkube apply`")],
-                ..Plan::default()
-            });
-        }
-        ending
-    }
-
-    /// An org for which this agent signs, but whose signature an update still lacks.
-    fn lacks_own_admin<'p>(&self, plan: &'p Plan) -> Option<&'p String> {
-        let own = &self.live.desired.scope.signers;
-        let waiting = plan.steps.iter().filter(|step| {
-            step.wait == Some(Wait::Others) && matches!(step.action, Action::Update { .. })
-        });
-        waiting
-            .flat_map(|step| &step.others)
-            .find(|msp_id| own.contains(*msp_id))
-    }
-
     /// Whether the agents of other namespaces may still do what a plan waits for.
     fn awaits_partners(&self, plan: &Plan) -> bool {
         let others: BTreeSet<_> = plan.steps.iter().flat_map(|step| &step.others).collect();
@@ -318,7 +293,6 @@ impl Agent {
             .desired
             .partners()
             .any(|org| others.contains(&org.msp_id))
-            && self.lacks_own_admin(plan).is_none()
     }
 
     /// One run of the loop. It continues after errors of the cluster, and after each ending for

@@ -107,6 +107,13 @@ impl Planner<'_> {
             let problem = Problem::new(Code::FK0928, format!("{label}: this copies a snapshot"));
             return Some(problem.help("run `fabkube apply`"));
         }
+        if matches!(step.action, Action::Update { .. })
+            && step.wait == Some(Wait::Others)
+            && let Some(msp_id) = step.others.iter().find(|msp_id| self.signs_for(msp_id))
+        {
+            let message = format!("{label}: needs another administrator of `{msp_id}`");
+            return Some(Problem::new(Code::FK1060, message).help("run `fabkube apply`"));
+        }
 
         let can_be_allowed = step.effect != Effect::Remove;
         let harms: Vec<_> = step

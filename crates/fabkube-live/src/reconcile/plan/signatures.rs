@@ -26,7 +26,7 @@ impl<'a> Planner<'a> {
         further.map(String::as_str).chain(orgs).collect()
     }
 
-    fn signs_for(&self, msp_id: &str) -> bool {
+    pub(super) fn signs_for(&self, msp_id: &str) -> bool {
         self.desired.scope.signers.contains(msp_id)
     }
 
@@ -45,12 +45,13 @@ impl<'a> Planner<'a> {
             .collect();
         let missing = |admins: &[&str]| Rule::missing_admins(guards.iter().copied(), admins);
         let mut admins = self.admins_with(published.iter().copied());
-        let others = missing(&admins);
+        let mut others = missing(&admins);
 
         let members = view.members().unwrap_or_default();
         let named: BTreeSet<_> = guards.iter().flat_map(|guard| guard.msp_ids()).collect();
         let mut signers: Vec<_> = named
-            .into_iter()
+            .iter()
+            .copied()
             .filter(|id| self.signs_for(id) && members.contains(id))
             .map(str::to_owned)
             .collect();
@@ -63,6 +64,14 @@ impl<'a> Planner<'a> {
             }
         }
         signers.sort();
+
+        // An agent has no second administrator, so it asks for one only if no other org can help.
+        if let Some(others) = &mut others
+            && self.desired.agent().is_some()
+            && missing(&self.admins_with(named)).is_none()
+        {
+            others.retain(|msp_id| !self.signs_for(msp_id));
+        }
 
         let partners = self.desired.partners().map(|partner| &*partner.msp_id);
         let asks_partners = others.is_some()

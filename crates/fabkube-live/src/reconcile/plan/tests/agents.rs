@@ -1,10 +1,12 @@
 //! Plans of the operator, alone and with the operators of other namespaces.
 
 use super::lessons::{approve, upgrade};
+use super::policies::two_of;
 use super::*;
 use crate::reconcile::action::Delivery;
 use crate::reconcile::record::Signature;
 use fabkube_generate::desired::{Key, Org};
+use fabkube_model::network::Rule;
 
 /// The plan is that of the only operator.
 fn operated(change: impl FnOnce(&mut World)) -> Case {
@@ -275,4 +277,17 @@ fn partner_cannot_request_changes_that_are_not_in_the_files() {
         signature: String::new(),
     });
     assert_eq!(case.ready(), [""; 0]);
+}
+
+#[test]
+fn an_agent_asks_for_a_second_administrator_only_if_no_partner_can_help() {
+    for (needed, expected) in [(1, &[][..]), (2, &[Code::FK1060])] {
+        let mut case = with_partners(|world| world.files.batch_size = 1);
+        for setting in case.comparison().running.values_mut() {
+            setting.guard = Rule::of_policies(needed, vec![two_of("a"), Rule::member_of("b")]);
+        }
+        assert_eq!(obstacles(&mut case), expected);
+        let asks_itself = case.plan().steps[0].others.contains(&"a".to_owned());
+        assert_eq!(asks_itself, needed == 2);
+    }
 }

@@ -2,24 +2,17 @@
 
 use super::lessons::approve;
 use super::*;
-use fabkube_generate::channel::Comparison;
 use fabkube_model::network::Rule;
 
-fn two_of(org: &str) -> Rule {
+pub(super) fn two_of(org: &str) -> Rule {
     let rules = vec![Rule::member_of(org); 2];
     Rule::OutOf { n: 2, rules }
-}
-
-fn comparison(case: &mut Case) -> &mut Comparison {
-    let channel = case.observed.channels.get_mut("one").unwrap();
-    let compared = channel.comparison.as_mut().unwrap();
-    &mut compared.as_mut().unwrap().comparison
 }
 
 #[test]
 fn a_commit_waits_for_all_peers_that_its_policy_needs() {
     let mut case = Case::new(|world| approve(world, &["a", "b"]));
-    comparison(&mut case).commit_policy = two_of("a");
+    case.comparison().commit_policy = two_of("a");
     let Action::Chaincode { endorsers, .. } = case.first().action else {
         panic!();
     };
@@ -33,7 +26,7 @@ fn an_approval_waits_for_all_peers_that_its_policy_needs() {
     let mut case = Case::new(|world| approve(world, &["b"]));
     case.ledger("a0").height -= 1;
     assert_eq!(case.first().signers, ["a"]);
-    comparison(&mut case).approval_policies = [("a".into(), two_of("a"))].into();
+    case.comparison().approval_policies = [("a".into(), two_of("a"))].into();
     assert_eq!(case.ready(), [""; 0]);
 }
 
@@ -42,7 +35,7 @@ fn as_many_administrators_sign_as_the_policy_needs() {
     let mut case = Case::new(|world| world.files.batch_size = 1);
     case.desired.scope.further_admins = vec!["o".into(); 2];
     assert_eq!(case.first().signers, ["o"]);
-    for setting in comparison(&mut case).running.values_mut() {
+    for setting in case.comparison().running.values_mut() {
         setting.guard = two_of("o");
     }
     assert_eq!(case.first().signers, ["o", "o"]);
