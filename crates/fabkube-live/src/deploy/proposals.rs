@@ -18,6 +18,8 @@ pub struct Waiting {
     changes: Vec<Change>,
     /// MSP IDs.
     pub missing: BTreeSet<String>,
+    /// Those of them for which this run signs, so that a colleague has the missing key.
+    pub own: BTreeSet<String>,
     pub file: PathBuf,
 }
 
@@ -112,8 +114,10 @@ pub(super) async fn sign(
         return Ok(None);
     };
     fs::named::write(&file, &proposal.to_envelope(), Mode::Public).map_err(Stop::from)?;
+    let missing: BTreeSet<_> = missing.into_iter().map(str::to_owned).collect();
     Ok(Some(Waiting {
-        missing: missing.into_iter().map(str::to_owned).collect(),
+        own: &missing & &target.live.desired.scope.signers,
+        missing,
         changes: review.changes,
         file,
     }))

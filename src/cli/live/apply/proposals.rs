@@ -1,5 +1,6 @@
 //! Reads and prints proposals: updates that several companies must sign.
 
+use super::text::signer;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::one_line;
 use fabkube_generate::channel::{Change, Review, Signable};
@@ -44,7 +45,11 @@ pub fn text(proposal: &Signable, review: &Review) -> String {
     lines.push(if review.signers.is_empty() {
         "  it has no valid signature of an administrator".to_owned()
     } else {
-        format!("  signed by {}", first(usize::MAX, review.signers.keys()))
+        let signers = review
+            .signers
+            .iter()
+            .map(|(id, keys)| signer(id, keys.len()));
+        format!("  signed by {}", first(usize::MAX, signers))
     });
     lines.extend(review.missing().map(|missing| {
         format!(
@@ -67,11 +72,22 @@ pub fn help(waiting: &[Waiting]) -> String {
     let mut lines = Vec::new();
     for proposal in waiting {
         let name = proposal.file.file_name().unwrap_or_default().display();
-        let others = one_line(&first(10, proposal.missing.iter()));
-        lines.push(format!(
-            "send `{}` to {others}, who sign it with `fabkube apply --proposal {name}`",
-            proposal.file.display()
-        ));
+        let file = proposal.file.display();
+        let companies = &proposal.missing - &proposal.own;
+        if !companies.is_empty() {
+            let others = one_line(&first(10, companies.iter()));
+            lines.push(format!(
+                "send `{file}` to {others}, who sign it with `fabkube apply --proposal {name}`"
+            ));
+        }
+        // `apply` needs the keys of `Admin` and of the nodes, which a colleague should not have.
+        for msp_id in &proposal.own {
+            lines.push(format!(
+                "send `{file}` to another administrator of {msp_id}, who signs it with `fabkube \
+                 channel sign {name} --msp-id {msp_id} --msp-dir THEIR_MSP_FOLDER`; when you have \
+                 it back, run `fabkube apply --proposal {name}`"
+            ));
+        }
     }
     lines.join("\n  help: ")
 }

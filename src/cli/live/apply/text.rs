@@ -117,7 +117,13 @@ fn notes(step: &Step) -> Vec<String> {
         notes.push(step.reason.clone());
     }
     notes.extend(step.details.iter().cloned());
-    for (intro, names) in [("signed by", &step.signers), ("needs", &step.others)] {
+    let orgs = step.signers.chunk_by(PartialEq::eq);
+    let signers: Vec<_> = orgs.map(|org| signer(&org[0], org.len())).collect();
+    let mut others = step.others.clone();
+    for msp_id in others.iter_mut().filter(|id| step.signers.contains(id)) {
+        msp_id.insert_str(0, "another administrator of ");
+    }
+    for (intro, names) in [("signed by", &signers), ("needs", &others)] {
         if !names.is_empty() && *names != [step.subject.as_str()] {
             notes.push(format!("{intro} {}", first(10, names.iter())));
         }
@@ -125,6 +131,14 @@ fn notes(step: &Step) -> Vec<String> {
     notes.extend(step.interrupts.then(|| "interrupts clients".to_owned()));
     notes.extend(harms(step).map(|harms| format!("destructive: {harms}")));
     notes
+}
+
+/// An org for which some administrators sign.
+pub fn signer(msp_id: &str, admins: usize) -> String {
+    match admins {
+        1 => msp_id.to_owned(),
+        _ => format!("{admins} administrators of {msp_id}"),
+    }
 }
 
 /// Why a step needs consent.

@@ -37,7 +37,7 @@ impl<'a> Planner<'a> {
         let members: BTreeSet<_> = view.peers.iter().map(|peer| peer.msp_id.clone()).collect();
         // The policy for new channels is not observed, so all administrators sign.
         let further = self.desired.scope.further_admins.iter();
-        let step = Step {
+        let mut step = Step {
             signers: members
                 .intersection(&self.desired.scope.signers)
                 .chain(further.filter(|msp_id| members.contains(*msp_id)))
@@ -50,6 +50,7 @@ impl<'a> Planner<'a> {
                 &name,
             )
         };
+        step.signers.sort();
         if !step.signers.is_empty() {
             let is_starting = view.orderers.iter().any(|orderer| {
                 !self.is_ready(orderer) && !self.desired.is_partner(&orderer.key.namespace)
