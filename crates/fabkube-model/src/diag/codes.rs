@@ -649,7 +649,7 @@ codes! {
         "An orderer that is not a consenter only copies the channel's blocks. It refuses transactions, and the\ngateway of a peer then tries no other orderer, so a share of all calls fails."
     FK1030 Error "two holders with the same key"
         "Each of them could act as the other, and revoking one would not stop it. If you have not copied\nthe certificate yourself, find out with `git log` who has."
-    FK1031 Error "a key for backups that nobody has agreed to"
+    FK1031 Error "an unconfirmed key for backups"
         "Whoever has this key can read all ledgers and private data. A pull request can bring back a key that\nhas leaked, so the cluster records the key, and only `fabkube apply` changes it, with your consent."
     FK1045 Error "files that are older than the network"
         "The network has revoked a key or replaced a CA that these files still have. Usually, an old pipeline\nhas run again, or a commit was reverted. If kubectl has applied them, the Secrets have the old keys,\nso run `fabkube apply` with the newest files before nodes restart (`fabkube explain leak`)."
