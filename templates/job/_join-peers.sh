@@ -35,10 +35,21 @@ joins() {
   fi
 }
 
+# Sends a config update, which only this org's `Admin` signs: submits PURPOSE ARGUMENT...
+submits() {
+  purpose=$1
+  shift
+  by_orderer channel "$@" -c "$channel" && return 0
+  case $why in
+    *"policy for "*" not satisfied"*) refuse "$channel: one administrator of $MSP_ID is not enough to $purpose" ;;
+  esac
+  return 1
+}
+
 exists() {
   by_orderer channel fetch 0 "$work/$channel.block" -c "$channel" && return 0
   [ "$role" = makes ] || return 1
-  by_orderer channel create -c "$channel" -f "$files/$channel.tx" --outputBlock "$work/$channel.block"
+  submits "create the channel" create -f "$files/$channel.tx" --outputBlock "$work/$channel.block"
 }
 
 # In the block, a line feed and its length come before each host, and the byte 16 after it.
@@ -52,7 +63,7 @@ has_anchors() {
 # Orderers can drop an update that arrives together with that of another org.
 sets_anchors() {
   has_anchors && return 0
-  by_orderer channel update -c "$channel" -f "$files/$MSP_ID.$channel.anchors.tx" || return 1
+  submits "set the anchor peers" update -f "$files/$MSP_ID.$channel.anchors.tx" || return 1
   why="the update is not in the channel yet"
   has_anchors
 }

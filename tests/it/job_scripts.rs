@@ -182,3 +182,25 @@ fn a_job_refuses_edited_config_maps() {
     project.append("maps/network.sh", "cat /etc/fabkube/*/tls/*\n");
     assert_eq!(run(&project, &copy), "refused");
 }
+
+/// Runs commands with the functions of the container that has Fabric's command line.
+fn run_for_peers(commands: &str) -> String {
+    let parts = ["join-peers", "define-chaincodes"];
+    let functions = parts.map(|part| text(&format!("job/_{part}.sh"))).concat();
+    let variables = "channel=trade name=cc arguments={} MSP_ID=A PEER=a0 TLS=false
+        PEERS='a A - a0 a1\nb B - b0 b1 b2\nc C - c0'\n";
+    run(
+        &Project::empty(),
+        &[&functions, variables, commands].concat(),
+    )
+}
+
+#[test]
+fn an_update_that_needs_more_administrators_fails_the_job_at_once() {
+    let orderer = "by_orderer() { why='policy for [Group]  /Channel not satisfied'; false; }";
+    for command in ["role=makes; exists", "sets_anchors"] {
+        let said = run_for_peers(&format!("{orderer}; {command} || true"));
+        assert_contains!(said, "one administrator of A is not enough");
+        assert_contains!(said, "run `fabkube apply`");
+    }
+}
