@@ -10,6 +10,7 @@
 #   endorsers: the condition for the commit, if this org commits; `others` if the known peers are
 #     too few.
 # A condition is 1 if enough peers endorse. In it, `@MSP-ID ` stands for their number in an org.
+# If one more endorser can hurt, it has alternatives with exact numbers, separated by `;`.
 
 installs() {
   by_peer "$address" lifecycle chaincode queryinstalled || return 1
@@ -80,10 +81,16 @@ approves() {
   esac
 }
 
-# Sets `endorsing` to peers for which a command succeeds: one of each org in $1, or all if the
-# condition asks for several. Sets `chosen` to their orgs. Fails if they are too few:
+# Sets `endorsing` to peers for which a command succeeds: one of each org in $1, or as many as the
+# condition asks for. Sets `chosen` to their orgs. Fails if they are too few:
 # choose CONDITION COMMAND
 choose() {
+  while read -r alternative; do choose_for "$alternative" "$2" && return 0; done <<END
+$(printf '%s' "$1" | tr ';' '\n')
+END
+  return 1
+}
+choose_for() {
   endorsing='' chosen='' sum=$1
   while read -r org msp root addresses; do
     case " $1 " in *" $org "* | *"@$msp "*) ;; *) continue ;; esac
@@ -93,7 +100,7 @@ choose() {
       if [ "$TLS" = true ]; then options="$options --tlsRootCertFiles $files/$root"; fi
       "$2" || continue
       endorsing="$endorsing $options" ready=$((ready + 1))
-      case $1 in *"@$msp >"[1-9]*) ;; *) break ;; esac
+      case $1 in *"@$msp ==$ready)"*) break ;; *"@$msp =="* | *"@$msp >"[1-9]*) ;; *) break ;; esac
     done
     [ "$ready" != 0 ] || continue
     chosen="$chosen $msp" sum=$(printf '%s' "$sum" | sed "s/@$msp /$ready/g")
@@ -123,10 +130,25 @@ commits() {
   with by_orderer commit $endorsing
 }
 
+# Sets `initialized` if a peer passes a query on to the chaincode, whatever that answers.
+reaches_chaincode() {
+  has_definition || return 1
+  by_peer "$PEER" chaincode query -C "$channel" -n "$name" -c "$arguments" $options || case $why in
+    *"error in simulation"* | *"make sure the chaincode"*) return 1 ;;
+    *"endorsement failure"*) ;;
+    *) return 1 ;;
+  esac
+  initialized=true
+}
+
 # Peers refuse a second initialization before they call the chaincode.
 initializes() {
-  # If other companies have committed it, they may also have initialized it.
-  choose "$init" has_definition || [ "$endorsers" = others ] || return 1
+  if ! choose "$init" has_definition; then
+    # The transaction would be invalid, but an earlier Job or another company may have sent it.
+    initialized=false
+    choose "$init" reaches_chaincode || "$initialized"
+    return
+  fi
   by_orderer chaincode invoke -C "$channel" -n "$name" --isInit -c "$arguments" --waitForEvent $endorsing ||
     case $why in *"already initialized"*) ;; *) return 1 ;; esac
 }

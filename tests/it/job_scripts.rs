@@ -204,3 +204,33 @@ fn an_update_that_needs_more_administrators_fails_the_job_at_once() {
         assert_contains!(said, "run `fabkube apply`");
     }
 }
+
+#[test]
+fn only_the_peers_of_one_exact_set_endorse() {
+    for (down, expected) in [("a0", "b0 c0"), ("c0", "a0 b0 b1"), ("b?", "too few")] {
+        let said = run_for_peers(&format!(
+            "is_up() {{ case $address in {down}) false ;; esac; }}
+            choose '((@B ==1)+(@C ==1)>=2);((@A ==1)+(@B ==2)>=2)' is_up || endorsing='too few'
+            echo $endorsing"
+        ));
+        assert_eq!(said.replace("--peerAddresses ", ""), expected);
+    }
+}
+
+#[test]
+fn too_few_peers_only_find_out_whether_a_chaincode_is_initialized() {
+    for (answer, expected) in [
+        ("endorsement failure: unknown function", "ready"),
+        ("endorsement failure: error in simulation", "waits"),
+        ("connection refused", "waits"),
+    ] {
+        let said = run_for_peers(&format!(
+            "has_definition() {{ [ $address = a1 ]; }}
+            by_peer() {{ why='{answer}'; false; }}
+            by_orderer() {{ echo sent; }}
+            init='a (@A >1)' endorsers=others
+            if initializes; then echo ready; else echo waits; fi"
+        ));
+        assert_eq!(said, expected);
+    }
+}

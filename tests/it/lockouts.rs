@@ -71,6 +71,17 @@ fn scripts_ask_two_peers_if_a_policy_needs_them() {
 }
 
 #[test]
+fn scripts_get_exact_sets_if_gates_compete_for_signatures() {
+    let project = Project::sample();
+    project.append(
+        "network.yaml",
+        "  chaincodes: [{name: basic, image: a/b:1, initRequired: true, channels: [{name: \
+         mychannel, policy: \"AND(OR('Org2MSP.peer', 'Org1MSP.peer'), 'Org1MSP.peer')\"}]}]\n",
+    );
+    assert_contains!(project.stdout("render"), "|(@Org1MSP ==2)|");
+}
+
+#[test]
 fn two_administrators_satisfy_a_policy_wherever_their_keys_are() {
     let project = Project::sample();
     project.write("values.yaml", "orgs: {Org1: {users: {bob: {role: admin}}}}");

@@ -274,10 +274,7 @@ impl<'a> Planner<'a> {
         } = *rollout;
         let has_approved = |org: &str| self.acts_for(rollout, org) || found.is_approved_by(org);
         let policy = view.comparison.map(|comparison| &comparison.commit_policy);
-        let suffice = |peers: &Vec<&Node>| {
-            let msp_ids: Vec<_> = peers.iter().map(|peer| &*peer.msp_id).collect();
-            policy.is_none_or(|rule| rule.is_endorsed_by(&msp_ids))
-        };
+        let choose = |peers| choose_endorsers(policy, peers);
         let of_each_org = |count: usize| -> Vec<_> {
             let approving = orgs.keys().filter(|org| has_approved(org));
             approving
@@ -285,14 +282,12 @@ impl<'a> Planner<'a> {
                 .collect()
         };
         let most = orgs.values().map(Vec::len).max().unwrap_or(0);
-        let enough = (1..=most).map(of_each_org).find(suffice);
-        let mut endorsers = enough.unwrap_or_else(|| of_each_org(1));
-        endorsers.sort_by_key(|peer| !self.desired.manages(&peer.org));
+        let enough = (1..=most).map(of_each_org).find_map(choose);
 
-        let reached: BTreeSet<_> = endorsers.iter().map(|peer| &*peer.msp_id).collect();
+        let reached: BTreeSet<_> = of_each_org(1).iter().map(|peer| &*peer.msp_id).collect();
         let with_late_peers = reached.iter().flat_map(|org| &orgs[org]).copied().collect();
-        let awaits_peers = !suffice(&endorsers) && suffice(&with_late_peers);
-        let call = if suffice(&endorsers) || awaits_peers {
+        let awaits_peers = enough.is_none() && choose(with_late_peers).is_some();
+        let call = if enough.is_some() || awaits_peers {
             Call::Commit
         } else {
             Call::CommitWithOthers
@@ -301,6 +296,8 @@ impl<'a> Planner<'a> {
             sequence,
             ..chaincode.definition.clone()
         };
+        let mut endorsers = enough.unwrap_or_else(|| of_each_org(1));
+        endorsers.sort_by_key(|peer| !self.desired.manages(&peer.org));
         let mut step = rollout.call(call, definition, &endorsers);
         // Transactions that were endorsed with the old definition are invalid after the commit.
         step.interrupts = found.committed.is_some();
@@ -429,6 +426,24 @@ impl Rollout<'_, '_> {
         };
         Step::new(action, effect, title, &channel).later_if(peers.is_empty())
     }
+}
+
+/// All `peers` if they satisfy the policy, or else some of them that do.
+fn choose_endorsers<'a>(policy: Option<&Rule>, peers: Vec<&'a Node>) -> Option<Vec<&'a Node>> {
+    let msp_ids: Vec<_> = peers.iter().map(|peer| &*peer.msp_id).collect();
+    let Some(rule) = policy.filter(|rule| !rule.is_endorsed_by(&msp_ids)) else {
+        return Some(peers);
+    };
+    let mut chosen = Vec::new();
+    for org in rule
+        .endorser_sets(&msp_ids)
+        .first()?
+        .chunk_by(PartialEq::eq)
+    {
+        let own = peers.iter().filter(|peer| peer.msp_id == org[0]);
+        chosen.extend(own.take(org.len()));
+    }
+    Some(chosen)
 }
 
 /// The definition that an org approves. Members that do not run the chaincode approve it too,

@@ -122,7 +122,7 @@ fn definition(
         .map(|rule| condition(&rule, &own_peers(network, &[org.id])));
     let commit = application.commit_rule();
     // One org commits, and the others wait for it.
-    let endorsers = if !commit.is_endorsed_by(&peers) {
+    let endorsers = if !commit.can_be_endorsed_by(&peers) {
         "others".to_owned()
     } else if approving[0].id == org.id {
         condition(&commit, &peers)

@@ -5,9 +5,6 @@ use super::variables::with_peers;
 use crate::network::{ApplicationConfig, ChaincodeChannel, MemberOrg, Network, OrgId, Rule};
 use std::iter::repeat_n;
 
-/// The most sets of peers that are tried on one policy.
-const MOST_SETS: usize = 4096;
-
 /// An MSP ID for each peer of some orgs.
 pub(super) fn own_peers<'n>(network: &'n Network, orgs: &'n [OrgId]) -> Vec<&'n str> {
     with_peers(network, orgs)
@@ -36,70 +33,71 @@ pub(super) fn of_first_call(
     let rule = application.rule(policy);
     let mut peers = own_peers(network, &of.orgs);
     for member in &application.orgs {
-        if !rule.is_endorsed_by(&peers) {
+        if !rule.can_be_endorsed_by(&peers) {
             peers.extend(external_peers(member));
         }
+    }
+    if counted(&rule, &peers).is_none() && rule.can_be_endorsed_by(&peers) {
+        // Nobody may endorse besides the peers of an exact set.
+        return condition(&rule, &peers);
     }
     format!("{} {}", orgs.join(" "), condition(&rule, &peers))
 }
 
-/// An arithmetic expression of the shell that is 1 if enough of `peers` endorse. In it, `@MSP-ID `
-/// stands for the number of an org's endorsers.
+/// Arithmetic expressions of the shell, separated by `;`, of which one is 1 if the right `peers`
+/// endorse. In them, `@MSP-ID ` stands for the number of an org's endorsers.
 pub(super) fn condition(rule: &Rule, peers: &[&str]) -> String {
-    let at_least = |n: usize, terms: Vec<String>| match &terms[..] {
-        [] => format!("(0>={n})"),
-        [only] if n == 1 => only.clone(),
-        _ => format!("({}>={n})", terms.join("+")),
-    };
-    match rule {
-        // Parts that do not compete for signatures can be counted, which keeps a majority short.
-        Rule::Policies { n, rules } | Rule::OutOf { n, rules }
-            if matches!(rule, Rule::Policies { .. })
-                || *n == 1
-                || rules.iter().map(|part| part.msp_ids().len()).sum::<usize>()
-                    == rule.msp_ids().len() =>
-        {
-            at_least(
-                *n as usize,
-                rules.iter().map(|rule| condition(rule, peers)).collect(),
-            )
-        }
-        _ => {
-            let sets = smallest_sets(rule, peers).into_iter().map(|set| {
-                let orgs = set.chunk_by(PartialEq::eq);
-                let terms: Vec<_> = orgs
-                    .map(|org| format!("(@{} >{})", org[0], org.len() - 1))
-                    .collect();
-                at_least(terms.len(), terms)
-            });
-            at_least(1, sets.collect())
-        }
+    if let Some(sum) = counted(rule, peers) {
+        return sum;
+    }
+    let sets: Vec<_> = rule
+        .endorser_sets(peers)
+        .iter()
+        .map(|set| exactly(set))
+        .collect();
+    if sets.is_empty() {
+        at_least(1, &[])
+    } else {
+        sets.join(";")
     }
 }
 
-/// The sets of `peers` that satisfy a rule and have none to spare; all peers together if there are
-/// too many sets to try.
-fn smallest_sets<'a>(rule: &Rule, peers: &[&'a str]) -> Vec<Vec<&'a str>> {
-    let named = rule.msp_ids();
-    let mut peers = peers.to_vec();
-    peers.retain(|msp_id| named.contains(msp_id));
-    let mut sets = vec![Vec::new()];
-    for org in peers.chunk_by(PartialEq::eq) {
-        sets = sets
-            .iter()
-            .flat_map(|set| (0..=org.len()).map(move |n| [&set[..], &org[..n]].concat()))
-            .collect();
-        if sets.len() > MOST_SETS {
-            return rule
-                .is_endorsed_by(&peers)
-                .then_some(peers)
-                .into_iter()
-                .collect();
-        }
+/// A sum, which keeps a majority short. `None` if one more endorser might hurt.
+fn counted(rule: &Rule, peers: &[&str]) -> Option<String> {
+    let named = Vec::from_iter(rule.msp_ids());
+    // These parts do not compete for signatures.
+    if let Rule::Policies { n, rules } | Rule::OutOf { n, rules } = rule
+        && (matches!(rule, Rule::Policies { .. })
+            || *n == 1
+            || rules.iter().map(|part| part.msp_ids().len()).sum::<usize>() == named.len())
+    {
+        let terms: Option<Vec<_>> = rules.iter().map(|part| counted(part, peers)).collect();
+        return Some(at_least(*n as usize, &terms?));
     }
-    sets.retain(|set| {
-        let is_spare = |i: usize| rule.is_endorsed_by(&[&set[..i], &set[i + 1..]].concat());
-        rule.is_endorsed_by(set) && !(0..set.len()).any(is_spare)
-    });
-    sets
+
+    let [msp_id] = named[..] else { return None };
+    let most = peers.iter().filter(|peer| **peer == msp_id).count();
+    let suffice = |count: usize| rule.is_endorsed_by(&vec![msp_id; count]);
+    match (1..=most).find(|count| suffice(*count)) {
+        Some(least) => (least..=most)
+            .all(suffice)
+            .then(|| format!("(@{msp_id} >{})", least - 1)),
+        None => Some(at_least(1, &[])),
+    }
+}
+
+fn exactly(peers: &[&str]) -> String {
+    let orgs = peers.chunk_by(PartialEq::eq);
+    let terms: Vec<_> = orgs
+        .map(|org| format!("(@{} =={})", org[0], org.len()))
+        .collect();
+    at_least(terms.len(), &terms)
+}
+
+fn at_least(n: usize, terms: &[String]) -> String {
+    match terms {
+        [] => format!("(0>={n})"),
+        [only] if n == 1 => only.clone(),
+        _ => format!("({}>={n})", terms.join("+")),
+    }
 }

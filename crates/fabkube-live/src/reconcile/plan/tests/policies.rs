@@ -42,3 +42,19 @@ fn as_many_administrators_sign_as_the_policy_needs() {
     case.desired.scope.further_admins.clear();
     assert_eq!(case.plan().steps[0].others, ["o"]);
 }
+
+#[test]
+fn a_commit_leaves_out_an_endorser_who_would_make_it_invalid() {
+    let mut case = Case::new(|world| approve(world, &["a", "b"]));
+    let gate = |n, rules: [Rule; 2]| Rule::OutOf {
+        n,
+        rules: rules.into(),
+    };
+    let both = gate(2, ["a", "b"].map(Rule::member_of));
+    let first = gate(1, [both, Rule::member_of("a")]);
+    case.comparison().commit_policy = gate(2, [first, Rule::member_of("a")]);
+    let Action::Chaincode { endorsers, .. } = case.first().action else {
+        panic!();
+    };
+    assert_eq!(endorsers, [key("a0"), key("a1")]);
+}

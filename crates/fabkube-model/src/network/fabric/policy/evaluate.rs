@@ -4,6 +4,9 @@
 use super::{Principal, PrincipalRole, Rule};
 use std::collections::BTreeSet;
 
+/// The most sets of peers that are tried on one policy.
+const MOST_SETS: usize = 4096;
+
 impl<P> Rule<P> {
     /// `None` if `signers`, who are all different, satisfy the rule. Otherwise, the principals of
     /// its unmet parts for which no signature is left.
@@ -62,6 +65,38 @@ impl Rule {
         self.lacks_besides(PrincipalRole::Peer, peers).is_none()
     }
 
+    /// The sorted sets of `peers` that satisfy the rule and have none to spare, the smallest first;
+    /// only all peers together if there are too many sets to try. Add nobody to such a set: one
+    /// more endorser can complete a gate, which then takes a signature that a later one needs.
+    pub fn endorser_sets<'a>(&self, peers: &[&'a str]) -> Vec<Vec<&'a str>> {
+        let principals = self.principals();
+        let mut peers = peers.to_vec();
+        peers.sort_unstable();
+        let mut sets = vec![Vec::new()];
+        for org in peers.chunk_by(PartialEq::eq) {
+            let named = principals.iter().filter(|who| who.msp_id == org[0]);
+            let most = named.count().min(org.len());
+            sets = sets
+                .iter()
+                .flat_map(|set| (0..=most).map(move |n| [&set[..], &org[..n]].concat()))
+                .collect();
+            if sets.len() > MOST_SETS {
+                return Vec::from_iter(self.is_endorsed_by(&peers).then_some(peers));
+            }
+        }
+        sets.retain(|set| {
+            let is_spare = |i: usize| self.is_endorsed_by(&[&set[..i], &set[i + 1..]].concat());
+            self.is_endorsed_by(set) && !(0..set.len()).any(is_spare)
+        });
+        sets.sort_by_key(Vec::len);
+        sets
+    }
+
+    /// Whether some of `peers` satisfy the rule, even if all together do not.
+    pub fn can_be_endorsed_by(&self, peers: &[&str]) -> bool {
+        self.is_endorsed_by(peers) || !self.endorser_sets(peers).is_empty()
+    }
+
     /// The MSP IDs that can add a signature to those of `admins`, which has an MSP ID for each
     /// administrator. `None` if these satisfy all `rules`.
     pub fn missing_admins<'a>(
@@ -98,6 +133,13 @@ mod tests {
                 "{rule}"
             );
         }
+    }
+
+    #[test]
+    fn one_more_endorser_can_hurt() {
+        let rule = signature("AND(OR(AND('A.peer', 'B.peer'), 'C.peer'), 'B.peer')").unwrap();
+        assert!(!rule.is_endorsed_by(&["A", "B", "C"]));
+        assert_eq!(rule.endorser_sets(&["C", "A", "B"]), [["B", "C"]]);
     }
 
     #[test]
