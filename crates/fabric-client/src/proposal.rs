@@ -5,6 +5,7 @@ use fabric_proto::block::{endorsed_action, outcome};
 use fabric_proto::common::{
     ChannelHeader, Envelope, HEADER_TYPE_ENDORSER_TRANSACTION, Header, Payload,
 };
+use fabric_proto::msp::SerializedIdentity;
 use fabric_proto::peer::{
     self, ChaincodeActionPayload, ChaincodeEndorsedAction, ChaincodeHeaderExtension, ChaincodeId,
     ChaincodeInput, ChaincodeInvocationSpec, ChaincodeProposalPayload, ChaincodeSpec, Endorsement,
@@ -16,7 +17,7 @@ use fabric_proto::signer::{channel_header, signature_header, signed};
 use fabric_proto::{Effects, Signer};
 use prost::Message;
 use sha2::{Digest, Sha256};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A call of a chaincode. It cannot be printed, because transient data is secret.
 #[derive(Clone, Default)]
@@ -147,6 +148,19 @@ pub struct Transaction {
     /// What the chaincode returned.
     pub result: Vec<u8>,
     pub envelope: Envelope,
+}
+
+impl Transaction {
+    /// An MSP ID for each peer that has endorsed it. A peer that has signed twice counts once.
+    pub fn endorsers(&self) -> Result<Vec<String>> {
+        let action = endorsed_action(&Payload::decode(&*self.envelope.payload)?)?;
+        let endorsements = required(action.action, "endorsement")?.endorsements;
+        let peers: BTreeSet<_> = endorsements.iter().map(|one| &*one.endorser).collect();
+        peers
+            .into_iter()
+            .map(|peer| Ok(SerializedIdentity::decode(peer)?.mspid))
+            .collect()
+    }
 }
 
 impl Proposal {

@@ -7,6 +7,7 @@ mod bench;
 mod converge;
 mod destroy;
 mod diagnosis;
+mod endorsers;
 mod engine;
 mod execute;
 mod journal;

@@ -4,9 +4,7 @@ use super::ledger::{Caller, POLL_PERIOD, Source, at};
 use crate::ledger::Failure;
 use fabkube_generate::desired::Node;
 use fabkube_model::network::Role;
-use fabric_client::{
-    Commit, Endorsed, EndorserGroup, Error, Invocation, Peer, Proposal, Transaction,
-};
+use fabric_client::{Commit, Error, Invocation, Peer, Transaction};
 use std::time::{Duration, Instant};
 
 /// How long peers of a new channel may take to find each other.
@@ -31,7 +29,7 @@ pub(super) struct Gateway<'a> {
     pub node: &'a Node,
     pub peer: Peer,
     height: u64,
-    timeout: Duration,
+    pub timeout: Duration,
 }
 
 impl Caller {
@@ -74,11 +72,7 @@ impl Caller {
         let until = Instant::now() + TIME_TO_DISCOVER.min(timeout);
         let mut waiting = Some("waiting until the peer has found enough endorsers");
         let transaction = loop {
-            let endorsed = match gateway.peer.prepare(&proposal).await {
-                Err(Error::Unsupported(_)) => self.endorse(&gateway, invocation, &proposal).await,
-                prepared => prepared.map_err(at(gateway.node)),
-            };
-            match endorsed {
+            match self.prepare(&gateway, invocation, &proposal).await {
                 Err(Failure {
                     error: Error::NoEndorsers(_),
                     ..
@@ -165,78 +159,6 @@ impl Caller {
         }
     }
 
-    /// Collects endorsements from the project's peers, as discovery says.
-    async fn endorse(
-        &self,
-        gateway: &Gateway<'_>,
-        invocation: &Invocation,
-        proposal: &Proposal,
-    ) -> Result<Transaction, Failure> {
-        let Gateway { node, peer, .. } = gateway;
-        let mut layouts = match peer.endorsers(&self.channel, &invocation.chaincode).await {
-            Ok(layouts) => layouts,
-            Err(error) => {
-                // Discovery gives the same error for an unknown chaincode; the peer knows better.
-                peer.endorse(proposal).await.map_err(at(node))?;
-                return Err(at(node)(error));
-            }
-        };
-        // Transient data reaches as few other orgs as possible.
-        layouts.sort_by_key(|layout| count_other_orgs(layout, node));
-        if !invocation.transient.is_empty() {
-            if layouts.len() > 1 && count_other_orgs(&layouts[0], node) > 0 {
-                let reason = "the policy lets several other organizations endorse, and only the \
-                              gateway of Fabric 2.4 or later knows which may see the transient \
-                              data";
-                return Err(at(gateway.node)(Error::Unsupported(reason.to_owned())));
-            }
-            layouts.truncate(1);
-        }
-
-        let mut endorsed = Ok(Vec::new());
-        for layout in &layouts {
-            endorsed = self.endorse_layout(gateway, layout, proposal).await;
-            // Other endorsers would get the same error from the chaincode.
-            match &endorsed {
-                Err(failure) if !matches!(failure.error, Error::Chaincode(_)) => {}
-                _ => break,
-            }
-        }
-        proposal
-            .transaction(&*self.user, &endorsed?)
-            .map_err(at(gateway.node))
-    }
-
-    async fn endorse_layout(
-        &self,
-        gateway: &Gateway<'_>,
-        layout: &[EndorserGroup],
-        proposal: &Proposal,
-    ) -> Result<Vec<Endorsed>, Failure> {
-        let mut unused = self.nodes(Role::Peer);
-        unused.sort_by_key(|node| node.key != gateway.node.key);
-        let mut answers = Vec::new();
-        for group in layout
-            .iter()
-            .flat_map(|group| (0..group.needed).map(move |_| group))
-        {
-            let reason = "peers of other companies must endorse, and fabkube reaches them only \
-                          through the gateway of Fabric 2.4 or later";
-            let mut failure = at(gateway.node)(Error::Unsupported(reason.to_owned()));
-            loop {
-                let next = unused.iter().position(|node| has_org(group, node));
-                let node = unused.remove(next.ok_or(failure)?);
-                let peer = self.live.peer(node, &self.user).map_err(at(node))?;
-                match peer.with_timeout(gateway.timeout).endorse(proposal).await {
-                    Ok(answer) => break answers.push(answer),
-                    Err(error @ Error::Chaincode(_)) => return Err(at(node)(error)),
-                    Err(error) => failure = at(node)(error),
-                }
-            }
-        }
-        Ok(answers)
-    }
-
     /// Sends the transaction to the first orderer that works, and to no other.
     async fn broadcast(&self, transaction: &Transaction, peer: &Node) -> Result<(), Failure> {
         let reason = "the orderers belong to other companies, and fabkube reaches them only \
@@ -269,14 +191,6 @@ impl Caller {
             .filter(|node| node.role == role && node.channels.contains(&self.channel))
             .collect()
     }
-}
-
-fn count_other_orgs(layout: &[EndorserGroup], own: &Node) -> usize {
-    layout.iter().filter(|group| !has_org(group, own)).count()
-}
-
-fn has_org(group: &EndorserGroup, node: &Node) -> bool {
-    group.peers.iter().any(|peer| peer.mspid == node.msp_id)
 }
 
 /// Whether an error of sending proves that the transaction will not be committed.

@@ -1,6 +1,7 @@
 //! The chaincode lifecycle of Fabric 2 and 3 (`_lifecycle`).
 
 use crate::{Error, Invocation, Peer, Result};
+use fabric_proto::peer::ApplicationPolicy;
 use fabric_proto::rpc::lifecycle::{
     ApprovedResult, CheckCommitReadinessResult, CommittedResult, Definition, DefinitionQuery,
     DefinitionResult, InstallChaincodeArgs, InstalledChaincode, InstalledChaincodes,
@@ -50,6 +51,17 @@ impl Peer {
             definition: definition(query.name, &answer)?,
             approvals: CommittedResult::decode(&*answer)?.approvals,
         })
+    }
+
+    /// The endorsement policy of a chaincode, in either lifecycle.
+    pub async fn endorsement_policy(&self, channel: &str, name: &str) -> Result<ApplicationPolicy> {
+        let definition = match self.committed(channel, name).await {
+            Ok(committed) => committed.definition,
+            Err(_) => self.instantiation(channel, name).await?,
+        };
+        Ok(ApplicationPolicy::decode(
+            &*definition.validation_parameter,
+        )?)
     }
 
     /// What the peer's organization has approved for a sequence, or [`crate::Error::NotFound`].

@@ -1,0 +1,186 @@
+//! Collects the endorsements for a call. Fabric chooses the peers, unless its choice is invalid.
+
+use super::ledger::{Caller, at};
+use super::transactions::Gateway;
+use crate::ledger::Failure;
+use fabkube_generate::channel::{commit_policy, endorsement_rule};
+use fabkube_generate::desired::Node;
+use fabkube_model::network::{Role, Rule};
+use fabric_client::{Endorsed, EndorserGroup, Error, Invocation, Peer, Proposal, Transaction};
+use fabric_proto::msp::SerializedIdentity;
+
+impl Caller {
+    /// An endorsed transaction. Nothing is sent to orderers yet.
+    pub(super) async fn prepare(
+        &self,
+        gateway: &Gateway<'_>,
+        invocation: &Invocation,
+        proposal: &Proposal,
+    ) -> Result<Transaction, Failure> {
+        let Gateway { node, peer, .. } = gateway;
+        let transaction = match peer.prepare(proposal).await {
+            Err(Error::Unsupported(_)) => self.endorse(gateway, invocation, proposal).await?,
+            prepared => prepared.map_err(at(node))?,
+        };
+        let endorsers = transaction.endorsers().map_err(at(node))?;
+        let endorsers: Vec<_> = endorsers.iter().map(String::as_str).collect();
+        let rule = self.rule(peer, &invocation.chaincode).await;
+        let Some(rule) = rule.filter(|rule| is_miscounted(rule, &endorsers)) else {
+            return Ok(transaction);
+        };
+
+        let mut peers: Vec<_> = self
+            .nodes(Role::Peer)
+            .into_iter()
+            .map(|peer| &*peer.msp_id)
+            .collect();
+        if !invocation.transient.is_empty() {
+            peers.retain(|msp_id| endorsers.contains(msp_id));
+        }
+        let sets = rule.endorser_sets(&peers);
+        if sets.is_empty() {
+            let reason = format!(
+                "neither the peers that Fabric has chosen nor your own satisfy `{rule}`, because \
+                 each signature counts only for the first principal that it fits"
+            );
+            return Err(at(node)(Error::NoEndorsers(reason)));
+        }
+        let layouts: Vec<_> = sets
+            .into_iter()
+            .map(|set| set.into_iter().map(one_peer_of).collect())
+            .collect();
+        self.endorse_any(gateway, &layouts, proposal).await
+    }
+
+    /// The endorsement policy of a chaincode; `None` if this user cannot read it.
+    async fn rule(&self, peer: &Peer, chaincode: &str) -> Option<Rule> {
+        let config = peer.config(&self.channel).await.ok()?;
+        if chaincode == "_lifecycle" {
+            return config.channel_group.as_ref().map(commit_policy);
+        }
+        let policy = peer.endorsement_policy(&self.channel, chaincode).await;
+        endorsement_rule(&config, &policy.ok()?)
+    }
+
+    /// Collects endorsements from the project's peers, as discovery says.
+    async fn endorse(
+        &self,
+        gateway: &Gateway<'_>,
+        invocation: &Invocation,
+        proposal: &Proposal,
+    ) -> Result<Transaction, Failure> {
+        let Gateway { node, peer, .. } = gateway;
+        let mut layouts = match peer.endorsers(&self.channel, &invocation.chaincode).await {
+            Ok(layouts) => layouts,
+            Err(error) => {
+                // Discovery gives the same error for an unknown chaincode; the peer knows better.
+                peer.endorse(proposal).await.map_err(at(node))?;
+                return Err(at(node)(error));
+            }
+        };
+        // Transient data reaches as few other orgs as possible.
+        layouts.sort_by_key(|layout| count_other_orgs(layout, node));
+        if !invocation.transient.is_empty() {
+            if layouts.len() > 1 && count_other_orgs(&layouts[0], node) > 0 {
+                let reason = "the policy lets several other organizations endorse, and only the \
+                              gateway of Fabric 2.4 or later knows which may see the transient \
+                              data";
+                return Err(at(gateway.node)(Error::Unsupported(reason.to_owned())));
+            }
+            layouts.truncate(1);
+        }
+        self.endorse_any(gateway, &layouts, proposal).await
+    }
+
+    /// Tries one layout after another.
+    async fn endorse_any(
+        &self,
+        gateway: &Gateway<'_>,
+        layouts: &[Vec<EndorserGroup>],
+        proposal: &Proposal,
+    ) -> Result<Transaction, Failure> {
+        let mut endorsed = Ok(Vec::new());
+        for layout in layouts {
+            endorsed = self.endorse_layout(gateway, layout, proposal).await;
+            // Other endorsers would get the same error from the chaincode.
+            match &endorsed {
+                Err(failure) if !matches!(failure.error, Error::Chaincode(_)) => {}
+                _ => break,
+            }
+        }
+        proposal
+            .transaction(&*self.user, &endorsed?)
+            .map_err(at(gateway.node))
+    }
+
+    async fn endorse_layout(
+        &self,
+        gateway: &Gateway<'_>,
+        layout: &[EndorserGroup],
+        proposal: &Proposal,
+    ) -> Result<Vec<Endorsed>, Failure> {
+        let mut unused = self.nodes(Role::Peer);
+        unused.sort_by_key(|node| node.key != gateway.node.key);
+        let mut answers = Vec::new();
+        for group in layout
+            .iter()
+            .flat_map(|group| (0..group.needed).map(move |_| group))
+        {
+            let reason = "peers of other companies must endorse, and fabkube reaches them only \
+                          through the gateway of Fabric 2.4 or later";
+            let mut failure = at(gateway.node)(Error::Unsupported(reason.to_owned()));
+            loop {
+                let next = unused.iter().position(|node| has_org(group, node));
+                let node = unused.remove(next.ok_or(failure)?);
+                let peer = self.live.peer(node, &self.user).map_err(at(node))?;
+                match peer.with_timeout(gateway.timeout).endorse(proposal).await {
+                    Ok(answer) => break answers.push(answer),
+                    Err(error @ Error::Chaincode(_)) => return Err(at(node)(error)),
+                    Err(error) => failure = at(node)(error),
+                }
+            }
+        }
+        Ok(answers)
+    }
+}
+
+/// Whether `endorsers` are of the right orgs, and yet do not satisfy the rule: discovery ignores
+/// that a gate takes more signatures than it needs. Peers of other orgs were chosen for the policy
+/// of a key or a collection, which replaces this one.
+fn is_miscounted(rule: &Rule, endorsers: &[&str]) -> bool {
+    !rule.is_endorsed_by(endorsers)
+        && rule.is_open_to(|who| who.role.is_of_peers() && endorsers.contains(&&*who.msp_id))
+}
+
+fn one_peer_of(msp_id: &str) -> EndorserGroup {
+    let peer = SerializedIdentity {
+        mspid: msp_id.to_owned(),
+        id_bytes: Vec::new(),
+    };
+    EndorserGroup {
+        needed: 1,
+        peers: vec![peer],
+    }
+}
+
+fn count_other_orgs(layout: &[EndorserGroup], own: &Node) -> usize {
+    layout.iter().filter(|group| !has_org(group, own)).count()
+}
+
+fn has_org(group: &EndorserGroup, node: &Node) -> bool {
+    group.peers.iter().any(|peer| peer.mspid == node.msp_id)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_too_few_peers_of_the_right_orgs_are_replaced() {
+        let rules = vec![Rule::member_of("A"); 2];
+        let rule = Rule::OutOf { n: 2, rules };
+        assert!(is_miscounted(&rule, &["A"]));
+        assert!(!is_miscounted(&rule, &["A", "A"]));
+        assert!(!is_miscounted(&rule, &["B"]));
+    }
+}
