@@ -9,6 +9,7 @@ mod fill;
 mod filters;
 mod gitops;
 mod metadata;
+mod mounts;
 mod object;
 mod openshift;
 mod overlay;
@@ -129,6 +130,7 @@ fn render_all(request: &Request<'_>, problems: &mut Problems) -> Result<Vec<Obje
     if has_values {
         objects.par_iter_mut().for_each(|object| named.fill(object));
     }
+    mounts::check(request.network, &objects, problems);
     check(&objects, problems)?;
     Ok(objects)
 }

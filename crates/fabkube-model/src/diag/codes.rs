@@ -673,8 +673,8 @@ codes! {
         "The cluster has the key of only one administrator of each organization. If a policy needs more,\nmake the change with `fabkube apply` (`fabkube explain keys`)."
     FK1065 Error "a duplicate name in a pod"
         "The containers and volumes of a pod need different names. So do the variables, ports and mount paths\nof a container. Kubernetes refuses duplicates, or drops one of them."
-    FK1066 Warning "a mount without a volume"
-        "Kubernetes refuses a pod that mounts an unknown volume. A list of `extraVolumes` for an org or a node\nreplaces the general one. If your own template or an overlay adds the volume, allow this warning."
+    FK1066 Error "a mount without a volume"
+        "Kubernetes refuses a pod that mounts an unknown volume. A list of `extraVolumes` for an org or a node\nreplaces the general one. If an overlay adds the volume, let it add the mount too."
 }
 
 impl fmt::Display for Code {

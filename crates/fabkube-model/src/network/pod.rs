@@ -2,7 +2,7 @@
 
 use super::Labels;
 use crate::diag::Place;
-use crate::yaml::Value;
+use crate::yaml::{Spanned, Value};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -50,6 +50,9 @@ pub struct Pod {
     pub init_containers: Vec<Value>,
     pub volumes: Vec<Value>,
     pub volume_mounts: Vec<Value>,
+    /// The volumes that the user mounts, and that the template must therefore define.
+    #[serde(skip)]
+    pub expected_volumes: Vec<Spanned<String>>,
     pub security: PodSecurity,
 }
 

@@ -314,7 +314,7 @@ peer:
     volumeMounts: [{name: data, mountPath: /a}, {name: data, mountPath: /b}]
 ";
     let (network, problems) = resolved(&configtx(&["one:7050"], CONSENTERS, &[]), values);
-    assert!(!reported(&problems).contains(&Code::FK1066));
+    assert!(!reported(&problems).contains(&Code::FK0103));
     let peer = &network.org(network.channels[0].members[0]).nodes[0];
     assert_eq!(
         peer.pod.containers[0]["env"][0]["value"].as_str(),

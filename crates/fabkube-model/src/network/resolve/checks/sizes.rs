@@ -3,7 +3,7 @@
 use crate::diag::{Code, Place, Problem};
 use crate::network::fabric::units;
 use crate::network::resolve::context::Context;
-use crate::network::{Beginning, Channel, Network, Node, Org, Role, StateDatabase};
+use crate::network::{Beginning, Channel, Network, Node, Org, OrgKind, Role, StateDatabase};
 use crate::yaml::{Free, FreeMap};
 
 /// The default of `max_document_size` since CouchDB 3.0.
@@ -32,8 +32,9 @@ pub fn check(cx: &Context<'_>, network: &Network) {
         let largest = network
             .channels
             .iter()
-            .filter(|channel| {
-                channel.members.contains(&org.id) || channel.config.is_ordered_by(org.id)
+            .filter(|channel| match org.kind {
+                OrgKind::Peer => channel.members.contains(&org.id),
+                OrgKind::Orderer => channel.config.is_ordered_by(org.id),
             })
             .filter_map(|channel| absolute_max_bytes(channel).or(inherited))
             .max();

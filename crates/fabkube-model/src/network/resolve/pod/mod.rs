@@ -131,11 +131,12 @@ fn pod(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) -> Pod {
         init_containers: containers(cx, &settings.extra_init_containers),
         volumes: data(&settings.extra_volumes),
         volume_mounts: data(&settings.extra_volume_mounts),
+        expected_volumes: references::expected_volumes(settings),
         security,
     }
 }
 
-/// Reports misspelt fields in structures that are passed on.
+/// Reports misspelt fields and wrong types in structures that are passed on.
 fn check_fields(cx: &Context<'_>, settings: &NodeSettings) {
     structures::check(cx, "Affinity", &settings.affinity);
     let lists = [

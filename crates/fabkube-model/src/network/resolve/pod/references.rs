@@ -1,9 +1,8 @@
-//! Finds duplicate names, and mounts without a volume, in the user's additions to a pod.
+//! Finds duplicate names, and the volumes that are mounted, in the user's additions to a pod.
 
 use super::text;
 use crate::diag::{Code, Problem};
 use crate::input::values::NodeSettings;
-use crate::network::pod::{SOME_VOLUMES, VOLUMES};
 use crate::network::resolve::context::Context;
 use crate::yaml::{Free, FreeMap, Spanned};
 use std::collections::BTreeMap;
@@ -13,13 +12,13 @@ pub fn check(cx: &Context<'_>, settings: &NodeSettings) {
     let mut containers = maps(&settings.extra_init_containers);
     containers.extend(maps(&settings.extra_containers));
     check_unique(cx, "container", values(&containers, "name"));
-    let volumes = values(&maps(&settings.extra_volumes), "name");
-    check_unique(cx, "volume", volumes.iter().cloned());
-    check_mounts(cx, &maps(&settings.extra_volume_mounts), &volumes);
+    check_unique(cx, "volume", values(&maps(&settings.extra_volumes), "name"));
+    for mounts in mounts(settings) {
+        check_unique(cx, "mount path", values(&mounts, "mountPath"));
+    }
     for container in containers {
         check_unique(cx, "variable", values(&items(container, "env"), "name"));
         check_unique(cx, "port", values(&items(container, "ports"), "name"));
-        check_mounts(cx, &items(container, "volumeMounts"), &volumes);
     }
 }
 
@@ -40,18 +39,23 @@ pub fn check_unique(
     }
 }
 
-fn check_mounts(cx: &Context<'_>, mounts: &[&FreeMap], volumes: &[Spanned<String>]) {
-    check_unique(cx, "mount path", values(mounts, "mountPath"));
-    for name in values(mounts, "name") {
-        let is_built_in = VOLUMES.contains(&name.as_str()) || SOME_VOLUMES.contains(&name.as_str());
-        if !is_built_in && !volumes.contains(&name) {
-            let message = format!("the mounted volume `{name}` is not defined");
-            let help = format!(
-                "correct the name, or add it to `extraVolumes`: `{{name: {name}, emptyDir: {{}}}}`"
-            );
-            cx.report_at(Code::FK1066, &name.place, message, help);
-        }
-    }
+/// The volumes that the user mounts without adding them.
+pub fn expected_volumes(settings: &NodeSettings) -> Vec<Spanned<String>> {
+    let added = values(&maps(&settings.extra_volumes), "name");
+    let mut names = values(&mounts(settings).concat(), "name");
+    names.retain(|name| !added.contains(name));
+    names
+}
+
+/// The user's mounts in each container.
+fn mounts(settings: &NodeSettings) -> Vec<Vec<&FreeMap>> {
+    let containers = settings
+        .extra_init_containers
+        .iter()
+        .chain(&settings.extra_containers);
+    let mut all = vec![maps(&settings.extra_volume_mounts)];
+    all.extend(containers.map(|container| items(container, "volumeMounts")));
+    all
 }
 
 fn maps(list: &[Spanned<FreeMap>]) -> Vec<&FreeMap> {

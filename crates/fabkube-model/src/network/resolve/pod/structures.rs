@@ -1,13 +1,14 @@
-//! Finds misspelt fields in Kubernetes' own structures, to report them with their line. The cluster
-//! checks everything else.
+//! Finds misspelt fields and wrong types in Kubernetes' own structures, to report them with their
+//! line. The cluster checks everything else.
 
 use crate::diag::{Code, near};
 use crate::network::resolve::context::Context;
 use crate::yaml::{Free, FreeMap, Spanned};
 
 const STRUCTURES: &str = include_str!("structures.txt");
+const BRACKETS: [char; 4] = ['[', ']', '{', '}'];
 
-/// Reports fields that look like misspelt fields of a structure or of its nested structures.
+/// Reports misspelt fields and wrong types in a structure and in its nested structures.
 pub fn check(cx: &Context<'_>, structure: &str, entries: &FreeMap) {
     if entries.is_empty() {
         return;
@@ -17,9 +18,7 @@ pub fn check(cx: &Context<'_>, structure: &str, entries: &FreeMap) {
 
     for (key, value) in entries.iter() {
         if let Some(field) = fields.iter().find(|field| field.name == key.value) {
-            if let Some(structure) = field.structure {
-                check_value(cx, &key.value, structure, value);
-            }
+            check_value(cx, key, field.kind, value);
         } else if let Some(meant) = near(key, &names) {
             let message = format!("unknown field `{key}` in `{structure}`");
             let help = format!("did you mean `{meant}`?");
@@ -28,28 +27,60 @@ pub fn check(cx: &Context<'_>, structure: &str, entries: &FreeMap) {
     }
 }
 
-fn check_value(cx: &Context<'_>, key: &str, structure: &str, value: &Spanned<Free>) {
-    match &value.value {
-        Free::Map(entries) => check(cx, structure, entries),
-        Free::List(items) => {
+/// `kind` is a type as structures.txt writes it.
+fn check_value(cx: &Context<'_>, key: &str, kind: &str, value: &Spanned<Free>) {
+    let inner = kind.trim_matches(BRACKETS);
+    match (kind, &value.value) {
+        ("any", _)
+        | (_, Free::Null)
+        | ("text" | "scalar", Free::Text(_))
+        | ("int" | "scalar", Free::Int(_) | Free::Unsigned(_))
+        | ("scalar", Free::Float(_))
+        | ("bool", Free::Bool(_)) => {}
+        ("int", Free::Float(number)) if number.fract() == 0.0 => {}
+        (_, Free::List(items)) if kind.starts_with('[') => {
             for item in items {
-                check_value(cx, key, structure, item);
+                check_value(cx, key, inner, item);
             }
         }
-        Free::Null => {}
-        _ => {
-            let message = format!("invalid value in `{key}`: expected a map");
-            let names: Vec<&str> = fields(structure).iter().map(|field| field.name).collect();
-            let help = format!("write a map with fields such as `{}`", names.join("`, `"));
-            cx.report_at(Code::FK0103, &value.place, message, help);
+        (_, Free::Map(entries)) if kind.starts_with('{') => {
+            for (key, value) in entries.iter() {
+                check_value(cx, key, inner, value);
+            }
         }
+        (_, Free::Map(entries)) if kind.starts_with(char::is_uppercase) => check(cx, kind, entries),
+        _ => report_type(cx, key, kind, value),
     }
+}
+
+fn report_type(cx: &Context<'_>, key: &str, kind: &str, value: &Spanned<Free>) {
+    let (expected, help) = match kind {
+        "text" => ("text", "write a single value, in quotes".to_owned()),
+        "scalar" => ("text or a number", "write a single value".to_owned()),
+        "int" => (
+            "a whole number",
+            "write only digits, without quotes or a unit".to_owned(),
+        ),
+        "bool" => (
+            "`true` or `false`",
+            "write one of the two, without quotes".to_owned(),
+        ),
+        _ if kind.starts_with('[') => ("a list", format!("write `{key}: […]`")),
+        _ if kind.starts_with('{') => ("a map", format!("write `{key}: {{KEY: VALUE}}`")),
+        _ => {
+            let names: Vec<&str> = fields(kind).iter().map(|field| field.name).collect();
+            let help = format!("write a map with fields such as `{}`", names.join("`, `"));
+            ("a map", help)
+        }
+    };
+    let message = format!("invalid value in `{key}`: expected {expected}");
+    cx.report_at(Code::FK0103, &value.place, message, help);
 }
 
 struct Field {
     name: &'static str,
-    /// The structure of its value, if it has one.
-    structure: Option<&'static str>,
+    /// The type of its value.
+    kind: &'static str,
 }
 
 /// The fields of a structure; empty if it is not listed.
@@ -59,16 +90,8 @@ fn fields(structure: &str) -> Vec<Field> {
         .skip_while(|word| word.strip_suffix(':') != Some(structure))
         .skip(1)
         .take_while(|word| !word.ends_with(':'))
-        .map(|word| match word.split_once('=') {
-            Some((name, structure)) => Field {
-                name,
-                structure: Some(structure),
-            },
-            None => Field {
-                name: word,
-                structure: None,
-            },
-        })
+        .map(|word| word.split_once('=').unwrap_or((word, "text")))
+        .map(|(name, kind)| Field { name, kind })
         .collect()
 }
 
@@ -83,8 +106,10 @@ mod tests {
             .filter(|line| !line.starts_with('#'))
             .flat_map(str::split_whitespace)
             .filter_map(|word| word.split_once('='));
-        for (field, structure) in held {
-            assert!(!fields(structure).is_empty(), "{field}={structure}");
+        for (field, kind) in held {
+            let kind = kind.trim_matches(BRACKETS);
+            let is_simple = ["any", "bool", "int", "scalar", "text"].contains(&kind);
+            assert!(is_simple || !fields(kind).is_empty(), "{field}={kind}");
         }
     }
 }

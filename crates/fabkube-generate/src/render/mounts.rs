@@ -1,0 +1,52 @@
+//! Finds mounts without a volume. Only the rendered pod shows its volumes, because they depend on
+//! many settings and on the user's templates.
+
+use super::Object;
+use fabkube_model::diag::{Code, Problem, Problems};
+use fabkube_model::network::Network;
+
+/// Reports each of the user's mounts once, for the first node that lacks its volume.
+pub(super) fn check(network: &Network, objects: &[Object], problems: &mut Problems) {
+    let mut reported = Vec::new();
+    for node in network
+        .nodes()
+        .filter(|node| !node.pod.expected_volumes.is_empty())
+    {
+        let Some(object) = objects.iter().find(|object| {
+            object.is_workload()
+                && object.name == node.name
+                && object.namespace.as_ref() == Some(&node.namespace)
+        }) else {
+            continue;
+        };
+        let volumes = volumes(object);
+        for name in &node.pod.expected_volumes {
+            if volumes.contains(&name.value) || reported.contains(&(name, &name.place)) {
+                continue;
+            }
+            reported.push((name, &name.place));
+            let message = format!("`{}` has no volume `{name}` to mount", node.name);
+            let help = format!(
+                "mount one of `{}`, or add your own volume to `extraVolumes`",
+                volumes.join("`, `")
+            );
+            problems.push(
+                Problem::new(Code::FK1066, message)
+                    .at(&name.place)
+                    .help(help),
+            );
+        }
+    }
+}
+
+/// The names of a workload's volumes and claims.
+fn volumes(workload: &Object) -> Vec<String> {
+    let spec = &workload.value()["spec"];
+    let volumes = spec["template"]["spec"]["volumes"].as_sequence();
+    let claims = spec["volumeClaimTemplates"].as_sequence();
+    let claims = claims.into_iter().flatten().map(|claim| &claim["metadata"]);
+    claims
+        .chain(volumes.into_iter().flatten())
+        .filter_map(|volume| volume["name"].as_str().map(str::to_owned))
+        .collect()
+}
