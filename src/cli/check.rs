@@ -69,10 +69,7 @@ impl Args {
 
     fn check(&self, project: &Project, problems: &mut Problems) -> Result<Checked, Stop> {
         let templates = self.templates.load(project, problems)?;
-        let checked = pipeline::check(project, &templates, problems);
-        // Also after a failure, which an outdated template may have caused.
-        templates.warn_of_outdated(problems);
-        let checked = checked?;
+        let checked = pipeline::check(project, &templates, problems)?;
         problems.stop_on_errors()?;
         Ok(checked)
     }

@@ -247,7 +247,9 @@ impl Args {
         problems: &mut Problems,
     ) -> Result<Generated, Stop> {
         let mut network = pipeline::network(project, Stage::Deployment, problems)?;
-        self.decide_on_jobs(&mut network)?;
+        if self.populate && network.agents.operator.is_none() {
+            network.agents.jobs = Jobs::On;
+        }
         let is_preview = project.purpose == Purpose::Preview;
         let is_only_read = is_preview && self.secrets == SecretsArg::Redact;
         if !self.accept_immutable && !is_only_read {
@@ -263,6 +265,14 @@ impl Args {
             let mut objects =
                 pipeline::rehearse(project, network.clone(), secrets, templates, problems)?;
             self.choose(&mut objects, problems)?;
+        } else if self.policy().generate.writes() && pipeline::may_be_refused(&network, problems) {
+            pipeline::rehearse(
+                project,
+                network.clone(),
+                Secrets::Redact,
+                templates,
+                problems,
+            )?;
         }
 
         let options = RunOptions {
@@ -278,7 +288,7 @@ impl Args {
             pipeline::accept_immutable(project, &accepted, problems)?;
             generated.lock = LockFile::Renewed;
         }
-        generated.warn_of_pending_changes(problems);
+        pipeline::judge(project, &generated, problems)?;
         report::keys(&project.crypto_store(), generated.material.made());
         report::made(Path::new(""), generated.artifacts.made());
         report::made(Path::new(""), &generated.ports);
@@ -290,23 +300,6 @@ impl Args {
             ));
         }
         Ok(generated)
-    }
-
-    /// Fails if the administrators' keys could reach a cluster by surprise.
-    fn decide_on_jobs(&self, network: &mut Network) -> Result<(), Stop> {
-        let agents = &mut network.agents;
-        if self.populate && agents.operator.is_none() {
-            agents.jobs = Jobs::On;
-        }
-        if agents.jobs != Jobs::Undecided {
-            return Ok(());
-        }
-        let message = "the manifests now include Jobs and the administrators' keys, but this \
-                       project has not chosen whether it wants them";
-        let help = "write `jobs: {enabled: true}` in values.yaml, so that `kubectl apply` is \
-                    enough; or `jobs: {enabled: false}` to keep these keys out of the cluster, if \
-                    you run `fabkube apply`";
-        Err(Problem::new(Code::FK1001, message).help(help).into())
     }
 
     /// The manifests and the next steps. `again` has the options that select this project.

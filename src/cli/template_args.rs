@@ -18,6 +18,7 @@ impl TemplateArgs {
     pub fn load(&self, project: &Project, problems: &mut Problems) -> Result<Templates, Stop> {
         let templates = self.read(project, problems)?;
         render::preflight(&templates, problems)?;
+        templates.warn_of_outdated(problems);
         Ok(templates)
     }
 

@@ -2,10 +2,11 @@
 //! report the user sees. `tests/diagnostics/README.md` documents the format; `just bless` updates
 //! the reports.
 
-use crate::support::{Project, blessing, files, read, root, unlines};
+use crate::support::{Project, Ran, blessing, files, program, read, root, unlines};
 use fabkube_model::diag::Code;
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// Codes that no case file can trigger, with the reason.
 const ELSEWHERE: &[(Code, &str)] = &[
@@ -106,6 +107,78 @@ fn following_the_help_fixes_the_problem() {
         })
         .collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n\n"));
+}
+
+/// The problems that a command cannot share with `render`.
+const EXCEPTIONS: &[(&str, &[Code])] = &[
+    // It opens no private key.
+    (
+        "check",
+        &[Code::FK0307, Code::FK0308, Code::FK0330, Code::FK0720],
+    ),
+    // It checks all environments.
+    ("check", &[Code::FK1012]),
+    // It compares with the cluster instead of the lock file, and needs the sources of chaincodes.
+    ("plan", &[Code::FK0905, Code::FK0806]),
+];
+
+#[test]
+fn check_and_plan_agree_with_render() {
+    let wrong: Vec<String> = cases()
+        .par_iter()
+        .filter_map(|(path, text)| Some(format!("{}: {}", path.display(), disagreement(text)?)))
+        .collect();
+    assert!(wrong.is_empty(), "{}", wrong.join("\n\n"));
+}
+
+/// How `check` or `plan` differs from the recorded report of `render`.
+fn disagreement(text: &str) -> Option<String> {
+    let mut case = Case::parse(text);
+    let has_passed = text.ends_with("\n0\n");
+    match case.args[..] {
+        ["render"] => {}
+        ["render", "--frozen"] if has_passed => {}
+        _ => return None,
+    }
+    // The report is then from after keys and blocks exist, and these commands run before.
+    case.sections
+        .pop_if(|(heading, _)| *heading == "run render");
+    let project = case.project();
+    let expected = verdict(text);
+    for command in ["check", "plan"] {
+        let mut exceptions = EXCEPTIONS
+            .iter()
+            .filter(|(of, _)| *of == command)
+            .flat_map(|(_, codes)| *codes);
+        if exceptions.any(|code| text.contains(&format!("[{code}]"))) {
+            continue;
+        }
+        // `plan` reports the problems of the files before it looks for a cluster.
+        let output = Command::new(program())
+            .arg(command)
+            .env("KUBECONFIG", "nowhere")
+            .env_remove("KUBERNETES_SERVICE_HOST")
+            .current_dir(project.path())
+            .output();
+        let ran = Ran::new(output.unwrap());
+        let report = ran.stdout + &ran.stderr;
+        if verdict(&report) != expected {
+            return Some(format!(
+                "expected {expected:#?}, but `{command}` says:\n{report}"
+            ));
+        }
+    }
+    None
+}
+
+/// The first line of each problem, except for the note that stored blocks differ from the files.
+fn verdict(report: &str) -> Vec<&str> {
+    let mut lines: Vec<_> = report
+        .lines()
+        .filter(|line| line.contains("[FK") && !line.contains("[FK1010]"))
+        .collect();
+    lines.sort_unstable();
+    lines
 }
 
 /// Whether a word is a diagnostic code, such as `FK0101`.

@@ -88,12 +88,70 @@ fn two_administrators_satisfy_a_policy_wherever_their_keys_are() {
     let both = "AND('Org1MSP.admin', 'Org1MSP.admin')";
     project.replace("configtx.yaml", "OR('Org1MSP.admin')", both);
     for command in ["check", "render", "check"] {
-        assert!(!project.stderr(command).contains("FK043"), "{command}");
+        project.ok(&format!("{command} --deny-warnings"));
     }
     project.remove_private_keys(
         "crypto-config/peerOrganizations/org1.example.com/users/bob@org1.example.com",
     );
     project.ok("render");
+}
+
+#[test]
+fn a_chaincode_that_cannot_be_deployed_is_an_error_unless_it_is_allowed() {
+    const CONFIGTX: &str = "configtx.yaml";
+    let acls =
+        "ApplicationDefaults\n  ACLs: {_lifecycle/CommitChaincodeDefinition: Endorsement}\n  Org";
+    let init = "basic, orgs: [Org1], initRequired: true";
+    let project = Project::sample_with_stores();
+    project.append(
+        "network.yaml",
+        "  chaincodes: [{name: basic, image: a/b:1}]\n",
+    );
+    for (file, old, new, reason) in [
+        ("network.yaml", "[Org1, Org2]", "[Org1]", "the commit needs"),
+        ("network.yaml", "basic", init, "`Init` needs"),
+        (
+            CONFIGTX,
+            " Endorsement: {Type: S",
+            " X: {Type: S",
+            "the commit needs",
+        ),
+        (
+            CONFIGTX,
+            " Endorsement: {Type: I",
+            " X: {Type: I",
+            "missing policy",
+        ),
+        (
+            CONFIGTX,
+            "'Org2MSP.admin', 'Org2MSP.c",
+            "'Org2MSP.c",
+            "/Writers`",
+        ),
+        (
+            CONFIGTX,
+            "'Org2MSP.admin', 'Org2MSP.p",
+            "'Org2MSP.p",
+            "/Readers`",
+        ),
+        (
+            CONFIGTX,
+            "ApplicationDefaults\n  Org",
+            acls,
+            "the ACL of `_lifecycle/Commit",
+        ),
+    ] {
+        let sound = project.read(file);
+        project.replace(file, old, new);
+        let report = project.fabkube("check").wrong().stdout;
+        let error = report
+            .lines()
+            .find(|line| line.starts_with("error[FK1067]"));
+        assert!(error.is_some_and(|line| line.contains(reason)), "{report}");
+        project.write(file, &sound);
+    }
+    project.replace("network.yaml", "basic", init);
+    project.ok("render --allow FK1067");
 }
 
 #[test]

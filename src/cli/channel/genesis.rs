@@ -76,6 +76,8 @@ impl Genesis {
                 let generated = pipeline::generate(options, network, problems)?;
                 generated.warn_of_pending_changes(problems);
                 report::keys(&project.crypto_store(), generated.material.made());
+                pipeline::try_channels(&generated, problems)?;
+                problems.stop_on_errors()?;
                 return Ok(generated.artifacts.made().to_vec());
             }
         };

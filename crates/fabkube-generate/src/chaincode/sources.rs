@@ -8,7 +8,7 @@ use fabkube_model::network::{Content, Network};
 /// chaincodes does.
 pub fn check_sources(network: &Network, problems: &mut Problems) -> Result<(), Stop> {
     let mut found = Problems::new();
-    for chaincode in &network.chaincodes {
+    for chaincode in network.installed_chaincodes() {
         // The sources are the same for all orgs.
         let source = chaincode
             .installs

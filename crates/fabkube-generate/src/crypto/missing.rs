@@ -255,11 +255,13 @@ impl Obstacle {
 fn obstacle(request: &Request<'_>, found: &FoundOrg, authority: Usage) -> Option<Obstacle> {
     let pair = found.authority(authority);
     match &pair.pair {
-        Pair::Whole(..) if !found.msp_knows_issuer(authority) => Some(Obstacle::new(
-            "the org's MSP does not contain this CA",
-            "restore the org's own CA; or, to issue certificates with this new CA, add its \
+        Pair::Whole(..) | Pair::Certificate(_) if !found.msp_knows_issuer(authority) => {
+            Some(Obstacle::new(
+                "the org's MSP does not contain this CA",
+                "restore the org's own CA; or, to issue certificates with this new CA, add its \
              certificate to `cacerts` (TLS: `tlscacerts`) in the org's `msp` folder",
-        )),
+            ))
+        }
         Pair::Certificate(_) if request.policy.keys == Keys::Unopened => None,
         Pair::Certificate(_) => Some(
             match pair.encrypted.as_ref().map(|path| request.store.path(path)) {

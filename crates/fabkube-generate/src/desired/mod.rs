@@ -15,7 +15,7 @@ pub use key::{Key, ObjectKey};
 
 use crate::channel::Comparison;
 use crate::crypto::EntryRole;
-use fabkube_model::diag::Place;
+use fabkube_model::diag::{Place, Problem};
 use fabkube_model::network::{
     Beginning, FabricVersion, JoinBy, Language, Lifecycle, Listener, Role, Storage, names,
 };
@@ -84,6 +84,8 @@ pub struct Scope {
     pub checksum: String,
     /// The nodes whose databases this run has emptied.
     pub emptied: BTreeSet<Key>,
+    /// The channels that must not be created, by name, each with the reason.
+    pub unworkable: BTreeMap<String, Problem>,
 }
 
 /// Who runs fabkube, and who applies the manifests.

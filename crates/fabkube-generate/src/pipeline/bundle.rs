@@ -44,13 +44,8 @@ pub(super) fn without_packages(
         desired.former_system_channel = Some(system_channel.clone());
     }
 
-    // Other messages guess what a running channel has. A plan knows it.
-    let mut found = Problems::new();
-    let configs = configs(generated, &mut found);
-    found.retain(|problem| problem.severity == Severity::Error);
-    problems.append(found);
     let payload = Payload {
-        configs: configs?,
+        configs: configs(generated, problems)?,
         beginnings: beginnings(generated, problems)?,
         packages: BTreeMap::new(),
     };
@@ -148,6 +143,18 @@ pub fn add_checksums(objects: &[Object], desired: &mut Desired) {
 
 /// The configuration of each channel in the files.
 pub(super) fn configs(
+    generated: &Generated,
+    problems: &mut Problems,
+) -> Result<BTreeMap<String, Wanted>, Stop> {
+    // Other messages guess what a running channel has. A plan knows it.
+    let mut found = Problems::new();
+    let configs = encode_configs(generated, &mut found);
+    found.retain(|problem| problem.severity == Severity::Error);
+    problems.append(found);
+    configs
+}
+
+fn encode_configs(
     generated: &Generated,
     problems: &mut Problems,
 ) -> Result<BTreeMap<String, Wanted>, Stop> {

@@ -39,7 +39,6 @@ pub fn refuse_immutable(
     if found.is_empty() {
         return Ok(());
     }
-    found.deny(Code::FK0905);
     for mut problem in found.iter().cloned() {
         if project.purpose == Purpose::Preview {
             problem = problem.help(

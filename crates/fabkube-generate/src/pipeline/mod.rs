@@ -18,6 +18,7 @@ mod packages;
 mod parties;
 mod rehearsal;
 mod transactions;
+mod verdict;
 
 pub use agents::flow;
 pub use bundle::{add_checksums, bundle};
@@ -38,6 +39,7 @@ pub use rehearsal::{Checked, check, images, rehearse};
 pub use transactions::{
     anchors_transaction, channel_transaction, store_artifacts, store_channel_transactions,
 };
+pub use verdict::{judge, may_be_refused, try_channels};
 
 use effects::Effects;
 use first_blocks::{check_begins_with_block, one};

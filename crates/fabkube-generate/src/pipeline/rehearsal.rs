@@ -1,12 +1,11 @@
 //! Does everything that `render` does, but in memory. So all problems are found before anything is
 //! written. Nothing here opens a private key.
 
-use super::{Founding, Generated, RunOptions, generate, manifests, note_unnamed};
-use crate::chaincode;
+use super::{Founding, Generated, RunOptions, generate, judge, manifests, refuse_immutable};
 use crate::crypto;
 use crate::output;
 use crate::render::{Object, Secrets, Templates};
-use fabkube_model::diag::{Code, Problems, Stop};
+use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::network::agent::Jobs;
 use fabkube_model::network::{Content, Network, Stage};
 use fabkube_model::project::Project;
@@ -23,6 +22,7 @@ pub fn rehearse(
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
     let mut generated = generate_in_memory(project, network, problems)?;
+    judge(project, &generated, problems)?;
     manifests(&mut generated, templates, secrets, problems)
 }
 
@@ -34,21 +34,17 @@ pub struct Checked {
     pub network: Network,
 }
 
-/// The same, including the packages of chaincodes.
+/// The same, and whether a clone has the sealed keys to deploy.
 pub fn check(
     project: &Project,
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Checked, Stop> {
     let network = super::network(project, Stage::Deployment, problems)?;
+    refuse_immutable(project, &network, problems)?;
     let mut generated = generate_in_memory(project, network, problems)?;
-    generated
-        .network
-        .check_immutable(&generated.previous, problems);
-    problems.deny(Code::FK0438);
+    judge(project, &generated, problems)?;
     let objects = manifests(&mut generated, templates, Secrets::Redact, problems)?;
-    chaincode::check_sources(&generated.network, problems)?;
-    note_unnamed(project, &generated.network, problems)?;
     let store = Store::open(&project.crypto_store(), Generate::Never)?;
     let ungenerated = [
         generated.material.made(),
@@ -77,9 +73,7 @@ fn generate_in_memory(
         founding: Founding::Own,
         ..RunOptions::new(project, policy.generate)
     };
-    let generated = generate(options, network, problems)?;
-    generated.warn_of_pending_changes(problems);
-    Ok(generated)
+    generate(options, network, problems)
 }
 
 /// All images of a network and of its Jobs, sorted and without duplicates.

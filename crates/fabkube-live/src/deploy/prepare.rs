@@ -76,14 +76,28 @@ pub struct Prepared {
     pub deployment: Deployment,
 }
 
-/// Reads the network of a project. Other companies add their anchor peers to a running channel
-/// themselves, so missing ones cause no warning.
+impl Prepared {
+    /// Reports what `check` does. Only the cluster shows whether a channel that cannot work is new,
+    /// so the plan refuses that.
+    pub fn judge(&mut self, problems: &mut Problems) -> Result<(), Stop> {
+        pipeline::judge(&self.options.project, &self.generated, problems)?;
+        for channel in &self.desired.channels {
+            let is_founder = channel.others.is_empty() || self.options.founding == Founding::All;
+            let wanted = &self.deployment.payload.configs[&channel.name];
+            if is_founder && let Some(refusal) = wanted.refusal() {
+                self.desired
+                    .scope
+                    .unworkable
+                    .insert(channel.name.clone(), refusal);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Reads the network of a project.
 pub fn network(project: &Project, problems: &mut Problems) -> Result<Network, Stop> {
-    let mut found = Problems::new();
-    let network = pipeline::network(project, Stage::Deployment, &mut found);
-    found.retain(|problem| problem.code != Code::FK0244);
-    problems.append(found);
-    network
+    pipeline::network(project, Stage::Deployment, problems)
 }
 
 /// Generates keys and blocks as `render` does, and adds what the actions of a plan send.
@@ -106,7 +120,6 @@ pub fn prepare(
     let mut found = Problems::new();
     let prepared = generate(run, network, &mut found)
         .and_then(|generated| assemble(generated, options, &mut found));
-    found.deny(Code::FK0438);
     problems.append(found);
     problems.stop_on_errors()?;
     prepared

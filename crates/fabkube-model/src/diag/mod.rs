@@ -134,7 +134,9 @@ impl Problems {
     /// Adds a problem, unless it is already there: the same one can be found twice, for example
     /// through an alias.
     pub fn push(&mut self, mut problem: Problem) {
-        if problem.severity != Severity::Error && self.policy.allowed.contains(&problem.code) {
+        // The files do not show whether a chaincode was deployed before the fault arose.
+        let can_be_allowed = problem.severity != Severity::Error || problem.code == Code::FK1067;
+        if can_be_allowed && self.policy.allowed.contains(&problem.code) {
             return;
         }
         if problem.severity == Severity::Warning && self.policy.is_strict {
@@ -181,11 +183,9 @@ impl Problems {
         }
     }
 
-    /// Turns the problems with this code into errors.
-    pub fn deny(&mut self, code: Code) {
-        for problem in self.list.iter_mut().filter(|problem| problem.code == code) {
-            problem.severity = Severity::Error;
-        }
+    /// Whether warnings count as errors.
+    pub fn is_strict(&self) -> bool {
+        self.policy.is_strict
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &Problem> {

@@ -112,7 +112,7 @@ impl Network {
         all
     }
 
-    /// Warns of these changes, once for all objects that change alike.
+    /// Reports these changes, once for all objects that change alike.
     pub fn check_immutable(&self, lock: &Lock, problems: &mut Problems) {
         let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for object in self.immutable_changes(lock) {

@@ -86,6 +86,13 @@ impl Scope {
         let network = deploy::network(&options.project, problems)?;
         deploy::prepare(network, options, &Bar::new(), problems)
     }
+
+    /// The same, with the verdict of `check`.
+    fn read_and_judge(&self, project: &Project, problems: &mut Problems) -> Result<Prepared, Stop> {
+        let mut prepared = self.read(project.clone(), problems)?;
+        prepared.judge(problems)?;
+        Ok(prepared)
+    }
 }
 
 impl Args {
@@ -118,7 +125,7 @@ impl Args {
         args: &ProjectArgs,
         stop: impl Future,
     ) -> anyhow::Result<()> {
-        let prepared = args.reported(|problems| self.scope.read(project.clone(), problems))?;
+        let prepared = args.reported(|problems| self.scope.read_and_judge(project, problems))?;
         let given = proposals::read(&self.scope.proposal, args)?;
         let user = Terminal {
             args,

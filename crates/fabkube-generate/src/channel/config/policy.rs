@@ -112,7 +112,7 @@ fn signed_by(index: usize) -> SignaturePolicy {
     }
 }
 
-fn signature_policy(rule: &Rule) -> SignaturePolicyEnvelope {
+pub fn signature_policy(rule: &Rule) -> SignaturePolicyEnvelope {
     let mut identities = Vec::new();
     SignaturePolicyEnvelope {
         version: 0,

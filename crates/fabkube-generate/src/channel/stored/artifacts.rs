@@ -5,12 +5,10 @@ use super::genesis::{as_created, sha256};
 use super::history::History;
 use super::imported;
 use crate::channel::config::block;
-use crate::channel::config::trial::{self, Places};
 use crate::channel::encode::groups;
 use crate::channel::encode::input::{Encoding, Hosts};
-use crate::channel::encode::known::known;
 use crate::crypto::PublicMaterial;
-use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::Mode;
 use fabkube_model::lock::{ChannelLock, Lock};
 use fabkube_model::network::{Channel, Network};
@@ -82,19 +80,10 @@ pub fn encode(
     let mut missing = Vec::new();
     for (channel, stored) in network.channels_with_block().zip(&history.blocks) {
         let group = groups::new_channel_group(channel, encoding, problems)?;
-        let places = Places::of(channel);
         if let Some(stored) = stored {
             drift::check(stored, channel, encoding, problems);
-            problems.extend(trial::oddities(&group).problems(&channel.name, &places));
             problems.extend(imported::check(stored, channel, network, group));
             continue;
-        }
-        // After another error, the group can be incomplete.
-        if !problems.has_errors() {
-            let objections = trial::objections(None, &group, &known(channel, encoding));
-            for problem in objections.problems(&channel.name, &places) {
-                problems.push(as_warning(problem, channel));
-            }
         }
         missing.push((channel, group));
     }
@@ -131,17 +120,6 @@ pub fn encode(
         blocks.push(ChannelBlock::new(channel, bytes));
     }
     Ok(Artifacts { blocks, made })
-}
-
-/// `render` gives the block that configtxgen would. Only `check`, `plan` and `apply` refuse it.
-fn as_warning(mut problem: Problem, channel: &Channel) -> Problem {
-    let name = &channel.name;
-    let help = problem.help.take().unwrap_or_default();
-    problem.severity = Severity::Warning;
-    problem.help(format!(
-        "{help}; if `render` has already written its genesis block, then run `fabkube channel \
-         genesis --replace --channel {name}`"
-    ))
 }
 
 /// Orderers may have created the channel through a system channel. A second genesis block would

@@ -7,7 +7,7 @@ use super::foreign::{Elsewhere, key_in};
 use super::normalize;
 use crate::channel::config::consensus::{consenters, orderer_type, replace_consenters};
 use crate::channel::config::orgs::{key_of, msp_id_of, msp_of, sections};
-use crate::channel::config::trial::{Known, Places};
+use crate::channel::config::trial::{self, Known, Objections, Places};
 use crate::channel::encode::groups;
 use crate::channel::encode::input::Encoding;
 use crate::channel::encode::known::known;
@@ -170,6 +170,50 @@ impl Wanted {
 
     pub(super) fn known(&self) -> &Known {
         &self.content.known
+    }
+
+    /// What would fail in this channel of the network, whether or not it already runs.
+    pub fn problems(&self, network: &Network, channel: &Channel) -> Vec<Problem> {
+        let mut found = trial::try_capabilities(network, channel);
+        if self.is_complete() {
+            let identities = &self.known().identities;
+            found.extend(trial::try_chaincodes(
+                network,
+                channel,
+                self.group(),
+                identities,
+            ));
+        }
+        let mut objections = self.objections();
+        if !found.is_empty() {
+            // The problems of a chaincode say this more exactly.
+            objections
+                .doubts
+                .retain(|key, _| !key.starts_with(trial::ENDORSERS));
+        }
+        [objections.warnings(channel), found].concat()
+    }
+
+    /// The reason not to create this channel.
+    pub fn refusal(&self) -> Option<Problem> {
+        self.objections().refusal(self.channel(), &self.places)
+    }
+
+    /// Those to the channel itself, without its chaincodes.
+    fn objections(&self) -> Objections {
+        if !self.is_complete() {
+            return Objections::default();
+        }
+        let known = Known {
+            identities: self.known().identities.clone(),
+            ..Known::default()
+        };
+        trial::objections(None, self.group(), &known)
+    }
+
+    /// Whether no part of the configuration is known only to the running channel.
+    fn is_complete(&self) -> bool {
+        !self.content.keeps_root && self.content.elsewhere == Elsewhere::default()
     }
 
     /// Gives a channel that the system channel creates the parts that it gets from there: the

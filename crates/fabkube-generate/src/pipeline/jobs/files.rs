@@ -1,7 +1,6 @@
 //! The files that the scripts of the Jobs read. None of them is secret.
 
 use super::replace_command;
-use crate::chaincode;
 use crate::channel::{self, AnchorsOf, Hosts, Start};
 use crate::crypto::MspFolder;
 use crate::desired::{Digests, joins};
@@ -59,7 +58,6 @@ impl<'a> ScriptFiles<'a> {
         let mut obstacle =
             replaced.map(|org| format!("a CA of {org} is being replaced: run `fabkube apply`"));
         if !effects.is_packed {
-            chaincode::check_sources(network, problems)?;
             obstacle = Some("a chaincode could not be packed: `fabkube check` says why".to_owned());
         }
 

@@ -42,6 +42,11 @@ impl<'a> Planner<'a> {
                 ..Draft::default()
             };
             self.record_keys(view, out);
+            if view.is_new
+                && let Some(problem) = self.desired.scope.unworkable.get(view.name())
+            {
+                out.plan.refuse(problem.clone());
+            }
             self.check_genesis(view, out);
             let lost = self.lost_orderers(view, out);
             self.create(view, is_system_changing.then_some(Wait::Earlier), out);

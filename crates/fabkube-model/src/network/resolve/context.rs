@@ -114,11 +114,6 @@ impl<'a> Context<'a> {
         errors.map(|problem| problem.code).collect()
     }
 
-    /// Whether an error was reported.
-    pub fn has_errors(&self) -> bool {
-        self.problems.borrow().has_errors()
-    }
-
     /// Stops where an error was reported.
     pub fn stop_on_errors(&self) -> Result<(), Stop> {
         self.problems.borrow().stop_on_errors()

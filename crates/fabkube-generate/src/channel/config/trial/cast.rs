@@ -265,6 +265,16 @@ impl Actor {
         }
     }
 
+    /// Whether the channel accepts it at all.
+    pub fn is_valid(&self) -> bool {
+        !self.roles.is_empty()
+    }
+
+    /// Whether the project lacks it.
+    pub fn is_assumed(&self) -> bool {
+        self.exists_if != Assumption::Nothing
+    }
+
     fn is(&self, principal: &MspPrincipal) -> bool {
         let bytes = principal.principal.as_slice();
         let own = self.certificate.as_ref();
@@ -287,6 +297,6 @@ impl Actor {
             }),
             _ => may_be_anyone,
         };
-        fits && !self.roles.is_empty()
+        fits && self.is_valid()
     }
 }

@@ -16,11 +16,14 @@ use fabric_proto::peer::{Acls, ApplicationPolicy};
 use prost::Message;
 use std::collections::{BTreeMap, BTreeSet};
 
-const READERS: &str = "/Channel/Readers";
-const WRITERS: &str = "/Channel/Writers";
-const APPLICATION_READERS: &str = "/Channel/Application/Readers";
-const APPLICATION_WRITERS: &str = "/Channel/Application/Writers";
-const BLOCK_VALIDATION: &str = "/Channel/Orderer/BlockValidation";
+pub(super) const READERS: &str = "/Channel/Readers";
+pub(super) const WRITERS: &str = "/Channel/Writers";
+pub(super) const APPLICATION_READERS: &str = "/Channel/Application/Readers";
+pub(super) const APPLICATION_WRITERS: &str = "/Channel/Application/Writers";
+pub(super) const BLOCK_VALIDATION: &str = "/Channel/Orderer/BlockValidation";
+
+/// Begins the keys of doubts about the endorsement of future chaincodes.
+pub const ENDORSERS: &str = "endorsers";
 
 /// A signature with its certificate has about this many bytes.
 const SIGNATURE_SIZE: usize = 1000;
@@ -359,7 +362,7 @@ impl Duties<'_> {
 
         unused.retain(|name| find(cast.root, &[], name).is_some());
         for policy in unused {
-            let key = format!("endorsers {policy}");
+            let key = format!("{ENDORSERS} {policy}");
             let failure = format!(
                 "chaincodes could not be defined or endorsed: the peers do not satisfy `{policy}`"
             );
@@ -371,7 +374,7 @@ impl Duties<'_> {
 }
 
 /// The full path of a policy whose name may be relative to the group at `path`.
-fn absolute(path: &[impl AsRef<str>], name: &str) -> String {
+pub(super) fn absolute(path: &[impl AsRef<str>], name: &str) -> String {
     if name.starts_with('/') {
         return name.to_owned();
     }
@@ -397,7 +400,7 @@ fn acls(root: &ConfigGroup) -> Acls {
 }
 
 /// The policy for a resource of peers (fabric `core/aclmgmt`).
-fn acl(root: &ConfigGroup, resource: &str, default: &str) -> String {
+pub(super) fn acl(root: &ConfigGroup, resource: &str, default: &str) -> String {
     match acls(root).acls.get(resource) {
         Some(acl) => absolute(&["Application"], &acl.policy_ref),
         None => default.to_owned(),
@@ -405,7 +408,7 @@ fn acl(root: &ConfigGroup, resource: &str, default: &str) -> String {
 }
 
 /// Describes likely mistakes, by the key of each.
-pub(super) fn oddities(root: &ConfigGroup) -> BTreeMap<String, String> {
+fn oddities(root: &ConfigGroup) -> BTreeMap<String, String> {
     let mut all = BTreeMap::new();
     for (resource, acl) in acls(root).acls {
         let policy = absolute(&["Application"], &acl.policy_ref);

@@ -4,15 +4,18 @@
 //! What orderers refuse does no harm, and is left to them. This finds what they accept.
 
 mod cast;
+mod chaincodes;
 mod duties;
 mod undo;
 
 pub use cast::{Identity, Kind, Known};
+pub use chaincodes::{try_capabilities, try_chaincodes};
+pub use duties::ENDORSERS;
 
 use cast::{Assumption, Cast};
 use duties::Weight;
 use fabkube_model::diag::{Code, Place, Problem};
-use fabkube_model::network::Channel;
+use fabkube_model::network::{Beginning, Channel};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::policies::Policy;
 use std::collections::BTreeMap;
@@ -59,6 +62,8 @@ pub fn objections(before: Option<&ConfigGroup>, after: &ConfigGroup, known: &Kno
         let text = match duty.needs {
             Some(needs) if needs <= needed_before => continue,
             Some(Assumption::Usual) if admits_others => continue,
+            // Other companies have the identities that their own policies need.
+            Some(_) if before.is_none() && !new.others.is_empty() => continue,
             Some(_) => {
                 format!("{failure}, unless identities that your project lacks make up for it")
             }
@@ -89,14 +94,6 @@ fn policies(group: &ConfigGroup) -> impl Iterator<Item = (&String, &Option<Polic
         .iter()
         .filter(|(name, _)| *name != "BlockValidation")
         .map(|(name, found)| (name, &found.policy))
-}
-
-/// The doubts that can be found quickly, without identities.
-pub fn oddities(root: &ConfigGroup) -> Objections {
-    Objections {
-        fatal: None,
-        doubts: duties::oddities(root),
-    }
 }
 
 /// Where the files define a channel and its organizations.
@@ -143,6 +140,24 @@ impl Objections {
         );
         let help = "correct the policy or the value in configtx.yaml";
         Some(places.problem(Code::FK0438, message).help(help))
+    }
+
+    /// Warnings for the files of a channel, which may already run with these faults.
+    pub fn warnings(&self, channel: &Channel) -> Vec<Problem> {
+        let name = &channel.name;
+        let places = Places::of(channel);
+        let Some(fatal) = &self.fatal else {
+            return self.problems(name, &places);
+        };
+        let mut help = "correct the policy or the value in configtx.yaml".to_owned();
+        if channel.begins_with != Beginning::Transaction {
+            help += &format!(
+                "; if the channel has a genesis block but never ran, then run `fabkube channel \
+                 genesis --replace --channel {name}`"
+            );
+        }
+        let message = format!("`{name}` cannot work as configured: {fatal}");
+        vec![places.problem(Code::FK1068, message).help(help)]
     }
 
     /// The [`Self::refusal`], or else a warning for each doubt.

@@ -2,11 +2,23 @@
 
 use super::lessons::approve;
 use super::*;
+use fabkube_model::diag::Problem;
 use fabkube_model::network::Rule;
 
 pub(super) fn two_of(org: &str) -> Rule {
     let rules = vec![Rule::member_of(org); 2];
     Rule::OutOf { n: 2, rules }
+}
+
+#[test]
+fn a_channel_that_cannot_work_is_refused_only_if_it_is_new() {
+    let refusals = |mut case: Case| {
+        let problem = Problem::new(Code::FK0438, "no administrators");
+        case.desired.scope.unworkable.insert("one".into(), problem);
+        case.refusals()
+    };
+    assert_eq!(refusals(Case::of(World::default())), [Code::FK0438]);
+    assert_eq!(refusals(Case::running()), []);
 }
 
 #[test]

@@ -92,40 +92,6 @@ impl Reading<'_> {
         self.cx.report_at(Code::FK0804, place, message, help);
     }
 
-    /// Warns of channels that cannot use the chaincode.
-    pub(super) fn check_channels(&self, channels: &[ChaincodeChannel]) {
-        let chaincode = &self.entry.name.value;
-        for entry in &self.channel_entries {
-            let of = channels
-                .iter()
-                .find(|of| of.name == entry.name.value && !of.orgs.is_empty());
-            let channel = self.channel_of(&entry.name);
-            let (Some(of), Some(channel), Lifecycle::Definition) = (of, channel, self.lifecycle())
-            else {
-                continue;
-            };
-            if !channel.takes_definitions() {
-                let message = format!(
-                    "the channel `{}` cannot define the chaincode `{chaincode}` yet: its \
-                     Application section lacks the capability `V2_0`",
-                    channel.name
-                );
-                let help = "once all peers run Fabric 2, write `Capabilities: {V2_0: true}` under \
-                            `Application` in the channel's profile; if the channel is running, \
-                            update it with `fabkube apply`";
-                let problem = Problem::new(Code::FK0824, message)
-                    .at(&entry.place)
-                    .at(&channel.place);
-                self.cx.report(problem.help(help));
-            }
-            // An invalid policy was already reported.
-            let is_read = of.endorsement.is_some() || given_text(&entry.policy).is_none();
-            if is_read && !self.cx.has_errors() {
-                endorsement::check_reach(self.cx, chaincode, of, channel, &entry.place);
-            }
-        }
-    }
-
     /// An org that defines a chaincode in a channel must join the channel and install the
     /// chaincode.
     fn check_defining(

@@ -1,8 +1,8 @@
 //! Endorsement policies: a signature rule, or a policy of the channel.
 
-use crate::diag::{Code, Place};
+use crate::diag::Code;
 use crate::network::resolve::context::Context;
-use crate::network::{ChaincodeChannel, Channel, Endorsement, MemberOrg, Policy, gate};
+use crate::network::{Channel, Endorsement, Policy};
 use crate::yaml::Spanned;
 
 /// Reads an endorsement policy; `None` if it is invalid, which is reported.
@@ -48,53 +48,6 @@ pub fn signature(cx: &Context<'_>, text: &Spanned<String>, members: &[&str]) -> 
         cx.report_at(Code::FK0809, &text.place, message, help);
     }
     Some(policy)
-}
-
-/// Warns if too few orgs of the channel run a chaincode to endorse its transactions. External
-/// organizations are assumed to run it.
-pub fn check_reach(
-    cx: &Context<'_>,
-    chaincode: &str,
-    of: &ChaincodeChannel,
-    channel: &Channel,
-    place: &Place,
-) {
-    let Some(application) = &channel.config.application else {
-        return;
-    };
-    let Some(policy) = application.endorsement(of.endorsement.as_ref()) else {
-        return;
-    };
-    let runs = |member: &MemberOrg| member.org().is_none_or(|org| of.orgs.contains(&org));
-    let running: Vec<&str> = application
-        .orgs
-        .iter()
-        .filter(|member| runs(member))
-        .map(|member| member.msp_id.as_str())
-        .collect();
-    let needed = application.rule(policy);
-    // More orgs do not help with a policy that no peers satisfy, which FK0438 reports.
-    if needed.is_open_to(|who| who.role.is_of_peers() && running.contains(&&*who.msp_id))
-        || !needed.is_open_to(|who| who.role.is_of_peers())
-    {
-        return;
-    }
-    let message = format!(
-        "the chaincode `{chaincode}` cannot be endorsed in `{}`: the policy is `{policy}`, but \
-         only peers of `{}` run it",
-        channel.name,
-        running.join("`, `")
-    );
-    let rule = running
-        .iter()
-        .map(|id| format!("'{id}.peer'"))
-        .collect::<Vec<_>>();
-    let help = format!(
-        "add more orgs to `orgs` of the chaincode, or set a policy that these orgs can satisfy: \
-         `policy: \"{}\"`",
-        gate(1, &rule)
-    );
-    cx.report_at(Code::FK0823, place, message, help);
 }
 
 /// Reports a path to a policy that the channel does not have. Skips channels whose organizations

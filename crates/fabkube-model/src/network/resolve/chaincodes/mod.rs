@@ -150,7 +150,6 @@ impl Reading<'_> {
             of.orgs
                 .retain(|org| installs.iter().any(|install| install.org == *org));
         }
-        self.check_channels(&channels);
         self.check_image_is_used(&installs);
 
         Some(Chaincode {

@@ -1,0 +1,414 @@
+//! Tries the chaincodes of network.yaml in a channel: can they be approved, committed, initialized
+//! and endorsed?
+
+use super::cast::{Actor, Assumption, Cast, Identity, Kind, signs};
+use super::duties::{
+    APPLICATION_READERS, APPLICATION_WRITERS, BLOCK_VALIDATION, READERS, WRITERS, absolute, acl,
+};
+use crate::channel::config::consensus::is_bft;
+use crate::channel::config::policy::{accept_all, application_policy, find, signature_policy};
+use fabkube_model::diag::{Code, Problem, count, first};
+use fabkube_model::network::job::chaincodes::{Defined, defined};
+use fabkube_model::network::{
+    Channel, Collection, Content, Endorsement, Lifecycle, MemberOrg, Network, OrgId, Policy,
+};
+use fabric_proto::configtx::ConfigGroup;
+
+const LIFECYCLE: &str = "/Channel/Application/LifecycleEndorsement";
+
+/// Reports the chaincodes of a channel that accepts no definitions.
+pub fn try_capabilities(network: &Network, channel: &Channel) -> Vec<Problem> {
+    let mut found = Vec::new();
+    for Defined { chaincode, .. } in definitions(network, channel) {
+        if chaincode.lifecycle == Lifecycle::Instantiation || channel.takes_definitions() {
+            continue;
+        }
+        // During an upgrade, peers keep running what Fabric 1.4 has built from sources.
+        let may_run = chaincode
+            .installs
+            .iter()
+            .any(|install| matches!(install.content, Content::Source { .. }));
+        let code = if may_run { Code::FK0824 } else { Code::FK1067 };
+        let message = format!(
+            "the channel `{}` cannot define the chaincode `{}` yet: its Application section lacks \
+             the capability `V2_0`",
+            channel.name, chaincode.name
+        );
+        let help = "once all peers run Fabric 2, write `Capabilities: {V2_0: true}` under \
+                    `Application` in the channel's profile; if the channel is running, update it \
+                    with `fabkube apply`";
+        found.push(
+            Problem::new(code, message)
+                .at(&chaincode.place)
+                .at(&channel.place)
+                .help(help),
+        );
+    }
+    found
+}
+
+/// Reports the chaincodes for which the identities do not satisfy the policies in `root`.
+pub fn try_chaincodes(
+    network: &Network,
+    channel: &Channel,
+    root: &ConfigGroup,
+    identities: &[Identity],
+) -> Vec<Problem> {
+    let mut all = definitions(network, channel);
+    all.retain(|defined| {
+        defined.chaincode.lifecycle == Lifecycle::Instantiation || channel.takes_definitions()
+    });
+    if all.is_empty() {
+        return Vec::new();
+    }
+    let root = with_able_partners(root, channel);
+    let cast = Cast::new(&root, identities);
+    // The channel has a warning for that, and an error would stand in the way of a revocation.
+    let own = cast.actors(
+        &[Kind::Orderer, Kind::Peer, Kind::Admin],
+        Assumption::Nothing,
+    );
+    if !own.iter().all(|actor| actor.is_valid()) {
+        return Vec::new();
+    }
+
+    let mut found = Vec::new();
+    for defined in all {
+        let trial = Trial {
+            cast: &cast,
+            network,
+            channel,
+            defined,
+        };
+        match trial.deploy() {
+            Ok(()) => found.extend(trial.warnings()),
+            Err(obstacle) => found.push(trial.problem(Code::FK1067, "be deployed", obstacle)),
+        }
+    }
+    found
+}
+
+/// The chaincodes that the project's peers define in a channel.
+fn definitions<'a>(network: &'a Network, channel: &Channel) -> Vec<Defined<'a>> {
+    if channel
+        .members
+        .iter()
+        .all(|org| network.org(*org).nodes.is_empty())
+    {
+        return Vec::new();
+    }
+    let all: Vec<_> = network.chaincodes.iter().collect();
+    defined(&all, Some(&channel.name))
+}
+
+/// Other companies keep their own policy `Endorsement`, so the files may have an outdated one.
+fn with_able_partners(root: &ConfigGroup, channel: &Channel) -> ConfigGroup {
+    let mut root = root.clone();
+    for member in channel.config.application_orgs() {
+        if member.org().is_none()
+            && let Some(org) = root.at_mut(&["Application", &member.name])
+        {
+            org.policies
+                .entry("Endorsement".to_owned())
+                .or_default()
+                .policy = Some(accept_all());
+        }
+    }
+    root
+}
+
+/// One chaincode in one channel.
+struct Trial<'a> {
+    cast: &'a Cast<'a>,
+    network: &'a Network,
+    channel: &'a Channel,
+    defined: Defined<'a>,
+}
+
+/// Why something fails.
+struct Obstacle {
+    reason: String,
+    help: String,
+}
+
+impl Trial<'_> {
+    /// Finds the first step of a deployment that fails.
+    fn deploy(&self) -> Result<(), Obstacle> {
+        let Defined { chaincode, of } = self.defined;
+        if !is_bft(self.cast.root) {
+            let orderers = self.cast.actors(&[Kind::Orderer], Assumption::Generous);
+            self.any_satisfies(&orderers, "orderer", BLOCK_VALIDATION)?;
+        }
+        if chaincode.lifecycle == Lifecycle::Instantiation {
+            let admins = self.own(Kind::Admin, &of.orgs);
+            return self.any_satisfies(&admins, "administrator", WRITERS);
+        }
+
+        for member in self.channel.config.application_orgs() {
+            self.approve(member)?;
+        }
+        self.commit()?;
+        if chaincode.init_required {
+            self.call(&self.channel.members, "peer/Propose", APPLICATION_WRITERS)?;
+            self.endorse("`Init`", of.endorsement.as_ref())?;
+        }
+        Ok(())
+    }
+
+    /// Each of the project's orgs approves if its peers join, even if they do not run the chaincode.
+    fn approve(&self, member: &MemberOrg) -> Result<(), Obstacle> {
+        let org = member
+            .org()
+            .filter(|org| self.channel.members.contains(org));
+        let org = org.as_slice();
+        let peers = self.own(Kind::Peer, org);
+        if peers.is_empty() {
+            return Ok(());
+        }
+        self.any_satisfies(&peers, "peer", READERS)?;
+        self.any_satisfies(&self.own(Kind::Admin, org), "administrator", WRITERS)?;
+        self.call(org, "_lifecycle/CheckCommitReadiness", APPLICATION_WRITERS)?;
+        self.call(org, "event/FilteredBlock", APPLICATION_READERS)?;
+
+        // Without this policy, any member will do (fabric `core/chaincode/lifecycle`).
+        let policy = absolute(&["Application", &member.name], "Endorsement");
+        if !self.has(&policy) || self.cast.satisfies(&peers, &[], &policy) {
+            return Ok(());
+        }
+        Err(Obstacle {
+            reason: unmet("an approval", &policy, &peers),
+            help: format!(
+                "give `{}` more peers in crypto-config.yaml, or a policy `Endorsement` in \
+                 configtx.yaml that its own peers satisfy",
+                member.name
+            ),
+        })
+    }
+
+    fn commit(&self) -> Result<(), Obstacle> {
+        let Defined { chaincode, of } = self.defined;
+        let of_collections = chaincode
+            .collections
+            .iter()
+            .filter_map(|collection| collection.endorsement.as_ref());
+        for endorsement in of_collections.map(Some).chain([of.endorsement.as_ref()]) {
+            if let Some(path) = application_policy(endorsement).channel_config_policy_reference
+                && !self.has(&path)
+            {
+                return Err(Obstacle {
+                    reason: format!("its definition needs the missing policy `{path}`"),
+                    help: "add this policy to configtx.yaml, or choose another one".to_owned(),
+                });
+            }
+        }
+
+        let members = &self.channel.members;
+        let peers = self.endorsers(members);
+        // Otherwise, another company can commit.
+        if !peers.iter().any(|peer| peer.is_assumed()) {
+            self.call(
+                members,
+                "_lifecycle/CommitChaincodeDefinition",
+                APPLICATION_WRITERS,
+            )?;
+        }
+        let is_met = match &self.channel.config.application {
+            Some(application) if !self.has(LIFECYCLE) => {
+                application.commit_rule().is_endorsed_by(&msp_ids(&peers))
+            }
+            _ => self.cast.satisfies(&peers, &[], LIFECYCLE),
+        };
+        if is_met {
+            return Ok(());
+        }
+        Err(Obstacle {
+            reason: unmet("the commit", LIFECYCLE, &peers),
+            help: "let more peers join (`orgs` of the channel in network.yaml), or correct this \
+                   policy and each org's `Endorsement` in configtx.yaml"
+                .to_owned(),
+        })
+    }
+
+    /// The peers that run the chaincode must satisfy an endorsement policy.
+    fn endorse(&self, what: &str, endorsement: Option<&Endorsement>) -> Result<(), Obstacle> {
+        let peers = self.endorsers(&self.defined.of.orgs);
+        let (policy, is_met) = match endorsement {
+            Some(Endorsement::Signature(Policy::Signature(rule))) => {
+                (rule.to_string(), signs(&peers, &signature_policy(rule)))
+            }
+            // The default of Fabric 1.4 is any member.
+            _ if self.defined.chaincode.lifecycle == Lifecycle::Instantiation => return Ok(()),
+            _ => {
+                let path = application_policy(endorsement)
+                    .channel_config_policy_reference
+                    .unwrap_or_default();
+                let is_met = self.cast.satisfies(&peers, &[], &path);
+                (path, is_met)
+            }
+        };
+        if is_met {
+            return Ok(());
+        }
+        Err(Obstacle {
+            reason: unmet(what, &policy, &peers),
+            help: "add orgs to `orgs` of the chaincode, add peers, or set a policy that these \
+                   peers satisfy; each peer counts once, and `.peer` needs NodeOUs"
+                .to_owned(),
+        })
+    }
+
+    /// What fails after the chaincode is deployed.
+    fn warnings(&self) -> Vec<Problem> {
+        let Defined { chaincode, of } = self.defined;
+        let mut found = Vec::new();
+        if let Err(obstacle) = self.endorse("a transaction", of.endorsement.as_ref()) {
+            found.push(self.problem(Code::FK0823, "be endorsed", obstacle));
+        }
+        for collection in &chaincode.collections {
+            let what = format!("a write to the collection `{}`", collection.name);
+            if let Some(policy) = &collection.endorsement
+                && let Err(obstacle) = self.endorse(&what, Some(policy))
+            {
+                found.push(
+                    self.problem(Code::FK0823, "be endorsed", obstacle)
+                        .at(&collection.place),
+                );
+            }
+            found.extend(self.distribute(collection));
+        }
+        found
+    }
+
+    /// The endorsing peer does not count itself (fabric `gossip/privdata/distributor.go`).
+    fn distribute(&self, collection: &Collection) -> Option<Problem> {
+        let Policy::Signature(rule) = &collection.policy else {
+            return None;
+        };
+        let policy = signature_policy(rule);
+        let mut peers = self.endorsers(&self.channel.members);
+        peers.retain(|peer| signs(&[peer], &policy));
+        let required = &collection.required_peers;
+        if peers.len() > required.value || peers.iter().any(|peer| peer.is_assumed()) {
+            return None;
+        }
+
+        let name = &collection.name;
+        let channel = &self.channel.name;
+        let Some(others) = peers.len().checked_sub(1) else {
+            let message = format!("no peer in `{channel}` is a member of the collection `{name}`");
+            let help =
+                "in its `policy`, name an org whose peers join the channel, with the role `member`";
+            return Some(
+                Problem::new(Code::FK0830, message)
+                    .at(&collection.place)
+                    .help(help),
+            );
+        };
+        let message = format!(
+            "writes to the collection `{name}` fail in `{channel}`: `requiredPeerCount` is \
+             {required}, but a member's peer can send the data to {}",
+            count(others, "other peer")
+        );
+        let help = format!("write `requiredPeerCount: {others}`, or add peers");
+        Some(
+            Problem::new(Code::FK0830, message)
+                .at(&required.place)
+                .help(help),
+        )
+    }
+
+    /// An administrator of one of `orgs` must pass the ACL of a resource.
+    fn call(&self, orgs: &[OrgId], resource: &str, default: &str) -> Result<(), Obstacle> {
+        let policy = acl(self.cast.root, resource, default);
+        self.any_satisfies(&self.own(Kind::Admin, orgs), "administrator", &policy)
+            .map_err(|obstacle| Obstacle {
+                reason: format!("{}, the ACL of `{resource}`", obstacle.reason),
+                ..obstacle
+            })
+    }
+
+    /// One of the actors must satisfy a policy without help, if there are any.
+    fn any_satisfies(&self, actors: &[&Actor], who: &str, policy: &str) -> Result<(), Obstacle> {
+        if actors.is_empty()
+            || actors
+                .iter()
+                .any(|actor| self.cast.permits(actor, &[policy]))
+        {
+            return Ok(());
+        }
+        let mut orgs = msp_ids(actors);
+        orgs.dedup();
+        Err(Obstacle {
+            reason: format!("no {who} of `{}` satisfies `{policy}`", orgs.join("`, `")),
+            help: format!(
+                "in configtx.yaml, admit these {who}s in this policy, or in the organization's \
+                 policy that it refers to"
+            ),
+        })
+    }
+
+    /// The project's identities of a kind in some of its orgs.
+    fn own(&self, kind: Kind, orgs: &[OrgId]) -> Vec<&Actor> {
+        let mut actors = self.cast.actors(&[kind], Assumption::Nothing);
+        actors.retain(|actor| {
+            orgs.iter()
+                .any(|org| self.network.org(*org).msp_id == actor.msp_id)
+        });
+        actors
+    }
+
+    /// The peers of some of the project's orgs, and plenty for each member whose peers run
+    /// elsewhere. For an org of the project, only its anchor peers show that it has such peers.
+    fn endorsers(&self, orgs: &[OrgId]) -> Vec<&Actor> {
+        let elsewhere: Vec<_> = self
+            .channel
+            .config
+            .application_orgs()
+            .iter()
+            .filter(|member| member.org().is_none() || !member.anchor_peers.is_empty())
+            .map(|member| &member.msp_id)
+            .collect();
+        let mut assumed = self.cast.actors(&[Kind::Peer], Assumption::Generous);
+        assumed.retain(|peer| peer.is_assumed() && elsewhere.contains(&&peer.msp_id));
+        [self.own(Kind::Peer, orgs), assumed].concat()
+    }
+
+    fn has(&self, policy: &str) -> bool {
+        find(self.cast.root, &[], policy).is_some()
+    }
+
+    fn problem(&self, code: Code, task: &str, obstacle: Obstacle) -> Problem {
+        let chaincode = self.defined.chaincode;
+        let message = format!(
+            "the chaincode `{}` cannot {task} in `{}`: {}",
+            chaincode.name, self.channel.name, obstacle.reason
+        );
+        Problem::new(code, message)
+            .at(&chaincode.place)
+            .help(obstacle.help)
+    }
+}
+
+fn msp_ids<'a>(actors: &[&'a Actor]) -> Vec<&'a str> {
+    actors.iter().map(|actor| &*actor.msp_id).collect()
+}
+
+/// Says that some peers do not satisfy the policy for something.
+fn unmet(what: &str, policy: &str, peers: &[&Actor]) -> String {
+    let mut orgs = Vec::new();
+    for org in peers.chunk_by(|one, other| one.msp_id == other.msp_id) {
+        let number = if org[0].is_assumed() {
+            "the peers".to_owned()
+        } else {
+            count(org.len(), "peer")
+        };
+        orgs.push(format!("{number} of `{}`", org[0].msp_id));
+    }
+    if orgs.is_empty() {
+        return format!("{what} needs `{policy}`, but no peer runs the chaincode");
+    }
+    format!(
+        "{what} needs `{policy}`, which {} cannot satisfy",
+        first(4, orgs.iter())
+    )
+}
