@@ -114,6 +114,15 @@ has_channel() { ask lifecycle chaincode querycommitted -C "$channel" $options; }
 has_approval() { with ask checkcommitreadiness $options && says "\"$msp\":true"; }
 has_definition() { ask lifecycle chaincode querycommitted -C "$channel" -n "$name" $options; }
 
+# A commit reads every approval, so it becomes invalid if a late one arrives in the same block.
+all_have_approved() {
+  with ask checkcommitreadiness || return 1
+  for msp in $(printf '%s\n' "$PEERS" | cut -d ' ' -f 2); do
+    why="$msp has not approved it yet"
+    ! says "\"$msp\":false" || return 1
+  done
+}
+
 commits() {
   look || return 1
   [ "$committed" = "$next" ] && says "\"$MSP_ID\":true" && return 0
@@ -122,6 +131,7 @@ commits() {
   why="no organization has committed it yet"
   [ -n "$endorsers" ] || return 1
   [ "$endorsers" != others ] || refuse "$what: only other companies can commit it"
+  [ "$(since "$first_try")" -ge 60 ] || all_have_approved || return 1
   if ! choose "$endorsers" has_approval; then
     why="too few organizations have approved it:$chosen"
     [ -n "$chosen" ] || why="$why none"

@@ -23,9 +23,15 @@ impl ApplicationConfig {
     pub fn endorsement<'a>(&'a self, defined: Option<&'a Endorsement>) -> Option<&'a Policy> {
         match defined {
             Some(Endorsement::Signature(policy)) => Some(policy),
-            Some(Endorsement::Channel(path)) => path
-                .strip_prefix(APPLICATION)
-                .and_then(|name| self.policy(name)),
+            Some(Endorsement::Channel(path)) => {
+                let name = path.strip_prefix(APPLICATION)?;
+                let Some((org, name)) = name.split_once('/') else {
+                    return self.policy(name);
+                };
+                let org = self.orgs.iter().find(|member| member.name == org)?;
+                let (_, policy) = org.policies.iter().find(|(known, _)| known == name)?;
+                Some(policy)
+            }
             None => self.policy(DEFAULT),
         }
     }
