@@ -144,6 +144,9 @@ impl Trial<'_> {
             return self.any_satisfies(&admins, "administrator", WRITERS);
         }
 
+        for collection in &chaincode.collections {
+            self.check_members(collection)?;
+        }
         for member in self.channel.config.application_orgs() {
             self.approve(member)?;
         }
@@ -153,6 +156,27 @@ impl Trial<'_> {
             self.endorse("`Init`", of.endorsement.as_ref())?;
         }
         Ok(())
+    }
+
+    /// Peers approve no collection with a stranger (fabric `core/chaincode/lifecycle/scc.go`).
+    fn check_members(&self, collection: &Collection) -> Result<(), Obstacle> {
+        let mut strangers = collection.policy.msp_ids();
+        for member in self.channel.config.application_orgs() {
+            strangers.remove(&*member.msp_id);
+        }
+        let Some(stranger) = strangers.first() else {
+            return Ok(());
+        };
+        Err(Obstacle {
+            reason: format!(
+                "the collection `{}` names `{stranger}`, which is not in this channel",
+                collection.name
+            ),
+            help:
+                "remove it from the collection's `policy`, or give this channel a chaincode with \
+                   another name and its own collections"
+                    .to_owned(),
+        })
     }
 
     /// Each of the project's orgs approves if its peers join, even if they do not run the chaincode.

@@ -102,11 +102,16 @@ impl Duties<'_> {
     /// In every organization, each identity of a kind must satisfy a policy without help.
     fn add_for_each(&mut self, kind: Kind, weight: Weight, policy: &str, task: &str) {
         let cast = self.cast;
-        let (section, who) = match kind {
-            Kind::Orderer => ("Orderer", "orderers"),
-            Kind::Peer => ("Application", "peers"),
-            Kind::Admin => ("Application", "administrators"),
-            Kind::Client => ("Application", "clients"),
+        let who = match kind {
+            Kind::Orderer => "orderers",
+            Kind::Peer => "peers",
+            Kind::Admin => "administrators",
+            Kind::Client => "clients",
+        };
+        // Only orderers check `READERS` for administrators, and fabkube asks them as their own.
+        let section = match (kind, policy) {
+            (Kind::Orderer, _) | (Kind::Admin, READERS) => "Orderer",
+            _ => "Application",
         };
         for msp in orgs_in(cast.root, section).filter_map(msp_of) {
             let msp_id = msp.name;
@@ -162,6 +167,7 @@ impl Duties<'_> {
         }
         let task = "fetch blocks from each other";
         self.add_for_each(Kind::Orderer, Weight::Useful, READERS, task);
+        self.add_for_each(Kind::Admin, Weight::Useful, READERS, "read the channel");
     }
 
     /// Nodes must trust the TLS certificates of consenters, and know the address of one.

@@ -17,6 +17,10 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
     };
     check_system_channel(cx, first, channels);
     for channel in channels {
+        if channel.begins_with == Beginning::SystemBlock {
+            check_consortiums(cx, channel, channels);
+            check_system_consenters(cx, channel, &orderers);
+        }
         let kind = match channel.config.consensus() {
             Some(Consensus::Solo) => "solo",
             Some(Consensus::Kafka { .. }) => "kafka",
@@ -67,6 +71,50 @@ fn check_endpoints(cx: &Context<'_>, channel: &Channel) {
         let help = "in configtx.yaml, remove it from `OrdererEndpoints` and `Addresses`, or add it \
                     to the consenters";
         cx.report_at(Code::FK1025, &channel.place, message, help);
+    }
+}
+
+fn check_consortiums(cx: &Context<'_>, system: &Channel, channels: &[Channel]) {
+    let known = system.config.consortiums();
+    for channel in channels {
+        if let Some(name) = &channel.config.consortium
+            && channel.begins_with == Beginning::Transaction
+            && known.iter().all(|consortium| consortium.name != *name)
+        {
+            let message = format!(
+                "orderers cannot create `{}`, because the system channel has no consortium `{name}`",
+                channel.name
+            );
+            let help = format!(
+                "add it to `Consortiums` of the profile `{}`, or name one of those as the channel's \
+                 `Consortium`",
+                system.profile
+            );
+            cx.report_at(Code::FK1026, &channel.place, message, help);
+        }
+    }
+}
+
+fn check_system_consenters(cx: &Context<'_>, system: &Channel, orderers: &[&Org]) {
+    let consenters = system.config.consenters();
+    if consenters.is_empty() {
+        return;
+    }
+    for node in orderers.iter().flat_map(|org| &org.nodes) {
+        if consenters
+            .iter()
+            .all(|consenter| consenter.node() != Some(node.id))
+        {
+            let message = "orderers that get no channels, because they are not consenters";
+            let help = format!(
+                "remove them from crypto-config.yaml, or add them to `Consenters` of the profile `{}`",
+                system.profile
+            );
+            let problem = Problem::new(Code::FK1027, message)
+                .at(&node.place)
+                .help(help);
+            cx.report_listed(problem, &format!("`{}`", node.common_name));
+        }
     }
 }
 
