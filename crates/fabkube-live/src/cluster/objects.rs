@@ -123,6 +123,7 @@ pub struct WorkloadStatus {
 pub struct Condition {
     pub r#type: String,
     pub status: String,
+    pub reason: String,
     pub message: String,
 }
 
@@ -154,6 +155,15 @@ impl Pod {
         self.status.condition("Ready", "True").is_some()
     }
 
+    /// When a machine stops reporting, Kubernetes marks its pods as not ready, and leaves the rest
+    /// of their status unchanged (kubernetes `pkg/controller/util/node`, MarkPodsNotReady). Asking
+    /// for the machine itself would need rights for the whole cluster.
+    pub fn has_lost_its_machine(&self) -> bool {
+        let unready = self.status.condition("Ready", "False");
+        unready.is_some_and(|condition| condition.reason.is_empty())
+            && self.status.condition("ContainersReady", "True").is_some()
+    }
+
     /// The names of the claims that it mounts.
     pub fn claims(&self) -> impl Iterator<Item = &str> {
         self.spec
@@ -166,6 +176,7 @@ impl Pod {
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct PodSpec {
+    pub node_name: String,
     pub containers: Vec<Container>,
     pub volumes: Vec<Volume>,
 }

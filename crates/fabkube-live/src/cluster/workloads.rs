@@ -134,41 +134,41 @@ impl Cluster {
             let warning = self.warning_event(namespace, &pod.name).await;
             pod.details.extend(warning);
         }
-        if !matches!(pod.state, PodState::Unschedulable | PodState::Starting) {
-            return;
+        if matches!(pod.state, PodState::Unschedulable | PodState::Starting) {
+            self.explain_claims(namespace, found, pod).await;
+        }
+    }
+
+    /// Tells claims that cannot get a volume from those that wait for one.
+    async fn explain_claims(&self, namespace: &str, found: &objects::Pod, pod: &mut Pod) {
+        // The scheduler keeps this reason until it tries again.
+        if pod.mentions(&["unbound immediate PersistentVolumeClaims"]) {
+            pod.state = PodState::Starting;
+            pod.details = Vec::new();
         }
 
+        let mut failed = Vec::new();
         for name in found.claims() {
             let path = format!("/api/v1/namespaces/{namespace}/persistentvolumeclaims");
             let selection = ListParams::default().fields(&format!("metadata.name={name}"));
             let claims: Vec<Claim> = self.list(path, &selection).await.unwrap_or_default();
-            let Some(claim) = claims
-                .into_iter()
-                .find(|claim| claim.status.phase != "Bound")
-            else {
+            let Some(claim) = claims.iter().find(|claim| claim.status.phase == "Pending") else {
                 continue;
             };
-            let event = self.last_event(namespace, &claim.metadata.name, "").await;
-            // Most classes bind a claim only after its pod has a machine.
-            if !event
-                .as_ref()
-                .is_some_and(|event| event.reason.starts_with("WaitFor"))
-            {
-                pod.details.splice(..0, event.map(|event| event.message));
-                pod.state = PodState::UnboundClaim {
-                    claim: claim.metadata.name,
-                };
-                return;
+            // Events outlive an earlier claim with the same name.
+            let filter = format!(",involvedObject.uid={}", claim.metadata.uid);
+            let Some(event) = self.last_event(namespace, name, &filter).await else {
+                continue;
+            };
+            if matches!(&*event.reason, "FailedBinding" | "ProvisioningFailed") {
+                failed.push(name.to_owned());
+                pod.details = vec![event.message];
+            } else if pod.details.is_empty() {
+                pod.details.push(event.message);
             }
         }
-        // The scheduler keeps this reason until it tries again.
-        if pod
-            .details
-            .iter()
-            .any(|detail| detail.contains("unbound immediate PersistentVolumeClaims"))
-        {
-            pod.state = PodState::Starting;
-            pod.details = Vec::new();
+        if !failed.is_empty() {
+            pod.state = PodState::UnboundClaims { claims: failed };
         }
     }
 
@@ -242,11 +242,16 @@ fn read_workload(found: &objects::Workload, pods: Vec<Pod>) -> Workload {
 pub(super) fn read_pod(pod: &objects::Pod, main: &str, revision: Option<&String>) -> Pod {
     let status = &pod.status;
     let unscheduled = status.condition("PodScheduled", "False");
-    let is_running = status
-        .containers()
-        .any(|container| container.name == main && container.state.running.is_some());
+    let is_running = !pod.has_lost_its_machine()
+        && status
+            .containers()
+            .any(|container| container.name == main && container.state.running.is_some());
 
-    let state = if pod.metadata.deletion_timestamp.is_some() {
+    let state = if pod.has_lost_its_machine() {
+        PodState::MachineDown {
+            machine: pod.spec.node_name.clone(),
+        }
+    } else if pod.metadata.deletion_timestamp.is_some() {
         PodState::Stopping
     } else if let Some(failure) = status.containers().find_map(failure) {
         failure
@@ -355,6 +360,22 @@ mod tests {
                 container: "db".into()
             }
         );
+    }
+
+    #[test]
+    fn a_dead_machine_differs_from_a_readiness_gate() {
+        let with_reason = |reason: &str| {
+            let pod = json!({"spec": {"nodeName": "m1"}, "status": {"conditions": [
+                {"type": "ContainersReady", "status": "True"},
+                {"type": "Ready", "status": "False", "reason": reason},
+            ]}});
+            read_pod(&serde_json::from_value(pod).unwrap(), "peer", None).state
+        };
+        let down = PodState::MachineDown {
+            machine: "m1".into(),
+        };
+        assert_eq!(with_reason(""), down);
+        assert_ne!(with_reason("ReadinessGatesNotReady"), down);
     }
 
     #[test]

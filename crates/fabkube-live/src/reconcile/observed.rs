@@ -314,6 +314,12 @@ pub struct Pod {
 }
 
 impl Pod {
+    /// Whether its details contain one of these phrases.
+    pub fn mentions(&self, phrases: &[&str]) -> bool {
+        let details = self.details.concat();
+        phrases.iter().any(|phrase| details.contains(phrase))
+    }
+
     /// Whether it may have read other Secrets than those of its workload's manifest. A container
     /// reads them again when it restarts.
     pub fn may_have_other_secrets(&self) -> bool {
@@ -333,8 +339,13 @@ pub enum PodState {
     /// A container cannot be created, usually because a Secret is missing.
     Misconfigured,
     Unschedulable,
-    UnboundClaim {
-        claim: String,
+    /// Kubernetes has failed to find or create volumes for these claims.
+    UnboundClaims {
+        claims: Vec<String>,
+    },
+    /// The machine with this name has stopped reporting to the cluster.
+    MachineDown {
+        machine: String,
     },
     NoImage {
         image: String,

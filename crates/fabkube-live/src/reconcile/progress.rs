@@ -170,9 +170,10 @@ impl Progress {
         self.broken.clear();
         let mut new = Vec::new();
         for finding in &findings {
-            // An autoscaler, a provisioner or the controller of a Secret can take minutes.
+            // A registry, an autoscaler, a provisioner or a Secret's controller can take minutes.
             let (can_heal, usual) = match finding.cause {
                 Cause::NoImage | Cause::Crashing => (false, Duration::ZERO),
+                Cause::SlowPull | Cause::MachineDown => (true, Duration::ZERO),
                 Cause::Unschedulable | Cause::UnboundClaim => (true, TIME_TO_PROVISION),
                 Cause::NotRunning if !finding.details.is_empty() => (true, TIME_TO_START),
                 _ => continue,

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-/// How long a failure may last before it counts as permanent. API servers restart, pods crash once
-/// if they start before their database, and pulls fail once if a registry is busy.
+/// How long a failure may last before it counts as permanent. API servers restart, and pods crash
+/// once if they start before their database.
 pub const RETRY_LIMIT: Duration = Duration::from_secs(20);
 
 /// The pause before the next attempt, if the first one was `elapsed` ago. It grows, because on a

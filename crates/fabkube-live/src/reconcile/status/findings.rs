@@ -42,8 +42,12 @@ pub enum Cause {
     JobFailed,
     OperatorBlocked,
     CertificateExpired,
+    MachineDown,
     NoQuorum,
+    /// The registry has refused an image.
     NoImage,
+    /// A pull has failed, but the next one may succeed.
+    SlowPull,
     UnboundClaim,
     Unschedulable,
     Crashing,

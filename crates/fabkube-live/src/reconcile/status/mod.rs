@@ -8,6 +8,7 @@ mod channels;
 mod damage;
 mod findings;
 mod nodes;
+mod pods;
 mod workloads;
 #[cfg(test)]
 mod tests;

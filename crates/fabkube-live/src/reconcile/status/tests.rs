@@ -457,3 +457,29 @@ fn the_committed_version_needs_a_server_until_it_is_replaced() {
     case.observed.workloads.insert(key("old"), server);
     case.expect("Unhealthy; NotCommitted assets");
 }
+
+#[test]
+fn the_remedy_for_unbound_claims_names_all_of_them() {
+    let mut case = healthy();
+    for name in PEERS {
+        let claims = vec![format!("data-{name}-0")];
+        case.pod(name).state = PodState::UnboundClaims { claims };
+    }
+    let help = &case.expect("Unhealthy; UnboundClaim a b").problems[0].help;
+    assert!(
+        help.contains("pvc/data-a-0") && help.contains("pvc/data-b-0"),
+        "{help}"
+    );
+}
+
+#[test]
+fn an_image_for_another_cpu_leads_to_the_platform_setting() {
+    let mut case = healthy();
+    case.pod("a").state = PodState::Crashing {
+        container: "chaincode".into(),
+        exit_code: 255,
+    };
+    case.pod("a").details = vec!["exec /chaincode: exec format error".into()];
+    let help = &case.expect("Unhealthy; Crashing a").problems[0].help;
+    assert!(help.contains("platform: linux/amd64"), "{help}");
+}

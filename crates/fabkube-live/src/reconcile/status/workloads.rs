@@ -1,8 +1,8 @@
-//! Problems that Kubernetes shows: other networks, missing workloads, and pods that do not run.
+//! Problems that Kubernetes shows: other networks, and missing or outdated workloads.
 
 use super::{Cause, Diagnosis, Finding};
-use crate::reconcile::observed::{Pod, PodState, Workload};
-use fabkube_generate::desired::{self, Key};
+use crate::reconcile::observed::{PodState, Workload};
+use fabkube_generate::desired;
 use fabkube_model::network::ChaincodeServer;
 use fabric_client::Error;
 use std::slice;
@@ -170,86 +170,6 @@ impl Diagnosis<'_> {
             findings.push(Cause::Outdated.finding(message, deploy()));
         }
         findings
-    }
-
-    fn pod(&self, key: &Key, pod: &Pod) -> Option<Finding> {
-        let kubectl = |verb: &str| {
-            self.commands
-                .kubectl(&key.namespace, &format!("{verb} {}", pod.name))
-        };
-        let deploy = self.commands.deploy();
-        let mut finding = match &pod.state {
-            PodState::Ready | PodState::NotReady => {
-                let help = format!("{deploy} restarts the nodes one by one");
-                return pod
-                    .is_outdated
-                    .then(|| Cause::Outdated.finding("the pod still has its old settings", help));
-            }
-            PodState::Starting => Cause::NotRunning.finding(
-                "the pod has not started yet",
-                format!("wait, or see {}", kubectl("describe pod")),
-            ),
-            PodState::Stopping => {
-                return Some(Cause::NotRunning.finding(
-                    "the pod is stopping",
-                    "wait until Kubernetes has replaced it",
-                ));
-            }
-            PodState::Misconfigured => Cause::NotRunning.finding(
-                "Kubernetes cannot create the pod's container",
-                format!(
-                    "create the missing Secret or ConfigMap; or correct your files, and run \
-                     {deploy}"
-                ),
-            ),
-            PodState::Unschedulable => Cause::Unschedulable.finding(
-                "no machine can run the pod",
-                format!(
-                    "add or label machines; or change `resources`, `nodeSelector` or \
-                     `podAntiAffinity` in values.yaml, and run {deploy}"
-                ),
-            ),
-            PodState::UnboundClaim { claim } => Cause::UnboundClaim.finding(
-                "the pod's volume claim is not bound",
-                format!(
-                    "create a matching volume; or set `storage.className` in values.yaml to a \
-                     class in `kubectl get storageclass`, run {}, and then {deploy}",
-                    self.commands.kubectl(
-                        &key.namespace,
-                        &format!("delete statefulset/{key} pvc/{claim}")
-                    )
-                ),
-            ),
-            PodState::NoImage { image } => Cause::NoImage.finding(
-                format!("cannot pull the image `{image}`"),
-                format!(
-                    "push or load this image; or correct its name or `image.pullSecrets` in your \
-                     files, and run {deploy}"
-                ),
-            ),
-            PodState::Crashing {
-                container,
-                exit_code,
-            } => {
-                let logs = kubectl(&format!("logs -c {container}"));
-                let mut help = format!("correct what its log reports ({logs}), and run {deploy}");
-                if self.desired.node(key).is_some() {
-                    let repair = self.commands.on_cluster(&format!("repair {key}"));
-                    help += &format!("; if its data is damaged, run {repair}");
-                }
-                let message =
-                    format!("the container `{container}` crashes with exit code {exit_code}");
-                Cause::Crashing.finding(message, help)
-            }
-            PodState::OutOfMemory { container } => Cause::Crashing.finding(
-                format!("the container `{container}` ran out of memory"),
-                format!("raise its `resources.limits.memory`, and run {deploy}"),
-            ),
-        };
-        if pod.is_outdated {
-            finding.help = format!("the pod still has its old settings: run {deploy}");
-        }
-        Some(finding.with_details(&pod.details))
     }
 
     /// Reports running pods that are not ready, unless another finding says why.

@@ -149,7 +149,18 @@ fn a_pod_that_cannot_heal_ends_a_run() {
     let no_image = || PodState::NoImage {
         image: String::new(),
     };
-    assert_eq!(with_pod(Case::running(), no_image()), (vec![0], Some(21)));
+    let pulled = |mut case: Case, error: &str| {
+        case.observed.workloads.get_mut(&key("a0")).unwrap().pods[0].details = vec![error.into()];
+        with_pod(case, no_image())
+    };
+    assert_eq!(
+        pulled(Case::running(), "peer:9: not found"),
+        (vec![0], Some(21))
+    );
+    assert_eq!(
+        pulled(Case::running(), "context deadline exceeded"),
+        (vec![0], None)
+    );
     assert_eq!(
         with_pod(Case::running(), PodState::Unschedulable),
         (vec![10], None)
@@ -159,7 +170,7 @@ fn a_pod_that_cannot_heal_ends_a_run() {
         (vec![], None)
     );
     // Its next pod may run.
-    assert_eq!(with_pod(Case::new(outdate), no_image()), (vec![], None));
+    assert_eq!(pulled(Case::new(outdate), "not found"), (vec![], None));
 }
 
 #[test]

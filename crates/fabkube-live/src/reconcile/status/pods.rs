@@ -1,0 +1,188 @@
+//! Why a pod does not run, and what helps.
+
+use super::{Cause, Diagnosis, Finding};
+use crate::reconcile::observed::{Pod, PodState};
+use fabkube_generate::desired::Key;
+use std::collections::BTreeMap;
+
+/// How container runtimes and the kubelet report a pull that will never succeed. Any other failure
+/// can be that of a slow or busy registry.
+const REFUSED_PULL: &[&str] = &[
+    "not found",
+    "manifest unknown",
+    "denied",
+    "unauthorized",
+    "Unauthorized",
+    "Forbidden",
+    "authorization failed",
+    "invalid reference",
+    "policy of Never",
+    "no such host",
+    "x509",
+];
+
+/// How they report an image for another kind of CPU.
+const OTHER_PLATFORM: &[&str] = &[
+    "exec format error",
+    "no match for platform",
+    "no matching manifest",
+];
+
+/// How the scheduler reports machines that cannot reach a local volume.
+const LOCAL_VOLUME: &[&str] = &[
+    "volume node affinity",
+    "PersistentVolume's node affinity",
+    "nodeinfo not found",
+];
+
+impl Diagnosis<'_> {
+    /// The problem of a pod of the workload `key`, if it has one.
+    pub(super) fn pod(&self, key: &Key, pod: &Pod) -> Option<Finding> {
+        let kubectl = |verb: &str| {
+            self.commands
+                .kubectl(&key.namespace, &format!("{verb} {}", pod.name))
+        };
+        let deploy = self.commands.deploy();
+        let mut finding = match &pod.state {
+            PodState::Ready | PodState::NotReady => {
+                let help = format!("{deploy} restarts the nodes one by one");
+                return pod
+                    .is_outdated
+                    .then(|| Cause::Outdated.finding("the pod still has its old settings", help));
+            }
+            PodState::Starting => Cause::NotRunning.finding(
+                "the pod has not started yet",
+                format!("wait, or see {}", kubectl("describe pod")),
+            ),
+            PodState::Stopping => {
+                return Some(Cause::NotRunning.finding(
+                    "the pod is stopping",
+                    "wait until Kubernetes has replaced it",
+                ));
+            }
+            PodState::Misconfigured => Cause::NotRunning.finding(
+                "Kubernetes cannot create the pod's container",
+                format!(
+                    "create the missing Secret or ConfigMap; or correct your files, and run \
+                     {deploy}"
+                ),
+            ),
+            PodState::MachineDown { machine } => {
+                return Some(Cause::MachineDown.finding(
+                    format!("the machine `{machine}` does not answer"),
+                    "start it again; if it is lost, follow `fabkube explain machines`",
+                ));
+            }
+            PodState::Unschedulable => self.unschedulable(pod),
+            // A restart does not give the claims another class.
+            PodState::UnboundClaims { .. } => {
+                return Some(self.unbound_claims().with_details(&pod.details));
+            }
+            PodState::NoImage { .. } | PodState::Crashing { .. }
+                if pod.mentions(OTHER_PLATFORM) =>
+            {
+                self.other_platform()
+            }
+            PodState::NoImage { image } => self.no_image(pod, image),
+            PodState::Crashing {
+                container,
+                exit_code,
+            } => {
+                let logs = kubectl(&format!("logs -c {container}"));
+                let mut help = format!("correct what its log reports ({logs}), and run {deploy}");
+                if self.desired.node(key).is_some() {
+                    let repair = self.commands.on_cluster(&format!("repair {key}"));
+                    help += &format!("; if its data is damaged, run {repair}");
+                }
+                let message =
+                    format!("the container `{container}` crashes with exit code {exit_code}");
+                Cause::Crashing.finding(message, help)
+            }
+            PodState::OutOfMemory { container } => Cause::Crashing.finding(
+                format!("the container `{container}` ran out of memory"),
+                format!("raise its `resources.limits.memory`, and run {deploy}"),
+            ),
+        };
+        if pod.is_outdated {
+            finding.help = format!("the pod still has its old settings: run {deploy}");
+        }
+        Some(finding.with_details(&pod.details))
+    }
+
+    fn unschedulable(&self, pod: &Pod) -> Finding {
+        if pod.mentions(LOCAL_VOLUME) {
+            return Cause::Unschedulable.finding(
+                "the pod's volume is on a machine that cannot run it",
+                "start or uncordon that machine, or make room on it; if it is lost, follow \
+                 `fabkube explain machines`",
+            );
+        }
+        let help = format!(
+            "add or label machines; or change `resources`, `nodeSelector` or `podAntiAffinity` in \
+             values.yaml, and run {}",
+            self.commands.deploy()
+        );
+        Cause::Unschedulable.finding("no machine can run the pod", help)
+    }
+
+    /// The remedy names all such claims, because `apply` refuses a new class while one is left.
+    fn unbound_claims(&self) -> Finding {
+        let mut objects = BTreeMap::<_, Vec<_>>::new();
+        for desired in &self.desired.workloads {
+            let key = &desired.key;
+            let workload = self.observed.workloads.get(key);
+            for pod in workload.into_iter().flat_map(|workload| &workload.pods) {
+                let PodState::UnboundClaims { claims } = &pod.state else {
+                    continue;
+                };
+                let names = objects.entry(&key.namespace).or_default();
+                let set = format!("sts/{key}");
+                if desired.stateful_pods > 0 && !names.contains(&set) {
+                    names.push(set);
+                }
+                names.extend(claims.iter().map(|claim| format!("pvc/{claim}")));
+            }
+        }
+        let deletions: Vec<_> = objects
+            .iter()
+            .map(|(namespace, names)| {
+                self.commands
+                    .kubectl(namespace, &format!("delete {}", names.join(" ")))
+            })
+            .collect();
+        let help = format!(
+            "create the missing StorageClass or volumes, or make a class the default; or, in \
+             values.yaml, set `storage.className` of `peer`, `orderer`, `couchdb` and other \
+             components to a class in `kubectl get storageclass`, delete the empty claims with {}, \
+             and run {}",
+            deletions.join(" and "),
+            self.commands.deploy()
+        );
+        Cause::UnboundClaim.finding("the pod gets no volume", help)
+    }
+
+    fn no_image(&self, pod: &Pod, image: &str) -> Finding {
+        let help = format!(
+            "push or load this image; or correct its name or `image.pullSecrets` in your files, \
+             and run {}",
+            self.commands.deploy()
+        );
+        if pod.mentions(REFUSED_PULL) {
+            return Cause::NoImage.finding(format!("cannot pull the image `{image}`"), help);
+        }
+        Cause::SlowPull.finding(
+            format!("the image `{image}` has not been pulled yet"),
+            format!("wait, because Kubernetes tries again; if that does not help, {help}"),
+        )
+    }
+
+    fn other_platform(&self) -> Finding {
+        let help = format!(
+            "use an image for the architecture in `kubectl get nodes -L kubernetes.io/arch`; if \
+             fabkube builds it, write `chaincode: {{platform: linux/amd64}}` or `linux/arm64` in \
+             values.yaml, and run {}",
+            self.commands.deploy()
+        );
+        Cause::Crashing.finding("the image was built for another kind of CPU", help)
+    }
+}
