@@ -255,22 +255,22 @@ spec:
           terminationMessagePolicy: FallbackToLogsOnError
           volumeMounts:
             - name: msp-1
-              mountPath: /etc/fabkube/Admin@example.com/msp
+              mountPath: /etc/fabkube/orderer-msp/msp
               readOnly: true
             - name: tls-1
-              mountPath: /etc/fabkube/Admin@example.com/tls
+              mountPath: /etc/fabkube/orderer-msp/tls
               readOnly: true
             - name: msp-2
-              mountPath: /etc/fabkube/Admin@org1.example.com/msp
+              mountPath: /etc/fabkube/org1-msp/msp
               readOnly: true
             - name: tls-2
-              mountPath: /etc/fabkube/Admin@org1.example.com/tls
+              mountPath: /etc/fabkube/org1-msp/tls
               readOnly: true
             - name: msp-3
-              mountPath: /etc/fabkube/Admin@org2.example.com/msp
+              mountPath: /etc/fabkube/org2-msp/msp
               readOnly: true
             - name: tls-3
-              mountPath: /etc/fabkube/Admin@org2.example.com/tls
+              mountPath: /etc/fabkube/org2-msp/tls
               readOnly: true
       volumes:
         - name: msp-1

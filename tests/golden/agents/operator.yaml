@@ -572,7 +572,7 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-be59f7312e7399ecb44c
+    checksum/manifest: sha256-d543e54c5601edacd6e0
 spec:
   replicas: 1
   strategy:
@@ -644,10 +644,10 @@ spec:
             failureThreshold: 6
           volumeMounts:
             - name: msp-1
-              mountPath: /etc/fabkube/Admin@example.com/msp
+              mountPath: /etc/fabkube/orderer-msp/msp
               readOnly: true
             - name: tls-1
-              mountPath: /etc/fabkube/Admin@example.com/tls
+              mountPath: /etc/fabkube/orderer-msp/tls
               readOnly: true
       volumes:
         - name: msp-1
@@ -684,7 +684,7 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-6ae116de80411161fe05
+    checksum/manifest: sha256-2b446b26793ceb58289e
 spec:
   replicas: 1
   strategy:
@@ -756,10 +756,10 @@ spec:
             failureThreshold: 6
           volumeMounts:
             - name: msp-1
-              mountPath: /etc/fabkube/Admin@org1.example.com/msp
+              mountPath: /etc/fabkube/org1-msp/msp
               readOnly: true
             - name: tls-1
-              mountPath: /etc/fabkube/Admin@org1.example.com/tls
+              mountPath: /etc/fabkube/org1-msp/tls
               readOnly: true
       volumes:
         - name: msp-1

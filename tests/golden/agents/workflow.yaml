@@ -176,7 +176,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-45c097a582dfe6c72a75
+    checksum/manifest: sha256-25717762ae4945d32140
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow
@@ -230,22 +230,22 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts:
           - name: msp-1
-            mountPath: /etc/fabkube/Admin@example.com/msp
+            mountPath: /etc/fabkube/orderer-msp/msp
             readOnly: true
           - name: tls-1
-            mountPath: /etc/fabkube/Admin@example.com/tls
+            mountPath: /etc/fabkube/orderer-msp/tls
             readOnly: true
           - name: msp-2
-            mountPath: /etc/fabkube/Admin@org1.example.com/msp
+            mountPath: /etc/fabkube/org1-msp/msp
             readOnly: true
           - name: tls-2
-            mountPath: /etc/fabkube/Admin@org1.example.com/tls
+            mountPath: /etc/fabkube/org1-msp/tls
             readOnly: true
           - name: msp-3
-            mountPath: /etc/fabkube/Admin@org2.example.com/msp
+            mountPath: /etc/fabkube/org2-msp/msp
             readOnly: true
           - name: tls-3
-            mountPath: /etc/fabkube/Admin@org2.example.com/tls
+            mountPath: /etc/fabkube/org2-msp/tls
             readOnly: true
       volumes:
         - name: msp-1

@@ -14,6 +14,6 @@ metadata:
     fabkube/job: ordered-by-kafka
 data:
   orderer.orderers.sh: |
-    ADMIN='/etc/fabkube/Admin@example.com'
+    ADMIN='/etc/fabkube/orderer-msp'
     MSP_ID='OrdererMSP'
     JOINS=''

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-2886260fac
+  name: ordered-by-kafka-job-f66b6ec5da
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -480,7 +480,7 @@ spec:
             - name: FILES
               value: /files
             - name: CHECKSUM
-              value: "9f980c69fddc614e904a83706adda124f8259ea6010444335eeb92d562766dc2"
+              value: "dadbae5e9ec418bd705df881a1eb3061f93912dbe9915026a3a4cae72253e037"
           resources:
             requests:
               cpu: 50m
@@ -496,10 +496,10 @@ spec:
             - name: tmp
               mountPath: /tmp
             - name: msp-1
-              mountPath: /etc/fabkube/Admin@example.com/msp
+              mountPath: /etc/fabkube/orderer-msp/msp
               readOnly: true
             - name: tls-1
-              mountPath: /etc/fabkube/Admin@example.com/tls
+              mountPath: /etc/fabkube/orderer-msp/tls
               readOnly: true
             - name: files
               mountPath: /files

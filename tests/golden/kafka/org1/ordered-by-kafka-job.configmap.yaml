@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
 data:
-  current: ordered-by-kafka-job-618dd22354
+  current: ordered-by-kafka-job-b70531cfd8

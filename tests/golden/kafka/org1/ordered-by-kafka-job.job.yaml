@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-618dd22354
+  name: ordered-by-kafka-job-b70531cfd8
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -480,7 +480,7 @@ spec:
             - name: FILES
               value: /files
             - name: CHECKSUM
-              value: "9775f91f76f684590610dd7b5728a1cf1a937408204582deff7abfd14e007a76"
+              value: "8ba683880ab38904373896429ea0293afc4329dd1b61d3f4de3d40d0bcab5edb"
           resources:
             requests:
               cpu: 50m
@@ -496,10 +496,10 @@ spec:
             - name: tmp
               mountPath: /tmp
             - name: msp-1
-              mountPath: /etc/fabkube/Admin@org1.example.com/msp
+              mountPath: /etc/fabkube/org1-msp/msp
               readOnly: true
             - name: tls-1
-              mountPath: /etc/fabkube/Admin@org1.example.com/tls
+              mountPath: /etc/fabkube/org1-msp/tls
               readOnly: true
             - name: files
               mountPath: /files
@@ -612,10 +612,20 @@ spec:
                 fi
               }
 
+              submits() {
+                purpose=$1
+                shift
+                by_orderer channel "$@" -c "$channel" && return 0
+                case $why in
+                  *"policy for "*" not satisfied"*) refuse "$channel: one administrator of $MSP_ID is not enough to $purpose" ;;
+                esac
+                return 1
+              }
+
               exists() {
                 by_orderer channel fetch 0 "$work/$channel.block" -c "$channel" && return 0
                 [ "$role" = makes ] || return 1
-                by_orderer channel create -c "$channel" -f "$files/$channel.tx" --outputBlock "$work/$channel.block"
+                submits "create the channel" create -f "$files/$channel.tx" --outputBlock "$work/$channel.block"
               }
 
               has_anchors() {
@@ -627,7 +637,7 @@ spec:
 
               sets_anchors() {
                 has_anchors && return 0
-                by_orderer channel update -c "$channel" -f "$files/$MSP_ID.$channel.anchors.tx" || return 1
+                submits "set the anchor peers" update -f "$files/$MSP_ID.$channel.anchors.tx" || return 1
                 why="the update is not in the channel yet"
                 has_anchors
               }
@@ -744,6 +754,12 @@ spec:
               }
 
               choose() {
+                while read -r alternative; do choose_for "$alternative" "$2" && return 0; done <<END
+              $(printf '%s' "$1" | tr ';' '\n')
+              END
+                return 1
+              }
+              choose_for() {
                 endorsing='' chosen='' sum=$1
                 while read -r org msp root addresses; do
                   case " $1 " in *" $org "* | *"@$msp "*) ;; *) continue ;; esac
@@ -753,7 +769,7 @@ spec:
                     if [ "$TLS" = true ]; then options="$options --tlsRootCertFiles $files/$root"; fi
                     "$2" || continue
                     endorsing="$endorsing $options" ready=$((ready + 1))
-                    case $1 in *"@$msp >"[1-9]*) ;; *) break ;; esac
+                    case $1 in *"@$msp ==$ready)"*) break ;; *"@$msp =="* | *"@$msp >"[1-9]*) ;; *) break ;; esac
                   done
                   [ "$ready" != 0 ] || continue
                   chosen="$chosen $msp" sum=$(printf '%s' "$sum" | sed "s/@$msp /$ready/g")
@@ -767,6 +783,14 @@ spec:
               has_approval() { with ask checkcommitreadiness $options && says "\"$msp\":true"; }
               has_definition() { ask lifecycle chaincode querycommitted -C "$channel" -n "$name" $options; }
 
+              all_have_approved() {
+                with ask checkcommitreadiness || return 1
+                for msp in $(printf '%s\n' "$PEERS" | cut -d ' ' -f 2); do
+                  why="$msp has not approved it yet"
+                  ! says "\"$msp\":false" || return 1
+                done
+              }
+
               commits() {
                 look || return 1
                 [ "$committed" = "$next" ] && says "\"$MSP_ID\":true" && return 0
@@ -774,6 +798,7 @@ spec:
                 why="no organization has committed it yet"
                 [ -n "$endorsers" ] || return 1
                 [ "$endorsers" != others ] || refuse "$what: only other companies can commit it"
+                [ "$(since "$first_try")" -ge $((TIMEOUT / 10)) ] || all_have_approved || return 1
                 if ! choose "$endorsers" has_approval; then
                   why="too few organizations have approved it:$chosen"
                   [ -n "$chosen" ] || why="$why none"
@@ -782,8 +807,22 @@ spec:
                 with by_orderer commit $endorsing
               }
 
+              reaches_chaincode() {
+                has_definition || return 1
+                by_peer "$PEER" chaincode query -C "$channel" -n "$name" -c "$arguments" $options || case $why in
+                  *"error in simulation"* | *"make sure the chaincode"*) return 1 ;;
+                  *"endorsement failure"*) ;;
+                  *) return 1 ;;
+                esac
+                initialized=true
+              }
+
               initializes() {
-                choose "$init" has_definition || [ "$endorsers" = others ] || return 1
+                if ! choose "$init" has_definition; then
+                  initialized=false
+                  choose "$init" reaches_chaincode || "$initialized"
+                  return
+                fi
                 by_orderer chaincode invoke -C "$channel" -n "$name" --isInit -c "$arguments" --waitForEvent $endorsing ||
                   case $why in *"already initialized"*) ;; *) return 1 ;; esac
               }
@@ -867,10 +906,10 @@ spec:
             - name: tmp
               mountPath: /tmp
             - name: msp-1
-              mountPath: /etc/fabkube/Admin@org1.example.com/msp
+              mountPath: /etc/fabkube/org1-msp/msp
               readOnly: true
             - name: tls-1
-              mountPath: /etc/fabkube/Admin@org1.example.com/tls
+              mountPath: /etc/fabkube/org1-msp/tls
               readOnly: true
       volumes:
         - name: tmp

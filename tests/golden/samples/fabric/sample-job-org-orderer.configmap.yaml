@@ -14,7 +14,7 @@ metadata:
     fabkube/job: sample
 data:
   orderer.orderers.sh: |
-    ADMIN='/etc/fabkube/Admin@example.com'
+    ADMIN='/etc/fabkube/orderer-msp'
     MSP_ID='OrdererMSP'
     JOINS='mychannel orderer-orderer0.fabric.svc.cluster.local:7053
     mychannel orderer-orderer1.fabric.svc.cluster.local:7053

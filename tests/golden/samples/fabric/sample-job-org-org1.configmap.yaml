@@ -14,7 +14,7 @@ metadata:
     fabkube/job: sample
 data:
   org1.peers.sh: |
-    ADMIN='/etc/fabkube/Admin@org1.example.com'
+    ADMIN='/etc/fabkube/org1-msp'
     MSP_ID='Org1MSP'
     PEER='org1-peer0.fabric.svc.cluster.local:7051'
     JOINS='mychannel org1-peer0.fabric.svc.cluster.local:7051

@@ -14,7 +14,7 @@ metadata:
     fabkube/job: sample
 data:
   org2.peers.sh: |
-    ADMIN='/etc/fabkube/Admin@org2.example.com'
+    ADMIN='/etc/fabkube/org2-msp'
     MSP_ID='Org2MSP'
     PEER='org2-peer0.fabric.svc.cluster.local:7051'
     JOINS='mychannel org2-peer0.fabric.svc.cluster.local:7051

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-32dde53d58
+  name: sample-job-9166a73257
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -480,7 +480,7 @@ spec:
             - name: FILES
               value: /files
             - name: CHECKSUM
-              value: "4a6265476ed965dc5dfd65237a7c764b8a2ee7544b2d9d5a9c6416910bc83bb6"
+              value: "8d6a6e9b368697a3721b7cc3b4dc90689190f0c8e6b49756ab580740fabddb45"
           resources:
             requests:
               cpu: 50m
@@ -496,22 +496,22 @@ spec:
             - name: tmp
               mountPath: /tmp
             - name: msp-1
-              mountPath: /etc/fabkube/Admin@example.com/msp
+              mountPath: /etc/fabkube/orderer-msp/msp
               readOnly: true
             - name: tls-1
-              mountPath: /etc/fabkube/Admin@example.com/tls
+              mountPath: /etc/fabkube/orderer-msp/tls
               readOnly: true
             - name: msp-2
-              mountPath: /etc/fabkube/Admin@org1.example.com/msp
+              mountPath: /etc/fabkube/org1-msp/msp
               readOnly: true
             - name: tls-2
-              mountPath: /etc/fabkube/Admin@org1.example.com/tls
+              mountPath: /etc/fabkube/org1-msp/tls
               readOnly: true
             - name: msp-3
-              mountPath: /etc/fabkube/Admin@org2.example.com/msp
+              mountPath: /etc/fabkube/org2-msp/msp
               readOnly: true
             - name: tls-3
-              mountPath: /etc/fabkube/Admin@org2.example.com/tls
+              mountPath: /etc/fabkube/org2-msp/tls
               readOnly: true
             - name: files
               mountPath: /files
@@ -624,10 +624,20 @@ spec:
                 fi
               }
 
+              submits() {
+                purpose=$1
+                shift
+                by_orderer channel "$@" -c "$channel" && return 0
+                case $why in
+                  *"policy for "*" not satisfied"*) refuse "$channel: one administrator of $MSP_ID is not enough to $purpose" ;;
+                esac
+                return 1
+              }
+
               exists() {
                 by_orderer channel fetch 0 "$work/$channel.block" -c "$channel" && return 0
                 [ "$role" = makes ] || return 1
-                by_orderer channel create -c "$channel" -f "$files/$channel.tx" --outputBlock "$work/$channel.block"
+                submits "create the channel" create -f "$files/$channel.tx" --outputBlock "$work/$channel.block"
               }
 
               has_anchors() {
@@ -639,7 +649,7 @@ spec:
 
               sets_anchors() {
                 has_anchors && return 0
-                by_orderer channel update -c "$channel" -f "$files/$MSP_ID.$channel.anchors.tx" || return 1
+                submits "set the anchor peers" update -f "$files/$MSP_ID.$channel.anchors.tx" || return 1
                 why="the update is not in the channel yet"
                 has_anchors
               }
@@ -756,6 +766,12 @@ spec:
               }
 
               choose() {
+                while read -r alternative; do choose_for "$alternative" "$2" && return 0; done <<END
+              $(printf '%s' "$1" | tr ';' '\n')
+              END
+                return 1
+              }
+              choose_for() {
                 endorsing='' chosen='' sum=$1
                 while read -r org msp root addresses; do
                   case " $1 " in *" $org "* | *"@$msp "*) ;; *) continue ;; esac
@@ -765,7 +781,7 @@ spec:
                     if [ "$TLS" = true ]; then options="$options --tlsRootCertFiles $files/$root"; fi
                     "$2" || continue
                     endorsing="$endorsing $options" ready=$((ready + 1))
-                    case $1 in *"@$msp >"[1-9]*) ;; *) break ;; esac
+                    case $1 in *"@$msp ==$ready)"*) break ;; *"@$msp =="* | *"@$msp >"[1-9]*) ;; *) break ;; esac
                   done
                   [ "$ready" != 0 ] || continue
                   chosen="$chosen $msp" sum=$(printf '%s' "$sum" | sed "s/@$msp /$ready/g")
@@ -779,6 +795,14 @@ spec:
               has_approval() { with ask checkcommitreadiness $options && says "\"$msp\":true"; }
               has_definition() { ask lifecycle chaincode querycommitted -C "$channel" -n "$name" $options; }
 
+              all_have_approved() {
+                with ask checkcommitreadiness || return 1
+                for msp in $(printf '%s\n' "$PEERS" | cut -d ' ' -f 2); do
+                  why="$msp has not approved it yet"
+                  ! says "\"$msp\":false" || return 1
+                done
+              }
+
               commits() {
                 look || return 1
                 [ "$committed" = "$next" ] && says "\"$MSP_ID\":true" && return 0
@@ -786,6 +810,7 @@ spec:
                 why="no organization has committed it yet"
                 [ -n "$endorsers" ] || return 1
                 [ "$endorsers" != others ] || refuse "$what: only other companies can commit it"
+                [ "$(since "$first_try")" -ge $((TIMEOUT / 10)) ] || all_have_approved || return 1
                 if ! choose "$endorsers" has_approval; then
                   why="too few organizations have approved it:$chosen"
                   [ -n "$chosen" ] || why="$why none"
@@ -794,8 +819,22 @@ spec:
                 with by_orderer commit $endorsing
               }
 
+              reaches_chaincode() {
+                has_definition || return 1
+                by_peer "$PEER" chaincode query -C "$channel" -n "$name" -c "$arguments" $options || case $why in
+                  *"error in simulation"* | *"make sure the chaincode"*) return 1 ;;
+                  *"endorsement failure"*) ;;
+                  *) return 1 ;;
+                esac
+                initialized=true
+              }
+
               initializes() {
-                choose "$init" has_definition || [ "$endorsers" = others ] || return 1
+                if ! choose "$init" has_definition; then
+                  initialized=false
+                  choose "$init" reaches_chaincode || "$initialized"
+                  return
+                fi
                 by_orderer chaincode invoke -C "$channel" -n "$name" --isInit -c "$arguments" --waitForEvent $endorsing ||
                   case $why in *"already initialized"*) ;; *) return 1 ;; esac
               }
@@ -879,22 +918,22 @@ spec:
             - name: tmp
               mountPath: /tmp
             - name: msp-1
-              mountPath: /etc/fabkube/Admin@example.com/msp
+              mountPath: /etc/fabkube/orderer-msp/msp
               readOnly: true
             - name: tls-1
-              mountPath: /etc/fabkube/Admin@example.com/tls
+              mountPath: /etc/fabkube/orderer-msp/tls
               readOnly: true
             - name: msp-2
-              mountPath: /etc/fabkube/Admin@org1.example.com/msp
+              mountPath: /etc/fabkube/org1-msp/msp
               readOnly: true
             - name: tls-2
-              mountPath: /etc/fabkube/Admin@org1.example.com/tls
+              mountPath: /etc/fabkube/org1-msp/tls
               readOnly: true
             - name: msp-3
-              mountPath: /etc/fabkube/Admin@org2.example.com/msp
+              mountPath: /etc/fabkube/org2-msp/msp
               readOnly: true
             - name: tls-3
-              mountPath: /etc/fabkube/Admin@org2.example.com/tls
+              mountPath: /etc/fabkube/org2-msp/tls
               readOnly: true
       volumes:
         - name: tmp
