@@ -25,7 +25,9 @@ jobs:
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version: "1.26", cache: false}
       - uses: helm/kind-action@ef37e7f390d99f746eb8b610417061a60e82a6cc # v1.14.0
-        with: {cluster_name: kind}
+        with:
+          cluster_name: kind
+          config: ${{ contains(inputs.command, 'cluster/machines') && 'tests/cluster/machines.yaml' || '' }}
       - name: Build fabkube's image, and install the binary from it
         run: |
           docker build -t fabkube:dev .

@@ -33,6 +33,7 @@ jobs:
           - tests/cluster/consortium found chaincode upgrade stale admit revoke expel new_cas
           - MUTUAL_TLS=yes tests/cluster/consortium found chaincode upgrade stale admit revoke expel new_cas
           - tests/cluster/develop watch connect debug logs invoke
+          - tests/cluster/machines no_default_class placement balance drain death
           - tests/cluster/chaos 30
           - tests/cluster/damage rows
           - BFT=yes tests/cluster/damage rows

@@ -44,6 +44,7 @@ pages! {
     keys "docs/keys.md"
     leak "docs/leak.md"
     ledger "docs/ledger.md"
+    machines "docs/machines.md"
     monitoring "docs/monitoring.md"
     environments "docs/environments.md"
     namespaces "docs/namespaces.md"
