@@ -288,6 +288,7 @@ impl Args {
             pipeline::accept_immutable(project, &accepted, problems)?;
             generated.lock = LockFile::Renewed;
         }
+        pipeline::check_jobs(&generated.network, problems);
         pipeline::judge(project, &generated, problems)?;
         report::keys(&project.crypto_store(), generated.material.made());
         report::made(Path::new(""), generated.artifacts.made());

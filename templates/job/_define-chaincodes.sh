@@ -131,7 +131,7 @@ commits() {
   why="no organization has committed it yet"
   [ -n "$endorsers" ] || return 1
   [ "$endorsers" != others ] || refuse "$what: only other companies can commit it"
-  [ "$(since "$first_try")" -ge 60 ] || all_have_approved || return 1
+  [ "$(since "$first_try")" -ge $((TIMEOUT / 10)) ] || all_have_approved || return 1
   if ! choose "$endorsers" has_approval; then
     why="too few organizations have approved it:$chosen"
     [ -n "$chosen" ] || why="$why none"

@@ -120,6 +120,8 @@ const EXCEPTIONS: &[(&str, &[Code])] = &[
     ("check", &[Code::FK1012]),
     // It compares with the cluster instead of the lock file, and needs the sources of chaincodes.
     ("plan", &[Code::FK0905, Code::FK0806]),
+    // It deploys no Jobs.
+    ("plan", &[Code::FK1001]),
 ];
 
 #[test]

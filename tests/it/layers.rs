@@ -275,10 +275,10 @@ fn steps() -> Vec<Line> {
 const CHANNEL: &[&str] = &[
     "file",
     "config::block",
+    "config::orgs",
     "config::policy",
     "config::consensus",
     "config::addresses",
-    "config::orgs",
     "config::membership",
     "config::outline",
     "config::signatures",

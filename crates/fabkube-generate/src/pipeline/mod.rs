@@ -39,7 +39,7 @@ pub use rehearsal::{Checked, check, images, rehearse};
 pub use transactions::{
     anchors_transaction, channel_transaction, store_artifacts, store_channel_transactions,
 };
-pub use verdict::{judge, may_be_refused, try_channels};
+pub use verdict::{check_jobs, judge, may_be_refused, try_channels};
 
 use effects::Effects;
 use first_blocks::{check_begins_with_block, one};

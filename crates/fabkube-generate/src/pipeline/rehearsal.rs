@@ -1,7 +1,9 @@
 //! Does everything that `render` does, but in memory. So all problems are found before anything is
 //! written. Nothing here opens a private key.
 
-use super::{Founding, Generated, RunOptions, generate, judge, manifests, refuse_immutable};
+use super::{
+    Founding, Generated, RunOptions, check_jobs, generate, judge, manifests, refuse_immutable,
+};
 use crate::crypto;
 use crate::output;
 use crate::render::{Object, Secrets, Templates};
@@ -22,6 +24,7 @@ pub fn rehearse(
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
     let mut generated = generate_in_memory(project, network, problems)?;
+    check_jobs(&generated.network, problems);
     judge(project, &generated, problems)?;
     manifests(&mut generated, templates, secrets, problems)
 }
@@ -43,6 +46,7 @@ pub fn check(
     let network = super::network(project, Stage::Deployment, problems)?;
     refuse_immutable(project, &network, problems)?;
     let mut generated = generate_in_memory(project, network, problems)?;
+    check_jobs(&generated.network, problems);
     judge(project, &generated, problems)?;
     let objects = manifests(&mut generated, templates, Secrets::Redact, problems)?;
     let store = Store::open(&project.crypto_store(), Generate::Never)?;

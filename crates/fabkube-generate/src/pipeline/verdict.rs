@@ -16,7 +16,6 @@ pub fn judge(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let network = &generated.network;
-    check_jobs(network, problems);
     generated.warn_of_pending_changes(problems);
     try_channels(generated, problems)?;
     chaincode::check_sources(network, problems)?;
@@ -24,15 +23,10 @@ pub fn judge(
     problems.stop_on_errors()
 }
 
-/// Whether [`judge`] or the built-in templates can refuse this network. A run that writes keys must
+/// Whether [`judge`] or [`check_jobs`] can refuse this network. A run that writes keys must
 /// then rehearse first, which other networks are spared because it doubles the time.
 pub fn may_be_refused(network: &Network, problems: &Problems) -> bool {
-    problems.is_strict()
-        || network.agents.jobs == Jobs::Undecided
-        || !network.chaincodes.is_empty()
-        || network
-            .nodes()
-            .any(|node| !node.pod.expected_volumes.is_empty())
+    problems.is_strict() || network.agents.jobs == Jobs::Undecided || !network.chaincodes.is_empty()
 }
 
 /// Tries each channel and its chaincodes with the project's identities.
@@ -45,8 +39,9 @@ pub fn try_channels(generated: &Generated, problems: &mut Problems) -> Result<()
     Ok(())
 }
 
-/// The administrators' keys must not reach a cluster by surprise.
-fn check_jobs(network: &Network, problems: &mut Problems) {
+/// The administrators' keys must not reach a cluster by surprise. `apply` deploys no Jobs, so it
+/// does not ask.
+pub fn check_jobs(network: &Network, problems: &mut Problems) {
     if network.agents.jobs == Jobs::Undecided {
         let message = "the manifests now include Jobs and the administrators' keys, but this \
                        project has not chosen whether it wants them";

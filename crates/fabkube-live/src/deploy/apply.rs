@@ -232,6 +232,7 @@ impl<U: User> Apply<'_, U> {
         let progress = self.user.key_progress();
         let mut prepared =
             quietly(|problems| prepare(target.network.clone(), options, &progress, problems))?;
+        prepared.desired.scope.unworkable = target.live.desired.scope.unworkable.clone();
         self.user.tell(Message::Generated(
             &target.options.project,
             &prepared.generated,

@@ -31,8 +31,9 @@ impl Target {
         if replacing != self.replacing {
             let mut options = self.options.clone();
             options.project.replacing = Some(replacing);
-            let prepared =
+            let mut prepared =
                 quietly(|problems| prepare(self.network.clone(), options, &Silent, problems))?;
+            prepared.desired.scope.unworkable = self.live.desired.scope.unworkable.clone();
             *self = Self::new(prepared, self.live.cluster.clone());
         }
         Ok(())

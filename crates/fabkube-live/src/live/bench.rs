@@ -84,6 +84,12 @@ impl<'a> Bench<'a> {
                 Err(Error::NoEndorsers(_)) if now.elapsed() < TIME_TO_DISCOVER => {
                     sleep(POLL_PERIOD).await;
                 }
+                Ok(Some(transaction)) => {
+                    let checked = caller
+                        .check_endorsers(&first.peer, &invocation.chaincode, &transaction)
+                        .await;
+                    return checked.map(|()| bench).map_err(at(first.node));
+                }
                 tried => return tried.map(|_| bench).map_err(at(first.node)),
             }
         }

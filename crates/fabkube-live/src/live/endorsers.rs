@@ -39,17 +39,28 @@ impl Caller {
         }
         let sets = rule.endorser_sets(&peers);
         if sets.is_empty() {
-            let reason = format!(
-                "neither the peers that Fabric has chosen nor your own satisfy `{rule}`, because \
-                 each signature counts only for the first principal that it fits"
-            );
-            return Err(at(node)(Error::NoEndorsers(reason)));
+            return Err(at(node)(miscount(&rule)));
         }
         let layouts: Vec<_> = sets
             .into_iter()
             .map(|set| set.into_iter().map(one_peer_of).collect())
             .collect();
         self.endorse_any(gateway, &layouts, proposal).await
+    }
+
+    /// Fails if a gateway has chosen endorsers that would make a transaction invalid.
+    pub(super) async fn check_endorsers(
+        &self,
+        peer: &Peer,
+        chaincode: &str,
+        transaction: &Transaction,
+    ) -> Result<(), Error> {
+        let endorsers = transaction.endorsers()?;
+        let endorsers: Vec<_> = endorsers.iter().map(String::as_str).collect();
+        match self.rule(peer, chaincode).await {
+            Some(rule) if is_miscounted(&rule, &endorsers) => Err(miscount(&rule)),
+            _ => Ok(()),
+        }
     }
 
     /// The endorsement policy of a chaincode; `None` if this user cannot read it.
@@ -149,7 +160,15 @@ impl Caller {
 /// of a key or a collection, which replaces this one.
 fn is_miscounted(rule: &Rule, endorsers: &[&str]) -> bool {
     !rule.is_endorsed_by(endorsers)
+        && endorsers.iter().all(|id| rule.msp_ids().contains(id))
         && rule.is_open_to(|who| who.role.is_of_peers() && endorsers.contains(&&*who.msp_id))
+}
+
+fn miscount(rule: &Rule) -> Error {
+    Error::NoEndorsers(format!(
+        "the peers that Fabric has chosen do not satisfy `{rule}`, because each signature counts \
+         only for the first principal that it fits"
+    ))
 }
 
 fn one_peer_of(msp_id: &str) -> EndorserGroup {
@@ -182,5 +201,6 @@ mod tests {
         assert!(is_miscounted(&rule, &["A"]));
         assert!(!is_miscounted(&rule, &["A", "A"]));
         assert!(!is_miscounted(&rule, &["B"]));
+        assert!(!is_miscounted(&rule, &["A", "B"]));
     }
 }

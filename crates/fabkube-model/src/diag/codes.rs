@@ -677,7 +677,7 @@ codes! {
         "The cluster has the key of only one administrator of each organization. If a policy needs more,\nmake the change with `fabkube apply` (`fabkube explain keys`)."
     FK1065 Error "a duplicate name in a pod"
         "The containers and volumes of a pod need different names. So do the variables, ports and mount paths\nof a container. Kubernetes refuses duplicates, or drops one of them."
-    FK1066 Error "a mount without a volume"
+    FK1066 Warning "a mount without a volume"
         "Kubernetes refuses a pod that mounts an unknown volume. A list of `extraVolumes` for an org or a node\nreplaces the general one. If an overlay adds the volume, let it add the mount too."
     FK1067 Error "a chaincode that can never be deployed"
         "Each of your organizations whose peers join the channel approves the chaincode. Its administrator must\nsatisfy `Writers`, `Readers` and the ACLs for that, and its peers its own policy `Endorsement`. For the\ncommit, the peers that join must satisfy `LifecycleEndorsement`. With `initRequired`, those that run\nthe chaincode must satisfy its policy. Each peer counts once, and `.peer` needs NodeOUs. Other companies\nare assumed to have enough peers. If the chaincode already runs, `--allow FK1067` lets you continue."

@@ -158,7 +158,7 @@ impl Diagnosis<'_> {
             deletions.join(" and "),
             self.commands.deploy()
         );
-        Cause::UnboundClaim.finding("the pod gets no volume", help)
+        Cause::UnboundClaim.finding("the pod has no volume yet", help)
     }
 
     fn no_image(&self, pod: &Pod, image: &str) -> Finding {

@@ -151,7 +151,13 @@ fn host_matches_a_node_by_any_of_its_names() {
         .collect();
     let endpoints: Vec<&str> = endpoints.iter().map(String::as_str).collect();
     let (network, problems) = resolved(&configtx(&endpoints, CONSENTERS, &[]), "");
-    assert!(reported(&problems).is_empty(), "{problems:?}");
+    // The third orderer is not a consenter.
+    assert!(
+        problems
+            .iter()
+            .all(|problem| matches!(problem.code, Code::FK0266 | Code::FK1025)),
+        "{problems:?}"
+    );
     for (address, (host, expected)) in ordering(&network).orderer_endpoints.iter().zip(table) {
         assert_eq!(meant(&network, address), expected, "{host}");
         assert_eq!(address.written.host, host);

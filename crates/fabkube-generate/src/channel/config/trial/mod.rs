@@ -150,6 +150,10 @@ impl Objections {
             return self.problems(name, &places);
         };
         let mut help = "correct the policy or the value in configtx.yaml".to_owned();
+        if fatal.contains("administrators") {
+            help += ", or add an administrator in values.yaml: \
+                     `orgs: {DOMAIN: {users: {bob: {role: admin}}}}`";
+        }
         if channel.begins_with != Beginning::Transaction {
             help += &format!(
                 "; if the channel has a genesis block but never ran, then run `fabkube channel \

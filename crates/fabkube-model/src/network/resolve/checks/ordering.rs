@@ -60,7 +60,7 @@ fn check_endpoints(cx: &Context<'_>, channel: &Channel) {
         if address.node.is_none()
             || consenters
                 .iter()
-                .any(|consenter| consenter.node() == address.node)
+                .any(|consenter| [consenter.node(), consenter.address.node].contains(&address.node))
         {
             continue;
         }
