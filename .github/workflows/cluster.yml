@@ -44,7 +44,7 @@ jobs:
           kind load docker-image assets:1.0 store:1.0
       - name: Install age
         if: contains(inputs.command, 'cluster/backup')
-        run: sudo apt-get install -y age
+        run: sudo apt-get update && sudo apt-get install -y age
       - name: Install Fabric 3, and build the tools image that it does not publish
         if: contains(inputs.command, 'BFT=') || contains(inputs.command, 'journeys') || contains(inputs.command, 'develop') || contains(inputs.command, 'damage')
         run: |

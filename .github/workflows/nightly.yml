@@ -17,6 +17,9 @@ jobs:
         command:
           - tests/cluster/run raft bft
           - PER_ORG=yes tests/cluster/apply rows
+          - PIPE=scripts tests/cluster/apply rows
+          - PIPE=image tests/cluster/apply rows
+          - tests/cluster/pipe restart_all crash_and_undo two_pipes beside_apply old_pipeline three_ways
           - tests/cluster/apply kills
           - tests/cluster/apply adoption last_org
           - tests/cluster/platform helm_chart overlay quota
