@@ -13,7 +13,7 @@ stop() {
 }
 refuse() { stop "$1: run \`fabkube apply\`"; }
 give_up() {
-  stop "$1. Correct your files and apply them, or retry with the same files after \
+  stop "$1. See \`fabkube status\`. Correct your files and apply them, or retry with the same files after \
 \`kubectl -n $NAMESPACE delete job $JOB\`"
 }
 

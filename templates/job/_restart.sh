@@ -7,7 +7,7 @@
 #   unapplied  its StatefulSet is not that of these manifests
 #   current    ready, with the newest settings       outdated  ready, with old settings
 #   starting   not ready yet                         stuck     not ready, with old settings
-#   failing    it crashes with the newest settings, or cannot get its image
+#   failing    it crashes with the newest settings, or its image does not exist
 look() {
   selector='labelSelector=app.kubernetes.io/component+in+(peer,orderer)'
   : >"$work/objects"
@@ -27,7 +27,8 @@ look() {
       else if (depth == 12 && $2 == "type") condition = $4
       else if (depth == 12 && $2 == "status" && condition == "Ready") ready[object] = ($4 == "True")
       else if ($2 == "restartCount" && substr($3, 3) + 0 >= 2) failing[object] = 1
-      else if ($2 == "reason" && $4 ~ /Image/) failing[object] = 1
+      else if ($2 == "reason" && $4 ~ /InvalidImageName|NeverPull/) failing[object] = 1
+      else if ($2 == "message" && /pull.*(not found|manifest unknown|denied|nauthorized|no match)/) failing[object] = 1
       next
     }
     {

@@ -87,8 +87,12 @@ impl Cluster {
         let mut pods = Vec::new();
         let mut has_old_image = false;
         for selected in all {
-            // Evicted pods of a Deployment stay after they are replaced.
-            let has_ended = matches!(&*selected.status.phase, "Failed" | "Succeeded");
+            // Evicted pods of a Deployment stay after they are replaced, also on a dead machine.
+            let is_abandoned = revision.is_none()
+                && selected.metadata.deletion_timestamp.is_some()
+                && selected.has_lost_its_machine();
+            let has_ended =
+                is_abandoned || matches!(&*selected.status.phase, "Failed" | "Succeeded");
             if has_ended || !selected.has_labels(&found.spec.selector.match_labels) {
                 continue;
             }
@@ -130,6 +134,14 @@ impl Cluster {
             let key = Key::new(namespace, &pod.name);
             pod.details.extend(self.last_words(&key, container).await);
         }
+        // Before Kubernetes 1.32, only an event has the registry's answer between two attempts.
+        if matches!(pod.state, PodState::NoImage { .. }) {
+            let filter = format!(",involvedObject.uid={},reason=Failed", pod.uid);
+            let mut events = self.events(namespace, &pod.name, &filter).await.into_iter();
+            if let Some(event) = events.rfind(|event| event.message.starts_with("Failed to pull")) {
+                pod.details = vec![event.message];
+            }
+        }
         if matches!(pod.state, PodState::Starting | PodState::NotReady) && pod.details.is_empty() {
             let warning = self.warning_event(namespace, &pod.name).await;
             pod.details.extend(warning);
@@ -157,14 +169,15 @@ impl Cluster {
             };
             // Events outlive an earlier claim with the same name.
             let filter = format!(",involvedObject.uid={}", claim.metadata.uid);
-            let Some(event) = self.last_event(namespace, name, &filter).await else {
+            let events = self.events(namespace, name, &filter).await;
+            let Some(event) = claim_event(&events) else {
                 continue;
             };
-            if matches!(&*event.reason, "FailedBinding" | "ProvisioningFailed") {
+            if is_refusal(event) {
                 failed.push(name.to_owned());
-                pod.details = vec![event.message];
+                pod.details = vec![event.message.clone()];
             } else if pod.details.is_empty() {
-                pod.details.push(event.message);
+                pod.details.push(event.message.clone());
             }
         }
         if !failed.is_empty() {
@@ -174,7 +187,7 @@ impl Cluster {
 
     /// The message of the last warning about an object.
     pub(super) async fn warning_event(&self, namespace: &str, name: &str) -> Option<String> {
-        let event = self.last_event(namespace, name, ",type=Warning").await?;
+        let event = self.events(namespace, name, ",type=Warning").await.pop()?;
         Some(event.message)
     }
 
@@ -185,19 +198,35 @@ impl Cluster {
         of: &objects::Metadata,
     ) -> Option<String> {
         let filter = format!(",involvedObject.uid={},reason=FailedCreate", of.uid);
-        Some(self.last_event(namespace, &of.name, &filter).await?.message)
+        let event = self.events(namespace, &of.name, &filter).await.pop()?;
+        Some(event.message)
     }
 
-    /// `filter` continues the field selector.
-    async fn last_event(&self, namespace: &str, name: &str, filter: &str) -> Option<Event> {
+    /// The events of an object, oldest first. `filter` continues the field selector.
+    async fn events(&self, namespace: &str, name: &str, filter: &str) -> Vec<Event> {
         let selection =
             ListParams::default().fields(&format!("involvedObject.name={name}{filter}"));
         let path = format!("/api/v1/namespaces/{namespace}/events");
-        let events = self.list(path, &selection).await.ok()?;
+        let mut events: Vec<Event> = self.list(path, &selection).await.unwrap_or_default();
+        events.sort_by(|a, b| a.last_timestamp.cmp(&b.last_timestamp));
         events
-            .into_iter()
-            .max_by_key(|event: &Event| event.last_timestamp.clone())
     }
+}
+
+/// The event that says most about a pending claim. Reports of new attempts would hide a failure.
+fn claim_event(events: &[Event]) -> Option<&Event> {
+    let failure = events
+        .iter()
+        .rfind(|event| event.reason == "ProvisioningFailed");
+    failure.or(events.last())
+}
+
+/// Whether waiting will not give a claim its volume. Slow CSI drivers report failures too.
+fn is_refusal(event: &Event) -> bool {
+    const SLOW: &[&str] = &["deadline", "timeout", "timed out", "aborted", "unavailable"];
+    let message = event.message.to_lowercase();
+    matches!(&*event.reason, "FailedBinding" | "ProvisioningFailed")
+        && !SLOW.iter().any(|word| message.contains(word))
 }
 
 fn is_of_fabkube(workload: &objects::Workload) -> bool {
@@ -326,6 +355,18 @@ fn failure(status: &ContainerStatus) -> Option<PodState> {
 mod tests {
     use super::*;
     use serde_json::{Value, json};
+
+    #[test]
+    fn slow_provisioner_is_not_a_refusal_and_retries_hide_none() {
+        for (message, is_refused) in [("code = DeadlineExceeded", false), ("no quota", true)] {
+            let events: Vec<Event> = serde_json::from_value(json!([
+                {"reason": "ProvisioningFailed", "message": message},
+                {"reason": "ExternalProvisioning", "message": "Waiting for a volume"},
+            ]))
+            .unwrap();
+            assert_eq!(is_refusal(claim_event(&events).unwrap()), is_refused);
+        }
+    }
 
     fn state(sidecar: &Value) -> PodState {
         let pod = json!({

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-b70531cfd8
+  name: ordered-by-kafka-job-f4e2f65e2d
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -69,7 +69,7 @@ spec:
               }
               refuse() { stop "$1: run \`fabkube apply\`"; }
               give_up() {
-                stop "$1. Correct your files and apply them, or retry with the same files after \
+                stop "$1. See \`fabkube status\`. Correct your files and apply them, or retry with the same files after \
               \`kubectl -n $NAMESPACE delete job $JOB\`"
               }
 
@@ -272,7 +272,8 @@ spec:
                     else if (depth == 12 && $2 == "type") condition = $4
                     else if (depth == 12 && $2 == "status" && condition == "Ready") ready[object] = ($4 == "True")
                     else if ($2 == "restartCount" && substr($3, 3) + 0 >= 2) failing[object] = 1
-                    else if ($2 == "reason" && $4 ~ /Image/) failing[object] = 1
+                    else if ($2 == "reason" && $4 ~ /InvalidImageName|NeverPull/) failing[object] = 1
+                    else if ($2 == "message" && /pull.*(not found|manifest unknown|denied|nauthorized|no match)/) failing[object] = 1
                     next
                   }
                   {
@@ -524,7 +525,7 @@ spec:
               }
               refuse() { stop "$1: run \`fabkube apply\`"; }
               give_up() {
-                stop "$1. Correct your files and apply them, or retry with the same files after \
+                stop "$1. See \`fabkube status\`. Correct your files and apply them, or retry with the same files after \
               \`kubectl -n $NAMESPACE delete job $JOB\`"
               }
 

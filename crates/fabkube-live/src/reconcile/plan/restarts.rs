@@ -188,7 +188,9 @@ impl<'a> Planner<'a> {
 
         let workload = self.observed.workloads.get(&node.key);
         let is_changing = workload.is_some_and(|workload| workload.is_changing);
-        let is_stopping = pod.is_none_or(|pod| pod.state == PodState::Stopping);
+        let is_stopping = pod.is_none_or(|pod| {
+            matches!(pod.state, PodState::Stopping | PodState::MachineDown { .. })
+        });
         let wait = Wait::Network(format!("{}: restarting", node.key));
         let other_secrets = self.observed.other_secrets.get(&node.key).map(|key| {
             Wait::Network(format!(
