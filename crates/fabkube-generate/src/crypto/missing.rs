@@ -271,10 +271,9 @@ fn obstacle(request: &Request<'_>, found: &FoundOrg, authority: Usage) -> Option
                 ),
                 None => Obstacle::new(
                     "the CA's private key was not found",
-                    "put the CA's key next to the CA's certificate; or issue the missing \
-                     certificate on the machine that has the CA's key (`fabkube crypto \
-                     generate`), and copy the new certificate and its private key into the \
-                     `crypto-config` folder here",
+                    "run `fabkube crypto unseal` if the keys are sealed; or put the CA's key next \
+                     to its certificate; or run `fabkube crypto generate` on the machine that has \
+                     it, and copy the new certificate and its private key to this one",
                 ),
             },
         ),

@@ -142,8 +142,8 @@ fn unmet(orgs: &[&str], owner: &str, rule: &Rule) -> Option<Explanation> {
                 "{}, which does not meet the endorsement policy of {owner}",
                 endorsed(orgs)
             ),
-            "let the client collect the missing endorsements; Fabric's gateway does this \
-             automatically",
+            "let the client collect the missing endorsements; Fabric's gateway does this for \
+             most policies",
         )
     })
 }

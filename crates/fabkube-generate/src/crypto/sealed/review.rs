@@ -40,7 +40,8 @@ pub fn warn_of_undeployable(
     });
     if let Some(first) = ungenerated.first().or(copy.as_ref()) {
         let message = format!("`{first}` is not generated yet, so a clone cannot deploy");
-        let help = "run `fabkube render` where the keys are, seal any new ones, and commit";
+        let help =
+            "run your usual `fabkube render` where the keys are, seal any new ones, and commit";
         problems.push(Problem::new(Code::FK1051, message).help(help));
     }
 

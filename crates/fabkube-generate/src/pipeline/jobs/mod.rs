@@ -155,7 +155,7 @@ fn note_old_blocks(network: &Network, starts: &[Start], problems: &mut Problems)
         );
         let help = format!(
             "this is normal for a running channel, which needs an update instead (`fabkube explain \
-             deploy`); only if it never ran, replace the block: {}",
+             channels`); only if it never ran, replace the block: {}",
             first(3, commands.iter())
         );
         problems.push(Problem::new(Code::FK1010, message).help(help));
