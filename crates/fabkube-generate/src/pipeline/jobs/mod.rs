@@ -154,7 +154,7 @@ fn note_old_blocks(network: &Network, starts: &[Start], problems: &mut Problems)
             first(3, facts.iter())
         );
         let help = format!(
-            "this is normal for a running channel, which needs an update instead (`fabkube explain \
+            "this is normal for a running channel, also after it has been updated (`fabkube explain \
              channels`); only if it never ran, replace the block: {}",
             first(3, commands.iter())
         );
