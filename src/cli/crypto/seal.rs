@@ -133,8 +133,7 @@ impl UnsealArgs {
         ));
         if closed > 0 {
             report::line(format!(
-                "note: {} sealed only for others; the keys of CAs are only needed to issue \
-                 certificates",
+                "note: skipped {} that you cannot open; to deploy, you do not need those of CAs",
                 count(closed, "key")
             ));
         }
