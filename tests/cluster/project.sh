@@ -231,8 +231,9 @@ apply_destructive() {
     apply
 }
 
+# The history is left out, because it also records refused runs.
 objects() {
-    kubectl get -n "$namespace" statefulset,deployment,service,secret,configmap,pvc -o json |
+    kubectl get -n "$namespace" statefulset,deployment,service,secret,configmap,pvc --field-selector "metadata.name!=$network-history" -o json |
         jq -c '.items[] | [.kind, .metadata.name, .metadata.uid, ([.spec, .data] | tojson | explode | add)]'
 }
 
