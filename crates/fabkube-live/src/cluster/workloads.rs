@@ -214,10 +214,11 @@ impl Cluster {
 }
 
 /// The event that says most about a pending claim. Reports of new attempts would hide a failure.
+/// A missing StorageClass is the exception, because attempts only begin once it exists.
 fn claim_event(events: &[Event]) -> Option<&Event> {
-    let failure = events
-        .iter()
-        .rfind(|event| event.reason == "ProvisioningFailed");
+    let failure = events.iter().rfind(|event| {
+        event.reason == "ProvisioningFailed" && !event.message.starts_with("storageclass.")
+    });
     failure.or(events.last())
 }
 
@@ -358,7 +359,11 @@ mod tests {
 
     #[test]
     fn slow_provisioner_is_not_a_refusal_and_retries_hide_none() {
-        for (message, is_refused) in [("code = DeadlineExceeded", false), ("no quota", true)] {
+        for (message, is_refused) in [
+            ("code = DeadlineExceeded", false),
+            ("storageclass.storage.k8s.io \"late\" not found", false),
+            ("no quota", true),
+        ] {
             let events: Vec<Event> = serde_json::from_value(json!([
                 {"reason": "ProvisioningFailed", "message": message},
                 {"reason": "ExternalProvisioning", "message": "Waiting for a volume"},
