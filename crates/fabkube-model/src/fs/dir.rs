@@ -168,6 +168,7 @@ impl Dir {
     }
 
     /// Whether the owner may run a file. Never on Windows.
+    #[cfg_attr(not(unix), allow(unused_variables))]
     pub fn is_executable(&self, below: &Path) -> bool {
         #[cfg(unix)]
         if let Ok(Some(metadata)) = self.metadata(below) {
