@@ -108,14 +108,16 @@ impl<'a> Planner<'a> {
     }
 
     /// A gateway that waits for a stopping peer of another org must not stop itself. So peers
-    /// restart one at a time, even in different orgs.
+    /// restart one at a time, even in different orgs. Those with revoked keys go first.
     fn restart_peers(
         &self,
-        peers: Vec<&'a Node>,
+        mut peers: Vec<&'a Node>,
         wait: Option<&Wait>,
         views: &[View<'a>],
         reasons: &Reasons<'a>,
     ) -> Plan {
+        peers.sort_by_key(|node| !views.iter().any(|view| self.hides_endorsers(node, view)));
+
         let mut orgs = BTreeMap::<_, Vec<_>>::new();
         for node in &self.desired.nodes {
             if node.role == Role::Peer {
@@ -280,8 +282,17 @@ impl<'a> Planner<'a> {
         view.has_member(other)
             && ledger.is_none_or(|ledger| {
                 ledger.height < own.height.min(view.height)
-                    || lacks_endorsers(ledger) && !lacks_endorsers(own)
+                    || lacks_endorsers(ledger)
+                        && !lacks_endorsers(own)
+                        && !self.hides_endorsers(node, view)
             })
+    }
+
+    /// Whether a peer may still run with a revoked key. A peer that has restarted with the
+    /// revocation stops reading gossip's list of peers at that key (`handleStateInfSnapshot` in
+    /// Fabric), so in an idle channel it may never find the endorsers.
+    fn hides_endorsers(&self, node: &Node, view: &View<'a>) -> bool {
+        node.has_revoked_key && view.has_member(node) && self.may_use_old_key(node, view)
     }
 }
 

@@ -1,7 +1,7 @@
 //! The order of revocations and new keys.
 
 use super::*;
-use crate::reconcile::observed::PodState;
+use crate::reconcile::observed::{PodState, Runnable};
 use fabkube_generate::desired::FormerCa;
 use fabkube_model::lock::{Replacing, Stage};
 
@@ -117,6 +117,27 @@ fn a_revocation_waits_for_a_node_with_only_a_new_signing_key() {
         .unwrap()
         .signing_key = "new".into();
     assert_eq!(case.ready(), ["restart: o1"]);
+}
+
+#[test]
+fn a_peer_with_a_revoked_key_restarts_first_and_waits_for_no_endorsers() {
+    let mut case = Case::new(|_| ());
+    let records = case.observed.inventory.records.values_mut();
+    records.for_each(|record| record.keys.clear());
+    let mut ready = |outdated: &[&str], revoked: &str| {
+        for node in &mut case.desired.nodes {
+            node.has_revoked_key = node.key.name == revoked;
+            let workload = case.observed.workloads.get_mut(&node.key).unwrap();
+            workload.pods[0].is_outdated = outdated.contains(&&*node.key.name);
+        }
+        let chaincodes = case.ledger("a0").chaincodes.values_mut();
+        chaincodes.for_each(|runnable| *runnable = Ok(Runnable::NoEndorsers));
+        case.ready()
+    };
+
+    assert_eq!(ready(&["a0", "a1"], "a1"), ["restart: a1"]);
+    assert_eq!(ready(&["a1"], "a1"), ["restart: a1"]);
+    assert_eq!(ready(&["a1"], "none"), [""; 0]);
 }
 
 #[test]
