@@ -116,7 +116,8 @@ impl<'a> Planner<'a> {
         views: &[View<'a>],
         reasons: &Reasons<'a>,
     ) -> Plan {
-        peers.sort_by_key(|node| !views.iter().any(|view| self.hides_endorsers(node, view)));
+        let is_revoked = |node: &Node| views.iter().any(|view| self.hides_endorsers(node, view));
+        peers.sort_by_key(|node| !is_revoked(node));
 
         let mut orgs = BTreeMap::<_, Vec<_>>::new();
         for node in &self.desired.nodes {
@@ -143,7 +144,8 @@ impl<'a> Planner<'a> {
                     .later_if(!is_due);
             }
             if self.is_ready(node) {
-                step.interrupts = siblings.len() == 1;
+                step.interrupts =
+                    siblings.len() == 1 || siblings.iter().all(|sibling| is_revoked(sibling));
                 step = step
                     .after(wait.cloned())
                     .later_if(has_chosen)
@@ -292,7 +294,9 @@ impl<'a> Planner<'a> {
     /// revocation stops reading gossip's list of peers at that key (`handleStateInfSnapshot` in
     /// Fabric), so in an idle channel it may never find the endorsers.
     fn hides_endorsers(&self, node: &Node, view: &View<'a>) -> bool {
-        node.has_revoked_key && view.has_member(node) && self.may_use_old_key(node, view)
+        node.has_revoked_key
+            && self.observed.ledger(node, view.name()).is_some()
+            && self.may_use_old_key(node, view)
     }
 }
 
