@@ -97,6 +97,13 @@ fn image_is_built_once_and_loaded_into_kind() {
 }
 
 #[test]
+fn a_build_gets_hidden_folders() {
+    let project = project();
+    project.write("code/.mvn/maven.config", "");
+    assert_contains!(build(&project, "kind-dev", ""), "\n.mvn\n");
+}
+
+#[test]
 fn other_clusters_need_a_registry() {
     let project = project();
     let ran = build(&project, "cloud", "");

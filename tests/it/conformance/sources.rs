@@ -255,6 +255,10 @@ fn is_packed_alike(language: &str, folder: &str, files: &[(&str, &str)]) {
     if language != "golang" {
         assert_eq!(theirs.metadata["path"].take(), folder);
         assert_eq!(ours.metadata["path"].take(), "");
+        // fabkube packs no hidden folders, because they can contain tokens.
+        for hidden in ["src/.github/workflows/ci.yml", "src/lib/.cache/made"] {
+            theirs.files.remove(hidden).unwrap();
+        }
     }
     assert_eq!(ours.metadata, theirs.metadata);
     let names = |package: &Package| package.files.keys().cloned().collect::<Vec<_>>();

@@ -170,14 +170,16 @@ fn packs_too_much(excess: &str, language: Language) -> Problem {
     })
 }
 
-/// Whether Fabric's packager skips a folder.
+/// Whether a folder stays out of the package. Fabric's packager skips hidden folders only for Go,
+/// but they can contain tokens, and our packages are part of the manifests.
 fn is_ignored_folder(path: &Path, language: Language) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    match language {
-        Language::Golang => name.starts_with('.'),
-        Language::Node => name == "node_modules" || name == ".git",
-        Language::Java => ["target", "build", "out", ".git"].contains(&&*name),
-    }
+    let built: &[&str] = match language {
+        Language::Golang => &[],
+        Language::Node => &["node_modules"],
+        Language::Java => &["target", "build", "out"],
+    };
+    name.starts_with('.') || built.contains(&&*name)
 }
 
 /// The build files that peers support for Java chaincodes.

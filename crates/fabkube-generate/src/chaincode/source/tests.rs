@@ -164,11 +164,12 @@ fn module_lookup_uses_the_canonical_path() {
 }
 
 #[test]
-fn dependencies_and_build_output_are_excluded() {
+fn dependencies_build_output_and_hidden_folders_are_excluded() {
     let dir = folder(&[
         ("package.json", "{}"),
         ("index.js", ""),
         ("node_modules/a/b.js", ""),
+        (".vscode/launch.json", ""),
         ("META-INF/statedb/.x", ""),
     ]);
     assert_eq!(

@@ -79,7 +79,8 @@ impl Folder {
     /// Reads a file that goes into a package or an image. `dir` is this folder, or its Go module.
     /// Fails with FK0822 if the file contains a private key, unless that is one of the test keys.
     pub fn read(&self, dir: &Dir, file: &Path) -> Result<Vec<u8>, Stop> {
-        self.refuse_keys(&dir.sub(file)?)?;
+        // A build can need a hidden folder, such as `.mvn`. `read` refuses links into one.
+        self.refuse_keys(&Dir::anywhere(&dir.path(file))?)?;
         let bytes = dir.read(file)?.unwrap_or_default();
         if !guard::holds_key(&bytes) {
             return Ok(bytes);
