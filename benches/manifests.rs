@@ -13,6 +13,18 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use tempfile::TempDir;
 
+/// Like a consortium: a channel of all organizations, two smaller ones, and a chaincode in each.
+const NETWORK: [&str; 5] = [
+    "--peers=10",
+    "--channel=common",
+    "--channel=trade=Org1,Org2,Org3,Org4,Org5",
+    "--channel=audit=Org1,Org10",
+    "--chaincode=assets=assets:1.0",
+];
+
+/// The commands that are compared with a plain `render`.
+const OTHERS: [&str; 3] = ["render --frozen", "render --secrets redact", "check"];
+
 fn main() {
     println!(
         "wall-clock seconds: median (min, max) of {}",
@@ -27,7 +39,7 @@ fn main() {
     let [small, large] = [10, 100].map(|orgs| {
         let dir = folder();
         let names = (1..=orgs).map(|i| format!("--org=Org{i}"));
-        seconds(fabkube(dir.path(), "init").args(names).arg("--peers=10"));
+        seconds(fabkube(dir.path(), "init").args(names).args(NETWORK));
         seconds(&mut fabkube(dir.path(), "render"));
         let time = measure(
             &format!("{orgs} orgs with 10 peers each"),
@@ -45,24 +57,23 @@ fn main() {
 /// Prints the times of a project, and returns the median of `render`.
 fn measure(title: &str, project: &Path, mut helm: Option<Command>) -> f64 {
     let mut render = Vec::new();
-    let mut check = Vec::new();
+    let mut others = OTHERS.map(|command| (command, Vec::new()));
     let mut theirs = Vec::new();
     for _ in 0..shared::runs() {
         render.push(seconds(&mut fabkube(project, "render")));
-        check.push(seconds(&mut fabkube(project, "check")));
+        for (command, times) in &mut others {
+            times.push(seconds(&mut fabkube(project, command)));
+        }
         theirs.extend(helm.as_mut().map(seconds));
     }
+
     println!("{title}");
-    println!(
-        "  render {}{}",
-        figures(&render),
-        beside(&render, "helm", &theirs)
-    );
-    println!(
-        "  check  {}{}",
-        figures(&check),
-        beside(&check, "render", &render)
-    );
+    let helm = beside(&render, "helm", &theirs);
+    println!("  {:24}{}{helm}", "render", figures(&render));
+    for (command, times) in &others {
+        let ratio = beside(times, "render", &render);
+        println!("  {command:24}{}{ratio}", figures(times));
+    }
     median(&render)
 }
 
@@ -103,7 +114,7 @@ fn helm(project: &Path) -> Option<Command> {
 
 fn fabkube(project: &Path, command: &str) -> Command {
     let mut fabkube = Command::new(env!("CARGO_BIN_EXE_fabkube"));
-    fabkube.current_dir(project).arg(command);
+    fabkube.current_dir(project).args(command.split(' '));
     fabkube
 }
 
