@@ -8,8 +8,8 @@ use include_dir::{Dir, include_dir};
 /// The guides are in the program, so that messages can name them wherever it is installed.
 static DOCS: Dir = include_dir!("$CARGO_MANIFEST_DIR/docs");
 
-/// Pages that other commands print.
-const GENERATED: &[&str] = &["SUMMARY", "README", "cli", "problems", "values"];
+/// The pages that are not guides.
+const REFERENCE: &[&str] = &["SUMMARY", "README", "cli", "problems", "values"];
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:\n  fabkube explain FK0209\n  fabkube explain backup | less")]
@@ -23,11 +23,8 @@ impl Args {
         let Some(topic) = &self.topic else {
             return print(Text::from(list()).wrapped(terminal::width()));
         };
-        if let Ok(code) = topic.parse::<Code>() {
-            let severity = code.severity();
-            let title = code.title();
-            let text = code.explanation();
-            print(filled(&format!("{code} ({severity}): {title}\n\n{text}\n")))?;
+        if let Some(text) = topic.parse().ok().and_then(explanation) {
+            print(filled(text))?;
         } else if let Some(text) = guide(topic) {
             print(filled(&without_comments(text)))?;
         } else {
@@ -72,6 +69,13 @@ fn guide(name: &str) -> Option<&'static str> {
     DOCS.get_file(format!("{name}.md"))?.contents_utf8()
 }
 
+/// The section of `docs/problems.md` for a code, with its heading.
+fn explanation(code: Code) -> Option<&'static str> {
+    let number = code.to_string();
+    let mut sections = guide("problems")?.split("\n## ");
+    sections.find(|section| section.starts_with(&number))
+}
+
 /// Removes HTML comments, with the line breaks after them.
 fn without_comments(text: &str) -> String {
     let mut parts = text.split("<!--");
@@ -87,7 +91,7 @@ fn without_comments(text: &str) -> String {
 fn guides() -> impl Iterator<Item = &'static str> {
     DOCS.files()
         .filter_map(|file| file.path().to_str()?.strip_suffix(".md"))
-        .filter(|name| !GENERATED.contains(name))
+        .filter(|name| !REFERENCE.contains(name))
 }
 
 /// Every guide and every code, with its title.
@@ -101,26 +105,9 @@ fn list() -> String {
     }
     text += "\nProblem codes:\n";
     for code in Code::ALL {
-        text += &format!(
-            "  {code}  {:7}  {}\n",
-            code.severity().to_string(),
-            code.title()
-        );
-    }
-    text
-}
-
-/// The page in docs/.
-pub fn reference() -> String {
-    let mut text =
-        String::from("# Problems\n\nGenerated from `fabkube explain`; `just bless` updates it.\n");
-    for code in Code::ALL {
-        text.push_str(&format!(
-            "\n## {code}: {}\n\n{} ({}).\n",
-            code.title(),
-            code.explanation().trim_end_matches('.'),
-            code.severity()
-        ));
+        let heading = explanation(*code).and_then(|text| text.lines().next()?.split_once(": "));
+        let title = heading.map_or("", |(_, title)| title);
+        text += &format!("  {code}  {:7}  {title}\n", code.severity().to_string());
     }
     text
 }

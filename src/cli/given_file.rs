@@ -24,7 +24,10 @@ pub fn read(file: &Path, source: &str, problems: &mut Problems) -> Result<GivenF
         });
     }
     let Some(bytes) = fs::named::read(file)? else {
-        let problem = Problem::new(Code::FK0102, format!("`{}` was not found", file.display()));
+        let problem = Problem::new(
+            Code::FileNotFound,
+            format!("`{}` was not found", file.display()),
+        );
         problems.push(problem.help(format!("check the path; {source} creates the file")));
         return Err(Stop::Reported);
     };

@@ -290,8 +290,10 @@ fn write(choices: &Choices, dir: &Path, problems: &mut Problems) -> Result<Vec<P
     let top = |file: &NewFile| dir.join(file.name.split_inclusive('/').next().unwrap_or_default());
     for path in files.iter().map(top) {
         if fs::named::exists(&path)? {
-            let problem =
-                Problem::new(Code::FK0602, format!("`{}` already exists", path.display()));
+            let problem = Problem::new(
+                Code::FileExists,
+                format!("`{}` already exists", path.display()),
+            );
             problems.push(
                 problem.help("`fabkube init NAME` creates a new network in the folder `NAME`"),
             );

@@ -36,8 +36,6 @@ mod template_args;
 mod templates;
 mod terminal;
 
-pub use explain::reference as problems_reference;
-
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use fabkube_model::diag::{Problem, Problems, Stop};
 use fabkube_model::fs;

@@ -22,7 +22,7 @@ pub(super) fn check_is_file(file: &Path, what: &str, problems: &mut Problems) ->
     if file != Path::new("-") {
         return Ok(());
     }
-    let problem = Problem::new(Code::FK0602, format!("cannot write {what} to stdout"));
+    let problem = Problem::new(Code::FileExists, format!("cannot write {what} to stdout"));
     problems.push(problem.help("write to a file: `-o FILE`"));
     Err(Stop::Reported)
 }
@@ -36,8 +36,10 @@ pub(super) fn check_not_there(
     let mut checked = Ok(());
     for file in files.iter().map(AsRef::as_ref) {
         if fs::named::exists(file)? {
-            let problem =
-                Problem::new(Code::FK0602, format!("`{}` already exists", file.display()));
+            let problem = Problem::new(
+                Code::FileExists,
+                format!("`{}` already exists", file.display()),
+            );
             problems.push(problem.help(format!(
                 "use another name, or move the file away: fabkube never overwrites {kind}"
             )));

@@ -76,12 +76,12 @@ impl Args {
         let names: Vec<&str> = of_peers.iter().map(|org| org.short_name.as_str()).collect();
         let problem = match &self.org {
             Some(wanted) => Problem::new(
-                Code::FK0730,
+                Code::ProfileWithoutPeers,
                 format!("unknown peer organization `{wanted}`"),
             )
             .at(&Place::option(&format!("--org {wanted}"))),
             None => Problem::new(
-                Code::FK0730,
+                Code::ProfileWithoutPeers,
                 "no organization chosen for the connection profile",
             ),
         };

@@ -213,7 +213,7 @@ impl Args {
         if objects.is_empty() {
             let patterns: Vec<&str> = self.show_only.iter().map(Pattern::as_str).collect();
             let problem = Problem::new(
-                Code::FK0601,
+                Code::UnknownName,
                 format!("no object matches `{}`", patterns.join("`, `")),
             );
             problems.push(problem.help(

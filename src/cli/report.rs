@@ -148,7 +148,7 @@ pub fn text(problems: &Problems) -> Text {
     }
     let mut sorted: Vec<&Problem> = problems.iter().collect();
     // Ignored parts of files come before the errors that they cause.
-    sorted.sort_by_key(|problem| (problem.code != Code::FK0109, problem.severity));
+    sorted.sort_by_key(|problem| (problem.code != Code::SeveralDocuments, problem.severity));
     for problem in sorted {
         if shown.contains(&problem.severity) {
             text.push(in_color(problem)).push("\n\n");

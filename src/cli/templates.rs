@@ -79,14 +79,16 @@ impl Eject {
             chosen.retain(|template| self.names.iter().any(|name| name.matches(&template.name)));
         }
         if chosen.is_empty() {
-            let problem = Problem::new(Code::FK0601, "no template matches these names");
+            let problem = Problem::new(Code::UnknownName, "no template matches these names");
             problems.push(problem.help("`fabkube templates list` prints all names"));
         }
         for template in &chosen {
             let path = dir.join(&template.name);
             if fs::named::exists(&path)? {
-                let problem =
-                    Problem::new(Code::FK0602, format!("`{}` already exists", path.display()));
+                let problem = Problem::new(
+                    Code::FileExists,
+                    format!("`{}` already exists", path.display()),
+                );
                 problems.push(problem.help(
                     "it may contain your changes: move it away, or use another folder with \
                      `--output-dir`",

@@ -415,11 +415,9 @@ fn every_code_is_explained() {
             .run(&["explain", &code.to_string().to_lowercase()])
             .ok()
             .stdout;
-        let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
-        assert!(
-            one.starts_with(&code.to_string()) && words(&one).contains(&words(code.explanation())),
-            "{one}"
-        );
+        let (heading, text) = one.split_once("\n\n").unwrap();
+        assert!(heading.starts_with(&code.to_string()), "{one}");
+        assert!(text.ends_with(".\n") && !text.contains("## FK"), "{one}");
     }
 }
 

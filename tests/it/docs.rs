@@ -1,6 +1,7 @@
 //! The generated pages in docs/ match the program.
 
 use crate::support::{compare_with_file, root};
+use fabkube_model::diag::Code;
 
 #[test]
 fn cli_reference_matches_help() {
@@ -16,9 +17,15 @@ fn values_reference_matches_embedded_defaults() {
 }
 
 #[test]
-fn problems_reference_lists_every_code() {
-    compare_with_file(
-        &root().join("docs/problems.md"),
-        &fabkube::cli::problems_reference(),
-    );
+fn problems_reference_explains_every_code() {
+    let page = std::fs::read_to_string(root().join("docs/problems.md")).unwrap();
+    let headings: Vec<&str> = page
+        .lines()
+        .filter_map(|line| line.strip_prefix("## ")?.split(':').next())
+        .collect();
+    let codes: Vec<String> = Code::ALL
+        .iter()
+        .map(|code| format!("{code} ({})", code.severity()))
+        .collect();
+    assert_eq!(headings, codes);
 }

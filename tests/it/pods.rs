@@ -385,7 +385,7 @@ fn built_in_pod_names_are_reserved() {
         assert!(
             problems
                 .iter()
-                .any(|problem| [Code::FK0290, Code::FK0293].contains(&problem.code)),
+                .any(|problem| [Code::ManagedSetting, Code::ReservedName].contains(&problem.code)),
             "{setting}: {problems:?}"
         );
     });

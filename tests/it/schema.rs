@@ -136,9 +136,9 @@ fn values_that_fabkube_accepts_are_valid() {
         assert_eq!(objections(&value(values)), Vec::<String>::new(), "{values}");
         let problems = problems(values);
         assert!(
-            problems
-                .iter()
-                .all(|code| ![Code::FK0103, Code::FK0104, Code::FK0212].contains(code)),
+            problems.iter().all(
+                |code| ![Code::WrongType, Code::UnknownKey, Code::InvalidSetting].contains(code)
+            ),
             "{values}: {problems:?}"
         );
     }
@@ -148,29 +148,29 @@ fn values_that_fabkube_accepts_are_valid() {
 #[test]
 fn misspelt_keys_and_wrong_types_are_invalid() {
     for (values, code) in [
-        ("peeer: {}", Code::FK0104),
-        ("peer: {storge: {size: 5Gi}}", Code::FK0104),
-        ("peer: {storage: {sise: 5Gi}}", Code::FK0104),
-        ("defaults: {tolerations: [{ky: a}]}", Code::FK0104),
-        ("orgs: {org1.example.com: {per: {}}}", Code::FK0104),
+        ("peeer: {}", Code::UnknownKey),
+        ("peer: {storge: {size: 5Gi}}", Code::UnknownKey),
+        ("peer: {storage: {sise: 5Gi}}", Code::UnknownKey),
+        ("defaults: {tolerations: [{ky: a}]}", Code::UnknownKey),
+        ("orgs: {org1.example.com: {per: {}}}", Code::UnknownKey),
         (
             "orgs: {org1.example.com: {nodes: {peer0: {couchdb: {usr: a}}}}}",
-            Code::FK0104,
+            Code::UnknownKey,
         ),
-        ("peer: [a]", Code::FK0103),
-        ("peer: {extraVolumes: {name: a}}", Code::FK0103),
-        ("namespaces: {create: perhaps}", Code::FK0103),
-        ("kafka: {replicas: three}", Code::FK0103),
+        ("peer: [a]", Code::WrongType),
+        ("peer: {extraVolumes: {name: a}}", Code::WrongType),
+        ("namespaces: {create: perhaps}", Code::WrongType),
+        ("kafka: {replicas: three}", Code::WrongType),
         (
             "orgs: {org1.example.com: {nodes: {peer0: {storage: 5Gi}}}}",
-            Code::FK0103,
+            Code::WrongType,
         ),
-        ("peer: ''", Code::FK0103),
-        ("orderer: {rollout: ''}", Code::FK0212),
-        ("orderer: {rollout: all}", Code::FK0212),
+        ("peer: ''", Code::WrongType),
+        ("orderer: {rollout: ''}", Code::InvalidSetting),
+        ("orderer: {rollout: all}", Code::InvalidSetting),
         (
             "orgs: {org1.example.com: {nodes: {peer0: {stateDatabase: mysql}}}}",
-            Code::FK0212,
+            Code::InvalidSetting,
         ),
     ] {
         assert_ne!(objections(&value(values)), Vec::<String>::new(), "{values}");
@@ -230,7 +230,7 @@ fn schema_and_fabkube_accept_the_same_choices() {
             let is_known = names.contains(name);
             let values = values.replace("NAME", name);
             assert_eq!(
-                !problems(&values).contains(&Code::FK0212),
+                !problems(&values).contains(&Code::InvalidSetting),
                 is_known,
                 "{values}"
             );

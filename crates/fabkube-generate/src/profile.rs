@@ -165,7 +165,7 @@ fn report(nodes: &[&Node], why: &str, problems: &mut Problems) {
             .map_or(&node.place, |exposure| &exposure.place)
             .clone()
     });
-    problems.push(Problem::new(Code::FK0731, message).at_all(places).help(
+    problems.push(Problem::new(Code::ProfileNotExposed, message).at_all(places).help(
         "set `peer: {expose: …}` and `orderer: {expose: …}` in values.yaml, each with a `host` or \
          `domain` (`fabkube explain exposure`)",
     ));

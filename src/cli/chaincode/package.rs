@@ -45,7 +45,7 @@ impl Package {
             several => {
                 let orgs: Vec<&str> = several.iter().map(|one| one.msp_id.as_str()).collect();
                 let problem = Problem::new(
-                    Code::FK0602,
+                    Code::FileExists,
                     "the organizations have different packages, which cannot go into one file",
                 );
                 problems.push(problem.help(format!(

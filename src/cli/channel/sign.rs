@@ -64,7 +64,7 @@ impl Sign {
         let Some(last) = identities.last() else {
             let message = "found no administrator who can sign: their keys are missing, or they \
                            have already signed";
-            let problem = Problem::new(Code::FK0435, message).at(&Place::file(&self.file));
+            let problem = Problem::new(Code::AlreadySigned, message).at(&Place::file(&self.file));
             problems.push(problem.help("sign with another identity: `--msp-dir DIR --msp-id ID`"));
             return Err(Stop::Reported);
         };
@@ -102,7 +102,7 @@ impl Sign {
         {
             let message = format!("`{}` already exists or is not a file", output.display());
             let help = "use another name, or omit `-o` to add the signature to the original file";
-            return Err(Problem::new(Code::FK0602, message).help(help).into());
+            return Err(Problem::new(Code::FileExists, message).help(help).into());
         }
         Ok(())
     }

@@ -92,7 +92,7 @@ impl Kind {
             let option = format!("--scheduler {scheduler}");
             let message = format!("`{option}` works only with `--proxy-mode ipvs`");
             problems.push(
-                Problem::new(Code::FK0212, message)
+                Problem::new(Code::InvalidSetting, message)
                     .at(&Place::option(&option))
                     .help("remove `--scheduler`, or use `--proxy-mode ipvs`"),
             );

@@ -149,7 +149,7 @@ fn replace_authorities(
         let choice = choice.ok_or_else(|| {
             let message = "with `--ca`, all nodes and users of that CA get new keys";
             let help = "leave out `--node` and `--org`; for others, run the command again";
-            Problem::new(Code::FK0374, message).help(help)
+            Problem::new(Code::CannotRevoke, message).help(help)
         })?;
         pipeline::replace_authorities(&project.project(None), choice, problems, &Bar::new())
     })?;

@@ -83,7 +83,7 @@ impl SealArgs {
 /// Reads the values of an option. Messages do not repeat them, because one may be a private key.
 fn recipients(option: &str, values: &[String]) -> Result<Vec<Recipient>, Stop> {
     let refusal = |message: &str, help: &str| {
-        let problem = Problem::new(Code::FK0376, message).at(&Place::option(option));
+        let problem = Problem::new(Code::SealingFailed, message).at(&Place::option(option));
         Stop::from(problem.help(help))
     };
     let invalid = |reason| {
@@ -164,7 +164,7 @@ impl UnsealArgs {
                     "give a file of `age-keygen` or `ssh-keygen` with `-i FILE`, or put its \
                      content into the variable `{VARIABLE}`"
                 );
-                return Err(Problem::new(Code::FK0376, message).help(help).into());
+                return Err(Problem::new(Code::SealingFailed, message).help(help).into());
             }
         }
         Ok(identities)

@@ -162,7 +162,7 @@ async fn run_job(loaded: Loaded, project: &ProjectArgs) -> anyhow::Result<()> {
             if plan
                 .refusals
                 .iter()
-                .any(|problem| problem.code == Code::FK1045) =>
+                .any(|problem| problem.code == Code::OutdatedFiles) =>
         {
             format!(": {}", older::remedy(&Commands::default()))
         }

@@ -58,7 +58,7 @@ fn parse_arguments(texts: &[String]) -> Result<Vec<Argument>, Stop> {
     let parsed: Result<_, String> = texts.iter().map(|text| text.parse()).collect();
     parsed.map_err(|reason| {
         let help = "write `{counter}`, `{counter:0}`, `{random:1000}` or `{payload:1024}`";
-        Stop::from(Problem::new(Code::FK0601, one_line(&reason)).help(help))
+        Stop::from(Problem::new(Code::UnknownName, one_line(&reason)).help(help))
     })
 }
 

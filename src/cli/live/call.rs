@@ -216,7 +216,7 @@ impl Call {
                 &known,
                 "deploy it, as `fabkube explain chaincode` shows",
             );
-            problems.push(Problem::new(Code::FK0601, message).help(help));
+            problems.push(Problem::new(Code::UnknownName, message).help(help));
         }
         problems.stop_on_errors()
     }

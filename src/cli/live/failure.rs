@@ -100,6 +100,6 @@ pub(super) fn check_function(
         first(50, known.iter())
     );
     let message = format!("the chaincode `{chaincode}` has no function `{function}`");
-    let problem = Problem::new(Code::FK0601, message).help(one_line(&help));
+    let problem = Problem::new(Code::UnknownName, message).help(one_line(&help));
     Err(problem.into())
 }

@@ -156,7 +156,7 @@ fn unknown_name(network: &Network, name: &str) -> Problem {
     known.extend(network.orgs.iter().map(|org| &*org.short_name));
     known.extend(network.nodes().map(|node| &*node.name));
     let message = format!("no node, organization or installed chaincode is called `{name}`");
-    let problem = Problem::new(Code::FK0601, message).at(&Place::option(name));
+    let problem = Problem::new(Code::UnknownName, message).at(&Place::option(name));
     problem.help(names_or("use one of", &known, ""))
 }
 

@@ -109,7 +109,7 @@ impl<'a> Terminal<'a> {
             wording.object,
             count(hazards, wording.hazard)
         );
-        Problem::new(Code::FK0928, message).help(format!(
+        Problem::new(Code::NoConsent, message).help(format!(
             "{}; or, to accept what is marked above, add `--allow-destructive{yes}`{once}",
             wording.alternative
         ))
@@ -257,7 +257,7 @@ pub fn confirm(what: &str) -> Result<(), Stop> {
 }
 
 fn no_terminal(what: &str) -> Stop {
-    Problem::new(Code::FK0928, "cannot ask without a terminal")
+    Problem::new(Code::NoConsent, "cannot ask without a terminal")
         .help(format!("add `--yes` to {what}"))
         .into()
 }

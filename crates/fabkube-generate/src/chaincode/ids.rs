@@ -130,7 +130,11 @@ pub fn preflight(network: &Network, problems: &mut Problems) -> Result<(), Stop>
                 );
                 let help = "set `path` to the folder that contains `META-INF`, relative to \
                             network.yaml; if the chaincode has no CouchDB indexes, remove `path`";
-                problems.push(Problem::new(Code::FK0806, message).at(place).help(help));
+                problems.push(
+                    Problem::new(Code::UnbuildableSources, message)
+                        .at(place)
+                        .help(help),
+                );
             }
             source::indexes(dir, problems)?;
         }

@@ -17,7 +17,10 @@ pub fn file_bytes(path: &Path, problems: &mut Problems) -> Result<Vec<u8>, Stop>
     if let Some(bytes) = if_file(fs::named::read(path))? {
         return Ok(bytes);
     }
-    let problem = Problem::new(Code::FK0102, format!("`{}` was not found", path.display()));
+    let problem = Problem::new(
+        Code::FileNotFound,
+        format!("`{}` was not found", path.display()),
+    );
     problems.push(problem.at(&Place::file(path)).help("check the path"));
     Err(Stop::Reported)
 }

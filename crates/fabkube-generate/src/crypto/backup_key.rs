@@ -195,7 +195,11 @@ impl PublicFile {
         let help = "where that administrator's key is, run `fabkube backup trust KEY` with the \
                     last line of `backup.pub` in a commit that you trust, and commit";
         let place = store.place(layout::BACKUP_PUBLIC.as_ref());
-        Some(Problem::new(Code::FK1053, message).at(&place).help(help))
+        Some(
+            Problem::new(Code::MissingBackupProof, message)
+                .at(&place)
+                .help(help),
+        )
     }
 
     /// Whether an administrator's key is here, and every key in their folders has a proof. A pull
@@ -237,7 +241,9 @@ impl PublicFile {
             let message = "the key for backups needs the private key of an administrator";
             let help = "in a clone, run `fabkube crypto unseal` first; for a new network, run \
                         `fabkube crypto generate`";
-            return Err(Problem::new(Code::FK0307, message).help(help).into());
+            return Err(Problem::new(Code::MissingPrivateKey, message)
+                .help(help)
+                .into());
         }
         let proofs = self
             .proofs
@@ -251,7 +257,7 @@ impl PublicFile {
 
 fn refusal(store: &Store, file: &str, message: &str, help: &str) -> Stop {
     let place = store.place(file.as_ref());
-    let problem = Problem::new(Code::FK0377, message).at(&place);
+    let problem = Problem::new(Code::NoBackupKey, message).at(&place);
     problem.help(help).into()
 }
 
@@ -364,7 +370,7 @@ pub(super) fn secret(
             let place = store.place(Path::new(layout::BACKUP_KEY));
             let message = "the key for backups is missing, and this command does not generate it";
             let help = "on the machine with the network's keys, run `fabkube crypto generate`";
-            let problem = Problem::new(Code::FK0301, message).at(&place);
+            let problem = Problem::new(Code::MissingKeys, message).at(&place);
             return Err(problem.help(help).into());
         }
         (None, how) => {

@@ -153,9 +153,9 @@ fn unique(files: &[PemFile]) -> Vec<Certificate> {
 impl Fault {
     pub fn code(&self) -> Code {
         match self {
-            Fault::Stranger => Code::FK0309,
-            Fault::NotYet(_) | Fault::Ended(_) => Code::FK0334,
-            Fault::Several(_) => Code::FK0335,
+            Fault::Stranger => Code::UnknownIssuer,
+            Fault::NotYet(_) | Fault::Ended(_) => Code::OlderThanCa,
+            Fault::Several(_) => Code::RefusedIdentity,
         }
     }
 

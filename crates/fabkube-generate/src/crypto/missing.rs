@@ -90,7 +90,11 @@ impl Missing {
             let help = "on the machine with the network's keys, run `fabkube apply`, or `fabkube \
                         render` without `--frozen` or `--check`";
             let place = request.store.place(path);
-            problems.push(Problem::new(Code::FK0301, message).at(&place).help(help));
+            problems.push(
+                Problem::new(Code::MissingKeys, message)
+                    .at(&place)
+                    .help(help),
+            );
         };
         let members: Vec<Member<'_>> = Member::all(org).collect();
         let bare = self
@@ -158,7 +162,7 @@ impl Missing {
                 );
                 let orphan = request.store.place(&orphan.path);
                 problems.push(
-                    Problem::new(Code::FK0308, message)
+                    Problem::new(Code::CaCannotIssue, message)
                         .at(&place)
                         .at(&orphan)
                         .help("restore the CA from a backup"),
@@ -188,7 +192,7 @@ impl Missing {
                 .iter()
                 .map(|member| layout::certificate(org, *member, authority))
                 .map(|path| request.store.place(&path));
-            let problem = Problem::new(Code::FK0308, message).at(&place);
+            let problem = Problem::new(Code::CaCannotIssue, message).at(&place);
             problems.push(problem.at_all(missing).help(help));
         }
     }
@@ -213,7 +217,11 @@ impl Missing {
         let mut report = |checked: Result<(), String>, place: &Place| {
             if let Err(reason) = checked {
                 let help = "change the name in crypto-config.yaml";
-                problems.push(Problem::new(Code::FK0314, reason).at(place).help(help));
+                problems.push(
+                    Problem::new(Code::InvalidSubjectName, reason)
+                        .at(place)
+                        .help(help),
+                );
             }
         };
         for &authority in &self.authorities {

@@ -55,11 +55,14 @@ impl PemFile {
         }
         let endings = [".pem", ".crt", ".cer", ".cert"];
         let problem = if endings.iter().any(|ending| name.ends_with(ending)) {
-            Problem::new(Code::FK0306, format!("`{name}` contains no certificate"))
-                .help("restore the file from a backup, or delete it")
+            Problem::new(
+                Code::UnreadableCertificate,
+                format!("`{name}` contains no certificate"),
+            )
+            .help("restore the file from a backup, or delete it")
         } else {
             let message = format!("`{name}` is not a PEM file, so Fabric ignores it");
-            Problem::new(Code::FK0316, message)
+            Problem::new(Code::IgnoredMspFile, message)
                 .help("move it out of the folder; if it was a certificate, restore it")
         };
         problems.push(problem.at(&store.place(&path)));
@@ -373,7 +376,7 @@ pub(super) fn check_public(store: &Store, path: &Path, bytes: &[u8], problems: &
         let message = "this certificate file also contains a private key, which would be \
                        published with the certificate";
         problems.push(
-            Problem::new(Code::FK0362, message)
+            Problem::new(Code::KeyInCertificateFile, message)
                 .at(&store.place(path))
                 .help(
                     "move the key into its own file; if others already have copies of this file, \

@@ -147,8 +147,9 @@ impl OuConfig {
 
 fn parse(file: &Path, bytes: &[u8], problems: &mut Problems) -> Option<OuConfig> {
     let Ok(text) = std::str::from_utf8(bytes) else {
-        problems
-            .push(Problem::new(Code::FK0101, "the file is not UTF-8 text").at(&Place::file(file)));
+        problems.push(
+            Problem::new(Code::InvalidYaml, "the file is not UTF-8 text").at(&Place::file(file)),
+        );
         return None;
     };
     let tree = yaml::parse(file, text, problems)?.merged(Dialect::V2Structs, problems);

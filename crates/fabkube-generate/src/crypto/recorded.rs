@@ -66,7 +66,7 @@ fn check_shared(request: &Request<'_>, found: &[FoundOrg], problems: &mut Proble
                 let places = [path, other].map(|path| request.store.place(path));
                 let help = "restore the certificate that was replaced, or delete the copy to get a new key";
                 problems.push(
-                    Problem::new(Code::FK1030, message)
+                    Problem::new(Code::SharedKey, message)
                         .at_all(places)
                         .help(help),
                 );
@@ -94,7 +94,7 @@ fn check_rooted(
         rooted.channel, org.domain
     );
     problems.push(
-        Problem::new(Code::FK0407, message)
+        Problem::new(Code::BlockWithOtherCas, message)
             .at(&rooted.place)
             .at(&request.store.place(&layout::authority_dir(org, authority)))
             .help(
@@ -120,7 +120,7 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
             Usage::Identity.ca_name(org)
         );
         problems.push(
-            Problem::new(Code::FK0378, message)
+            Problem::new(Code::CaPartlyReplaced, message)
                 .at(&lock::place())
                 .help(help),
         );
@@ -171,7 +171,7 @@ fn check_authorities(
                         generated, or select another folder with `--crypto-dir DIR`; to start a \
                         new network, use `--new-network`";
             problems.push(
-                Problem::new(Code::FK0302, message)
+                Problem::new(Code::KeysElsewhere, message)
                     .at(&store.place(&dir))
                     .help(help),
             );
@@ -182,7 +182,7 @@ fn check_authorities(
             org.domain
         );
         problems.push(
-            Problem::new(Code::FK0303, message)
+            Problem::new(Code::ChangedCa, message)
                 .at(&store.place(&pair.path))
                 .help(
                     "if a colleague has replaced the CA, get their `fabkube.lock`; otherwise, \
@@ -216,7 +216,7 @@ fn changed_consenters(store: &Store, org: &Org, found: &FoundOrg, known: &OrgLoc
             };
             problems.push(
                 Problem::new(
-                    Code::FK0304,
+                    Code::ChangedConsenterKey,
                     format!("the {} of the consenter `{name}` {what}", key.as_str()),
                 )
                 .at(&store.place(&pair.path))
@@ -248,7 +248,11 @@ fn changed_admin(store: &Store, org: &Org, found: &FoundOrg, known: &OrgLock) ->
     let help = "if somebody else may have the old key, revoke its certificate: `fabkube crypto \
                 revoke FILE`";
     let place = store.place(&pair.path);
-    Some(Problem::new(Code::FK0372, message).at(&place).help(help))
+    Some(
+        Problem::new(Code::OldKeyNotRevoked, message)
+            .at(&place)
+            .help(help),
+    )
 }
 
 fn check_pinned(
@@ -275,7 +279,9 @@ fn check_pinned(
 
     let mut gone: Vec<_> = request.pinned.iter().collect();
     gone.retain(|pinned| !here.contains(&pinned.fingerprint));
-    let is_reported = problems.iter().any(|problem| problem.code == Code::FK0304);
+    let is_reported = problems
+        .iter()
+        .any(|problem| problem.code == Code::ChangedConsenterKey);
     if gone.is_empty() || is_reported {
         return Ok(());
     }
@@ -284,7 +290,7 @@ fn check_pinned(
     for pinned in gone {
         problems.push(
             Problem::new(
-                Code::FK0305,
+                Code::BlockNamesMissingKey,
                 format!(
                     "the genesis block identifies the consenter `{}` by a {} that was not found",
                     pinned.holder,

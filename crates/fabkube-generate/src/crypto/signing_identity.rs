@@ -51,7 +51,7 @@ impl SigningIdentity {
         let key = key_of(store, dir, &certificate, problems)?;
         let Some(signer) = MessageSigner::open(&key) else {
             let message = unsupported_key(&certificate);
-            let problem = Problem::new(Code::FK0331, message)
+            let problem = Problem::new(Code::UnsupportedKeyType, message)
                 .at(&Place::file(&store.path(&dir.join("signcerts"))));
             problems.push(problem.help(
                 "use an identity with an ECDSA key (P-256 or P-384), or since Fabric 3.0 an \
@@ -215,7 +215,7 @@ fn signcert(store: &Dir, dir: &Path, problems: &mut Problems) -> Result<Certific
         store.path(dir).display()
     );
     problems.push(
-        Problem::new(Code::FK0306, message)
+        Problem::new(Code::UnreadableCertificate, message)
             .at(&Place::file(&store.path(&signcerts)))
             .help(
                 "set `--msp-dir` to the MSP folder of an administrator: \
@@ -253,7 +253,7 @@ fn key_of(
         certificate.common_name
     );
     problems.push(
-        Problem::new(Code::FK0307, message)
+        Problem::new(Code::MissingPrivateKey, message)
             .at(&Place::file(&store.path(&keystore)))
             .help(
                 "put the private key that belongs to the certificate into the `keystore` folder, \

@@ -91,7 +91,8 @@ fn rewind_member(
             member.common_name()
         );
         let help = "run `fabkube crypto unseal`, or copy this folder `renewed-…` with its keys";
-        let problem = Problem::new(Code::FK0307, message).at(&store.place(&kept.pair.path));
+        let problem =
+            Problem::new(Code::MissingPrivateKey, message).at(&store.place(&kept.pair.path));
         return Err(problem.help(help).into());
     }
     match former.usage {

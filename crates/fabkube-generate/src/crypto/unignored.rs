@@ -30,7 +30,7 @@ pub fn warn_of_unignored(store: &Store, problems: &mut Problems) {
     );
     let places = keys.iter().map(|file| Place::file(&dir.path(file)));
     problems.push(
-        Problem::new(Code::FK0604, message)
+        Problem::new(Code::KeysNotIgnored, message)
             .at_all(places)
             .help(help),
     );

@@ -21,7 +21,7 @@ pub fn note_unnamed(network: &Network, store: &Store, problems: &mut Problems) -
         count(strays.len(), "folder")
     );
     let places = strays.iter().map(|dir| store.place(dir));
-    let problem = Problem::new(Code::FK0343, message).at_all(places);
+    let problem = Problem::new(Code::OrphanedKeys, message).at_all(places);
     problems.push(problem.help(
         "fabkube ignores these folders, but their keys stay valid until you run `fabkube crypto \
          revoke NAME`; then move them away, or add the org, node or user to crypto-config.yaml \

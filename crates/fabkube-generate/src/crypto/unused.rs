@@ -58,7 +58,7 @@ fn check_ignored(store: &Store, key: &Path) -> Result<(), Stop> {
         {
             let message = "this file can make git commit a private key that belongs below it";
             let help = "remove it; if you have not written it, find out with `git log` who has";
-            return Err(Problem::new(Code::FK0606, message)
+            return Err(Problem::new(Code::KeyInPublicText, message)
                 .at(&store.place(&file))
                 .help(help)
                 .into());

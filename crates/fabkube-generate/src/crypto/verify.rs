@@ -41,7 +41,7 @@ pub fn verify(request: &Request<'_>, problems: &mut Problems) -> Result<usize, S
         let dir = store.path(Path::new(""));
         problems.push(
             Problem::new(
-                Code::FK0301,
+                Code::MissingKeys,
                 format!(
                     "`{}` contains no certificates of this network",
                     dir.display()
@@ -58,7 +58,7 @@ pub fn verify(request: &Request<'_>, problems: &mut Problems) -> Result<usize, S
         let places = absent.iter().map(|dir| store.place(dir));
         let folders = count(absent.len(), "folder");
         let message = format!("keys, certificates or MSP files are missing in {folders}");
-        let problem = Problem::new(Code::FK0342, message).at_all(places);
+        let problem = Problem::new(Code::KeysNotGenerated, message).at_all(places);
         let help = "run `fabkube crypto generate` on the machine that has the CA's key";
         problems.push(problem.help(help));
     }
@@ -110,6 +110,6 @@ fn note_missing_keys(
         ),
         Keys::NotNeeded | Keys::Needed | Keys::WhereAnyAre | Keys::Unopened => return,
     };
-    let problem = Problem::new(Code::FK0344, message).at(&Place::file(dir));
+    let problem = Problem::new(Code::OnlyCertificates, message).at(&Place::file(dir));
     problems.push(problem.help("this is fine if the keys are kept in another place"));
 }

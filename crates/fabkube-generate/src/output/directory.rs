@@ -76,7 +76,9 @@ pub fn check_purpose(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<
     };
     let message = format!("`{}` contains {content}", dir.path(Path::new("")).display());
     let help = "choose another `--output-dir`, or delete this folder if you no longer need it";
-    Err(Problem::new(Code::FK1024, message).help(help).into())
+    Err(Problem::new(Code::OtherManifests, message)
+        .help(help)
+        .into())
 }
 
 /// Writes the files of these objects, and leaves the rest of the folder as it is.

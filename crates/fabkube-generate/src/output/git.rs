@@ -24,7 +24,9 @@ pub fn hide_secrets(objects: &[Object], dir: &Dir) -> Result<(), Stop> {
         );
         let help = "add `--secrets redact` if this folder is for reviews, or choose another \
                     `--output-dir`";
-        return Err(Problem::new(Code::FK1022, message).help(help).into());
+        return Err(Problem::new(Code::TrackedSecrets, message)
+            .help(help)
+            .into());
     }
     for path in ignore_files(&secrets) {
         let text = read_text(dir, &path)?;
@@ -60,7 +62,7 @@ pub fn warn_of_ignored(objects: &[Object], dir: &Dir, problems: &mut Problems) -
         "remove the line `*.secret.yaml` from .gitignore, render again, and commit both. If \
          another folder has real Secrets, render that again first: it then ignores them itself"
     };
-    problems.push(Problem::new(Code::FK1023, message).help(help));
+    problems.push(Problem::new(Code::IgnoredRedactions, message).help(help));
     problems.stop_on_errors()
 }
 

@@ -99,7 +99,11 @@ impl Services {
             Err(error) => {
                 let message = format!("invalid list of Services: {error}");
                 let help = format!("use the output of {}", Self::SOURCE);
-                problems.push(Problem::new(Code::FK0101, message).at(place).help(help));
+                problems.push(
+                    Problem::new(Code::InvalidYaml, message)
+                        .at(place)
+                        .help(help),
+                );
                 None
             }
         }

@@ -20,19 +20,19 @@ pub(super) fn check(
     let place = &channel.place;
     let (code, message) = match channel::first_block(bytes) {
         Ok(first) if first.channel != *name => (
-            Code::FK0405,
+            Code::BlockOfOtherChannel,
             format!(
                 "this genesis block belongs to channel `{}`, not to `{name}`",
                 first.channel
             ),
         ),
         Ok(first) if first.orgs.is_empty() => (
-            Code::FK0404,
+            Code::NotAGenesisBlock,
             format!("the genesis block of `{name}` contains no organization"),
         ),
         Ok(first) => return Some(first),
         Err(reason) => (
-            Code::FK0404,
+            Code::NotAGenesisBlock,
             format!("the file does not contain a genesis block for channel `{name}`: {reason}"),
         ),
     };
@@ -51,7 +51,7 @@ pub(super) fn other_than_locked(first: &FirstBlock, place: &Place) -> Problem {
         "`fabkube.lock` lists another genesis block for channel `{}`, but that block was not found",
         first.channel
     );
-    Problem::new(Code::FK0915, message)
+    Problem::new(Code::ImportConflict, message)
         .at(&lock::place())
         .at(place)
         .help(
@@ -80,7 +80,7 @@ pub(super) fn check_roots(
                  files",
                 first.channel, org.msp_id
             );
-            found.push(Problem::new(Code::FK0407, message).help(
+            found.push(Problem::new(Code::BlockWithOtherCas, message).help(
                 "the block belongs to another network, or somebody has changed it: ask the \
                  company that created the channel, for example by phone",
             ));
@@ -114,5 +114,5 @@ pub(super) fn check_members(first: &FirstBlock, local: LocalState<'_>) -> Option
     );
     let help = "if you join a running channel, send your export to a member, who adds you; if you \
                 should be a founder, ask for a new block before you apply";
-    Some(Problem::new(Code::FK0932, message).help(help))
+    Some(Problem::new(Code::BlockWithoutOwnOrg, message).help(help))
 }

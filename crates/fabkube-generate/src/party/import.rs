@@ -172,7 +172,7 @@ pub fn read(
                 given.file.display()
             );
             problems.push(
-                Problem::new(Code::FK0914, message)
+                Problem::new(Code::InvalidImport, message)
                     .at(&Place::file(&given.file))
                     .help("ask the sender for the file again"),
             );
@@ -266,7 +266,7 @@ impl Import {
                 organization.name
             );
             problems.push(
-                Problem::new(Code::FK0914, message)
+                Problem::new(Code::InvalidImport, message)
                     .at(&organization.place)
                     .help("import only the newer file"),
             );
@@ -332,7 +332,7 @@ fn read_file(
     let text = String::from_utf8_lossy(bytes);
     if text.contains("PRIVATE KEY") || guard::holds_key(bytes) {
         let message = "this file contains a private key, which must never be sent to others";
-        let problem = Problem::new(Code::FK0913, message).at(&Place::file(file));
+        let problem = Problem::new(Code::KeyInExport, message).at(&Place::file(file));
         problems.push(problem.help("delete the file, and tell the sender to replace the key"));
         return None;
     }
@@ -345,7 +345,7 @@ fn read_file(
         let place = if given(kind) { &kind.place } else { &whole };
         problems.push(
             Problem::new(
-                Code::FK0914,
+                Code::InvalidImport,
                 format!("this file does not have `apiVersion: {VERSION}` and `kind: {KIND}`"),
             )
             .at(place)
@@ -390,7 +390,7 @@ fn add(
     if known.is_some() {
         let message = format!("a different `{}` already exists", file.display());
         problems.push(
-            Problem::new(Code::FK0915, message)
+            Problem::new(Code::ImportConflict, message)
                 .at(&store.place(&file))
                 .at(place)
                 .help(

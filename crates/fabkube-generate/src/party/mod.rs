@@ -155,7 +155,11 @@ fn select_blocks<'b>(
             "run `fabkube render` to generate the genesis blocks of channels without external \
              organizations",
         );
-        problems.push(Problem::new(Code::FK0278, message).at(&place).help(help));
+        problems.push(
+            Problem::new(Code::ChannelNotSelected, message)
+                .at(&place)
+                .help(help),
+        );
     }
     selected
 }
@@ -241,7 +245,7 @@ fn dialled(
     let external = ExternalNode { address, at };
     if let Err(reason) = external.way(&network.name, &network.cluster_domain) {
         let message = format!("others cannot connect to `{}`: {reason}", node.name);
-        let problem = Problem::new(Code::FK0916, message).at(&node.place);
+        let problem = Problem::new(Code::UnreachableExternalNode, message).at(&node.place);
         problems.push(problem.help(
             if is_inner(&external.address.host, &network.cluster_domain) {
                 "use `--node-ip IP` instead, with an IP address that others can reach: it also \
@@ -260,7 +264,7 @@ fn not_exposed(network: &Network, node: &Node) -> Problem {
         "others cannot connect to `{}`: it is not exposed, or its external address is unknown",
         node.name
     );
-    Problem::new(Code::FK0911, message)
+    Problem::new(Code::UnreachableForPartners, message)
         .at(&node.place)
         .help(format!(
             "expose it in values.yaml, for example with `{}: {{expose: {{type: nodePort, domain: \
@@ -350,11 +354,15 @@ fn check_addresses(
             .channel(&block.channel)
             .map(|channel| channel.place.clone())
             .unwrap_or_default();
-        problems.push(Problem::new(Code::FK0912, message).at(&place).help(
-            "expose these nodes (`fabkube explain exposure`), and add `--node-ip IP` or \
+        problems.push(
+            Problem::new(Code::InternalAddresses, message)
+                .at(&place)
+                .help(
+                    "expose these nodes (`fabkube explain exposure`), and add `--node-ip IP` or \
              `--services FILE` to this command: the clusters of others then redirect these names \
              to the external addresses (`fabkube explain parties`)",
-        ));
+                ),
+        );
     }
     Ok(())
 }

@@ -116,7 +116,8 @@ pub fn check(organization: &Spanned<Organization>, network: &Network) -> Result<
     let name = &organization.name;
     let msp_id = &organization.msp_id;
     let domain = &organization.domain;
-    let refusal = |message: String| Problem::new(Code::FK0914, message).at(&organization.place);
+    let refusal =
+        |message: String| Problem::new(Code::InvalidImport, message).at(&organization.place);
     if let Some(value) = organization.invalid_value() {
         let message = format!(
             "an organization contains a value that `fabkube export` never writes: {value:?}"
@@ -169,7 +170,7 @@ pub fn check_together(
         let help = "if the organization has replaced certificates, move the old ones out of the \
                     folder, and import the file again";
         problems.push(
-            Problem::new(Code::FK0915, message)
+            Problem::new(Code::ImportConflict, message)
                 .at(&organization.place)
                 .at(&keys.place(&msp))
                 .help(help),

@@ -131,7 +131,7 @@ pub(super) fn check(
                             Otherwise, ask both companies whose node it is; if `externalNodes` in \
                             `fabkube.lock` contains the wrong one, delete it there";
                 problems.push(
-                    Problem::new(Code::FK0914, message)
+                    Problem::new(Code::InvalidImport, message)
                         .at(&organization.place)
                         .help(help),
                 );

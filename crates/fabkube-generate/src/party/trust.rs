@@ -62,7 +62,7 @@ pub(super) fn check_organization(
                 added.fingerprint
             );
             problems.push(
-                Problem::new(Code::FK0917, message)
+                Problem::new(Code::NewTrust, message)
                     .at(&organization.place)
                     .help(help),
             );
@@ -126,7 +126,7 @@ pub(super) fn check_block(
          {hash}`:{}",
         lines.concat()
     );
-    Ok((!lines.is_empty()).then(|| Problem::new(Code::FK0917, message).help(help)))
+    Ok((!lines.is_empty()).then(|| Problem::new(Code::NewTrust, message).help(help)))
 }
 
 /// Lines with the fingerprints of an organization, to compare by phone.

@@ -106,7 +106,7 @@ fn check_chaincodes(network: &Network, flow: &Flow, problems: &mut Problems) {
         .flatten()
         .filter(|name| !known.contains(&name.as_str()))
     {
-        let problem = Problem::new(Code::FK0601, format!("unknown chaincode `{name}`"));
+        let problem = Problem::new(Code::UnknownName, format!("unknown chaincode `{name}`"));
         let help = names_or(
             "choose from",
             &known,

@@ -81,7 +81,9 @@ impl WantedCaller<'_> {
         let message = format!("the private key of `{}` was not found", users[0].1);
         let help = "run `fabkube crypto unseal`, or copy it into `crypto-config`; for a new network \
                     or user, `fabkube crypto generate` generates it";
-        Err(Problem::new(Code::FK0307, message).help(help).into())
+        Err(Problem::new(Code::MissingPrivateKey, message)
+            .help(help)
+            .into())
     }
 
     fn channel(self, network: &Network) -> Result<&Channel, Stop> {
@@ -174,7 +176,7 @@ pub(super) fn wrong_option<'a>(
         &known,
         "add a channel with one of your peer organizations to network.yaml",
     );
-    Problem::new(Code::FK0601, message)
+    Problem::new(Code::UnknownName, message)
         .at(&Place::option(option))
         .help(help)
         .into()

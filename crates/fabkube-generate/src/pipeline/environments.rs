@@ -111,7 +111,7 @@ impl Footprint {
 
     fn shared_key(&self, other: &Self) -> Option<Problem> {
         self.keys.intersection(&other.keys).next()?;
-        Some(self.clash(other, Code::FK1015, "keys", "crypto-config").help(
+        Some(self.clash(other, Code::SharedEnvironmentKey, "keys", "crypto-config").help(
             "if one is a copy that has never run, delete its `crypto-config`, `channel-artifacts` \
              and `fabkube.lock`; if both run, keep them in separate projects",
         ))
@@ -120,7 +120,7 @@ impl Footprint {
     fn shared_namespace(&self, other: &Self) -> Option<Problem> {
         let name = self.namespaces.intersection(&other.namespaces).next()?;
         let what = format!("namespace `{name}`");
-        Some(self.clash(other, Code::FK1014, &what, "values.yaml").help(
+        Some(self.clash(other, Code::SharedNamespace, &what, "values.yaml").help(
             "give the new one its own, even in another cluster: write `namespaces: {name: NAME}` \
              in its values.yaml, or `namespaces.of` with `mode: per-org`",
         ))
@@ -131,7 +131,7 @@ impl Footprint {
             let what = format!("address `{address}`");
             let help = "give the new one its own host or port, in its values.yaml";
             return Some(
-                self.clash(other, Code::FK1016, &what, "values.yaml")
+                self.clash(other, Code::OtherEnvironmentAddress, &what, "values.yaml")
                     .help(help),
             );
         }
@@ -150,7 +150,7 @@ impl Footprint {
         }
         let (address, place) = named.into_iter().find(|(address, _)| other.has(address))?;
         let message = format!("`{address}` belongs to the environment `{}`", other.name);
-        Some(Problem::new(Code::FK1016, message).at(place).help(
+        Some(Problem::new(Code::OtherEnvironmentAddress, message).at(place).help(
             "name your own nodes as in crypto-config.yaml, which works in every environment; \
              networks that share a channel need separate projects (`fabkube explain parties`)",
         ))
@@ -166,7 +166,13 @@ impl Footprint {
         let own = self.backups.as_ref()?;
         let theirs = other.backups.as_ref()?;
         (own.starts_with(theirs) || theirs.starts_with(own)).then(|| {
-            self.clash(other, Code::FK1017, "place for backups", "values.yaml").help(
+            self.clash(
+                other,
+                Code::SharedBackupStore,
+                "place for backups",
+                "values.yaml",
+            )
+            .help(
                 "set `backup` in the values.yaml of each, with a folder or URL that is not in the \
                  other's, such as `https://HOST/BUCKET/NAME`",
             )

@@ -78,7 +78,7 @@ pub(super) fn one<'a>(
         ([channel], _) => return Ok(channel),
         ([], [channel]) => {
             let problem = Problem::new(
-                Code::FK0279,
+                Code::WrongChannelCommand,
                 format!(
                     "`{}` is the wrong type of channel: the command needs one that {kind}",
                     channel.name
@@ -90,7 +90,7 @@ pub(super) fn one<'a>(
             )));
         }
         ([], _) => {
-            let problem = Problem::new(Code::FK0278, format!("no channel {kind}"));
+            let problem = Problem::new(Code::ChannelNotSelected, format!("no channel {kind}"));
             problems.push(problem.help(
                 "select a profile of configtx.yaml, and name the channel: `--profile PROFILE \
                  --channel NAME`",
@@ -98,7 +98,7 @@ pub(super) fn one<'a>(
         }
         (several, _) => {
             let problem = Problem::new(
-                Code::FK0278,
+                Code::ChannelNotSelected,
                 format!(
                     "the command needs one channel, but there are {}",
                     several.len()

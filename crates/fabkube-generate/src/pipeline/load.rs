@@ -100,7 +100,7 @@ fn only(
         .retain(|channel| channel.name == choice.channel);
     if network.channels.is_empty() {
         let problem = Problem::new(
-            Code::FK0278,
+            Code::ChannelNotSelected,
             format!("unknown channel `{}`", choice.channel),
         );
         problems.push(

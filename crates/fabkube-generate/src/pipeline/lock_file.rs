@@ -75,7 +75,8 @@ pub(super) fn warn_of_stages(lock: &Lock, problems: &mut Problems) {
     for org in lock.replacing.keys() {
         let message = format!("a CA of `{org}` is being replaced, so old keys are still in use");
         let help = "run `fabkube apply` until it has dropped the old CA, and commit `fabkube.lock`";
-        let problem = Problem::new(Code::FK0379, message).at(&fabkube_model::lock::place());
+        let problem =
+            Problem::new(Code::CaBeingReplaced, message).at(&fabkube_model::lock::place());
         problems.push(problem.help(help));
     }
 }
@@ -141,7 +142,7 @@ pub(super) fn check_ports(
     {
         let message = "`fabkube.lock` is missing, so the node ports of this network are unknown";
         problems.push(
-            Problem::new(Code::FK0718, message)
+            Problem::new(Code::PortsLost, message)
                 .at(&Place::file(&file))
                 .at(&Place::file(&certificate))
                 .help(

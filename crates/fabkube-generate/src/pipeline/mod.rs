@@ -262,7 +262,8 @@ fn provision<'a>(
     let lock = lock_file::load(project, problems)?;
     let history = channel::history(network, blocks, &lock, problems)?;
     // Missing certificates of other members come first.
-    let lacks_member = |problem: &Problem| matches!(problem.code, Code::FK0408 | Code::FK0409);
+    let lacks_member =
+        |problem: &Problem| matches!(problem.code, Code::MissingMsp | Code::MissingCertificate);
     if founding == Founding::Own && !problems.iter().any(lacks_member) {
         channel::check_founders(network, &history, problems);
     }

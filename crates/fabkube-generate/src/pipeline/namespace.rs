@@ -52,7 +52,7 @@ pub(super) fn check_blocks(
         project.own("values.yaml").display(),
         commands.join(", then ")
     );
-    Err(Problem::new(Code::FK0906, message)
+    Err(Problem::new(Code::BlockForOtherNamespace, message)
         .at_all(places)
         .help(help)
         .into())

@@ -85,7 +85,7 @@ fn the_one<'n>(
         format!("use one of `{}`", labels.join("`, `"))
     };
     problems.push(
-        Problem::new(Code::FK0816, message)
+        Problem::new(Code::ChaincodeNotSelected, message)
             .at(&Place::option(name))
             .help(help),
     );
@@ -107,7 +107,7 @@ fn installs<'c>(
     }
     // This error replaces the warning that nobody installs the chaincode.
     problems.retain(|problem| {
-        problem.code != Code::FK0814 || !problem.places.contains(&chaincode.place)
+        problem.code != Code::UnusedChaincode || !problem.places.contains(&chaincode.place)
     });
     let message = match wanted {
         Some(org) => format!("`{org}` does not install chaincode `{}`", chaincode.name),
@@ -126,7 +126,7 @@ fn installs<'c>(
          values.yaml",
     );
     problems.push(
-        Problem::new(Code::FK0816, message)
+        Problem::new(Code::ChaincodeNotSelected, message)
             .at(&chaincode.place)
             .help(help),
     );

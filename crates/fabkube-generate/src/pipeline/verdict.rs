@@ -48,6 +48,6 @@ pub fn check_jobs(network: &Network, problems: &mut Problems) {
         let help = "write `jobs: {enabled: true}` in values.yaml, so that `kubectl apply` is \
                     enough; or `jobs: {enabled: false}` to keep these keys out of the cluster, if \
                     you run `fabkube apply`";
-        problems.push(Problem::new(Code::FK1001, message).help(help));
+        problems.push(Problem::new(Code::JobsUndecided, message).help(help));
     }
 }

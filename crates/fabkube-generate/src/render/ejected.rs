@@ -36,13 +36,13 @@ impl Template {
             let help = "move your changes to a template from `fabkube templates list`, and delete \
                         this file; to keep it as an additional template, delete its line \
                         `Ejected from`";
-            return Some(Problem::new(Code::FK1020, message).help(help));
+            return Some(Problem::new(Code::OutdatedTemplate, message).help(help));
         };
         if original.digest() == digest {
             return None;
         }
         let message = format!("the built-in template `{name}` has changed since you ejected it");
-        Some(Problem::new(Code::FK1020, message).help(format!(
+        Some(Problem::new(Code::OutdatedTemplate, message).help(format!(
             "run `fabkube templates eject {name} --output-dir new`, repeat your changes in \
              `new/{name}`, and move that over your file"
         )))

@@ -15,7 +15,10 @@ pub fn replace(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     if settings.store.is_empty() {
-        let problem = Problem::new(Code::FK0605, "`--secrets external` needs a secret store");
+        let problem = Problem::new(
+            Code::NoSecretStore,
+            "`--secrets external` needs a secret store",
+        );
         problems.push(problem.help(
             "write the name of your ClusterSecretStore or SecretStore in values.yaml: \
              `externalSecrets: {store: NAME}`",

@@ -36,7 +36,7 @@ impl Named {
         let help = "put the value into `data` of a Secret, and mount that; for a checksum, use \
                     `identity.checksum`";
         Some(
-            Problem::new(Code::FK0606, message)
+            Problem::new(Code::KeyInPublicText, message)
                 .at(&object.place)
                 .help(help),
         )

@@ -168,13 +168,13 @@ fn duplicate(object: &Object, other: &Object) -> Problem {
     if object.place != other.place {
         let message = format!("two templates render the {kind} `{name}`");
         let help = "rename one of them, or the second replaces the first";
-        return Problem::new(Code::FK0505, message).help(help);
+        return Problem::new(Code::DuplicateObject, message).help(help);
     }
 
     // The folder of a template has the name of its variable.
     let variable = object.template.split('/').next().unwrap_or_default();
     let message = format!("the template renders more than one {kind} `{name}`");
-    Problem::new(Code::FK0505, message).help(format!(
+    Problem::new(Code::DuplicateObject, message).help(format!(
         "the template is rendered once for each {variable}: give each object its own name, such \
          as `name: {{{{ {variable}.name ~ \"-note\" }}}}`"
     ))
@@ -195,11 +195,11 @@ fn check_sizes(objects: &[Object], problems: &mut Problems) {
             } else {
                 "make it smaller, or split it into several objects"
             };
-            Problem::new(Code::FK0507, message).help(help)
+            Problem::new(Code::ObjectTooLarge, message).help(help)
         } else {
             let message = format!("{fact}, so a plain `kubectl apply` may refuse it");
             let help = "use `kubectl apply --server-side`, which accepts larger objects";
-            Problem::new(Code::FK0506, message).help(help)
+            Problem::new(Code::LargeObject, message).help(help)
         };
         problems.push(problem.at(&object.place));
     }

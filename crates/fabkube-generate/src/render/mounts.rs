@@ -31,7 +31,7 @@ pub(super) fn check(network: &Network, objects: &[Object], problems: &mut Proble
                 volumes.join("`, `")
             );
             problems.push(
-                Problem::new(Code::FK1066, message)
+                Problem::new(Code::MountWithoutVolume, message)
                     .at(&name.place)
                     .help(help),
             );

@@ -106,7 +106,7 @@ impl Templates {
             let dir = dir.display();
             let message = format!("the template folder `{dir}` was not found");
             let help = format!("create it with `fabkube templates eject --output-dir {dir}`");
-            problems.push(Problem::new(Code::FK0504, message).help(help));
+            problems.push(Problem::new(Code::UnusedTemplate, message).help(help));
             return Ok(Self::built_in());
         }
         Self::read(&opened, Folder::Named, problems)
@@ -139,14 +139,14 @@ impl Templates {
             let path = opened.path(&below);
             if name.contains(|c: char| c.is_control()) {
                 let message = "the name of the template contains a control character";
-                let problem = Problem::new(Code::FK0504, message).at(&Place::file(&path));
+                let problem = Problem::new(Code::UnusedTemplate, message).at(&Place::file(&path));
                 problems.push(problem.help("rename it"));
                 continue;
             }
             opened.check_type(&below)?;
             let Ok(text) = String::from_utf8(opened.read(&below)?.unwrap_or_default()) else {
                 problems.push(
-                    Problem::new(Code::FK0501, "the template is not UTF-8 text")
+                    Problem::new(Code::TemplateFailed, "the template is not UTF-8 text")
                         .at(&Place::file(&path)),
                 );
                 continue;
@@ -202,7 +202,7 @@ fn never_rendered(name: &str) -> Problem {
     let folders: Vec<&str> = ScopeKind::ALL.iter().map(|kind| kind.folder()).collect();
     let message =
         format!("the template `{name}` is never rendered, because it is not in a known folder");
-    Problem::new(Code::FK0504, message).help(format!(
+    Problem::new(Code::UnusedTemplate, message).help(format!(
         "move it to one of the folders `{}`, or start its name with `_` if other templates \
          include it",
         folders.join("`, `")

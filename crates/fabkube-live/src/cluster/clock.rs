@@ -43,6 +43,6 @@ impl Cluster {
         let message = format!("this machine's clock is {minutes} {relation} the cluster's");
         let help = "correct this machine's clock; if it is right, correct the cluster's, or \
                     restart the virtual machine of a local cluster";
-        Some(Problem::new(Code::FK0933, message).help(help))
+        Some(Problem::new(Code::ClockSkew, message).help(help))
     }
 }

@@ -113,7 +113,7 @@ impl Backups {
             let message = format!("the project has no key for backups, but `{name}` is encrypted");
             let help = "get `backup.key` and `backup.pub` from whoever has saved it; if it is of \
                         another network, `fabkube crypto seal` generates a key for this one";
-            return Err(Problem::new(Code::FK0377, message).help(help).into());
+            return Err(Problem::new(Code::NoBackupKey, message).help(help).into());
         }
 
         let project = &self.options.project;
@@ -180,7 +180,9 @@ fn check_administrators(desired: &Desired, wallets: &[Wallet]) -> Result<(), Err
         if desired.manages(&org.name) && !wallet.users.contains_key(&org.admin) {
             let message = format!("the private key of `{}` was not found", org.admin);
             let help = "run `fabkube crypto unseal`, or select another organization with `--org`";
-            return Err(Problem::new(Code::FK0307, message).help(help).into());
+            return Err(Problem::new(Code::MissingPrivateKey, message)
+                .help(help)
+                .into());
         }
     }
     Ok(())
@@ -212,7 +214,9 @@ async fn check_agreed(live: &Live, store: &Store) -> Result<(), Error> {
     let message = format!("the key for backups has changed from {agreed} to {own}");
     let help = "if you have replaced it, confirm that with `fabkube apply`; otherwise, find out who \
                 has changed `backup.pub`, and undo that";
-    Err(Problem::new(Code::FK1031, message).help(help).into())
+    Err(Problem::new(Code::UnconfirmedBackupKey, message)
+        .help(help)
+        .into())
 }
 
 /// The work of the CronJob: saves a backup with the keys in `secret`, and deletes all of its own

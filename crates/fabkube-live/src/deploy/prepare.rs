@@ -209,7 +209,7 @@ fn only_org<'a>(
     if network.agents.operator.is_some() && matches!(options.applied_by, AppliedBy::Fabkube) {
         let message =
             "`--org` cannot limit a change, because the operator applies all of your files";
-        problems.push(Problem::new(Code::FK0929, message).help("leave out `--org`"));
+        problems.push(Problem::new(Code::OperatorDiffers, message).help("leave out `--org`"));
         return Err(Stop::Reported);
     }
     Ok(Some(org))

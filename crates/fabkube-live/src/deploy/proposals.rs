@@ -46,7 +46,7 @@ fn check_harmless(proposal: &Signable, review: &Review) -> Result<(), Error> {
         proposal.channel, reason
     );
     let help = "tell the company that has sent it, and all others that it asks to sign";
-    Err(Problem::new(Code::FK0438, message)
+    Err(Problem::new(Code::BreaksChannel, message)
         .at(proposal.place())
         .help(help)
         .into())
@@ -73,7 +73,7 @@ fn open(
             );
             let help = "ask the company that has sent it to run `fabkube apply` again, which \
                         writes a new one";
-            Err(Problem::new(Code::FK0436, message)
+            Err(Problem::new(Code::ProposalDoesNotFit, message)
                 .at(proposal.place())
                 .help(help)
                 .into())

@@ -73,7 +73,7 @@ impl State {
         };
 
         user.tell(Message::Plan(target, &plan));
-        let problem = Problem::new(Code::FK0928, "your files also have destructive changes");
+        let problem = Problem::new(Code::NoConsent, "your files also have destructive changes");
         let apply = user.commands(&target.live.cluster).deploy();
         let help = format!("update your files if they are outdated, and finish with {apply}");
         Ok(Ending::Refused(Plan {

@@ -99,7 +99,7 @@ impl Target {
             last.holder
         );
         (last.begins > self.live.cluster.now())
-            .then(|| Problem::new(Code::FK0933, message).help(help))
+            .then(|| Problem::new(Code::ClockSkew, message).help(help))
     }
 
     /// The servers of chaincodes that fabkube builds, and that do not run with their image yet.

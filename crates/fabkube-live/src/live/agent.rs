@@ -265,7 +265,7 @@ impl Agent {
         if let Some(org) = desired.orgs.iter().find(|org| org.is_replacing_ca()) {
             let message = format!("a CA of `{}` is being replaced", org.name);
             return Some(Ending::Refused(Plan {
-                refusals: vec![Problem::new(Code::FK0928, message).help("run `fabkube apply`")],
+                refusals: vec![Problem::new(Code::NoConsent, message).help("run `fabkube apply`")],
                 ..Plan::default()
             }));
         }

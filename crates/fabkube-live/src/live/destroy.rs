@@ -59,7 +59,7 @@ impl Live {
         if let Some((key, _)) = of_helm {
             let message = format!("`{}` belongs to a release of Helm", key.qualified());
             let help = "run `helm uninstall` first, which keeps the volumes";
-            return Ok(Err(Problem::new(Code::FK0934, message).help(help)));
+            return Ok(Err(Problem::new(Code::HelmRelease, message).help(help)));
         }
 
         let found = self.deletable().await?;

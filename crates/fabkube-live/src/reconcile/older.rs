@@ -30,7 +30,7 @@ pub(super) fn refusal(desired: &Desired, inventory: &Inventory) -> Option<Proble
         "these files are older than the network, which has revoked or replaced keys of {} since",
         org.msp_id
     );
-    Some(Problem::new(Code::FK1045, message).help(remedy(&Commands::default())))
+    Some(Problem::new(Code::OutdatedFiles, message).help(remedy(&Commands::default())))
 }
 
 impl Inventory {

@@ -156,7 +156,9 @@ fn follow_help(world: &mut World, ending: &Ending, consent: Consent) -> bool {
                 world.agree(&step.action, consent)
             })
         }
-        Ending::Refused(plan) if problems(plan).any(|problem| problem.code == Code::FK0925) => {
+        Ending::Refused(plan)
+            if problems(plan).any(|problem| problem.code == Code::WrongSequence) =>
+        {
             world.write_sequences();
             true
         }
@@ -197,19 +199,19 @@ fn confirm_cause(world: &World, plan: &Plan) -> Verdict {
     let has_lost_quorum = channels.clone().any(|(name, _)| !world.has_quorum(name));
     let verdicts = problems(plan).map(|problem| {
         let (verdict, is_true) = match problem.code {
-            Code::FK0926 => (
+            Code::ChannelDrift => (
                 Verdict::ChangeOfOthers,
                 world.channels["one"].config.batch_size >= 100,
             ),
-            Code::FK0927 if problem.message.contains("genesis") => {
+            Code::Damage if problem.message.contains("genesis") => {
                 let mut blocks = world.blocks.values();
                 (
                     Verdict::GenesisUnusable,
                     blocks.any(|block| block.consenters.len() > world.files.orderers),
                 )
             }
-            Code::FK0927 => (Verdict::QuorumLost, has_lost_quorum),
-            Code::FK0923 => (
+            Code::Damage => (Verdict::QuorumLost, has_lost_quorum),
+            Code::ChangeNotPermitted => (
                 Verdict::SharedChannelDropped,
                 world.records["two"].is_shared,
             ),

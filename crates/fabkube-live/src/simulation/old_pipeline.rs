@@ -15,7 +15,7 @@ impl World {
         self.revoked = keys.keys().cloned().collect();
         let ending = self.run(Actor::Operator, Consent::Given, &mut ());
         assert!(
-            matches!(&ending, Some(Ending::Refused(plan)) if plan.refusals[0].code == Code::FK1045),
+            matches!(&ending, Some(Ending::Refused(plan)) if plan.refusals[0].code == Code::OutdatedFiles),
             "{ending:?}"
         );
         assert!(self.log.last().unwrap().starts_with("Object"));

@@ -19,7 +19,7 @@ pub fn alike_msp_ids<'a>(
             let message = format!("the MSP ID `{id}` looks like `{other}`, but is another one");
             let help =
                 "make sure that it is not an impostor, and ask its company to choose a distinct ID";
-            found.push(Problem::new(Code::FK0931, message).help(help));
+            found.push(Problem::new(Code::AlikeMspIds, message).help(help));
         }
     }
     found

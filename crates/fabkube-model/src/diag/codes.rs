@@ -1,693 +1,378 @@
-//! The table of all problem codes, which `fabkube explain` prints. Codes are stable and never
-//! reused.
+//! The number, the usual severity and the name of each kind of problem. Users see only the number,
+//! which is stable and never reused. `docs/problems.md` explains each.
 
 use super::Severity;
 use std::fmt;
 use std::str::FromStr;
 
 macro_rules! codes {
-    ($($code:ident $severity:ident $title:literal $explanation:literal)*) => {
-        /// The stable code of a problem.
+    ($($number:ident $severity:ident $name:ident)*) => {
+        /// The kind of a problem. It is printed and parsed as its number, such as `FK0101`.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum Code {
-            $(#[doc = $title] $code,)*
+            $(#[doc = stringify!($number)] $name,)*
         }
 
         impl Code {
-            /// Every code, in order.
-            pub const ALL: &'static [Code] = &[$(Code::$code),*];
+            /// Every code, in the order of their numbers.
+            pub const ALL: &'static [Code] = &[$(Code::$name),*];
 
             /// The usual severity of a problem with this code.
             pub fn severity(self) -> Severity {
-                match self { $(Code::$code => Severity::$severity),* }
+                match self { $(Code::$name => Severity::$severity),* }
             }
 
-            /// What is wrong, in one line.
-            pub fn title(self) -> &'static str {
-                match self { $(Code::$code => $title),* }
-            }
-
-            /// Why it is a problem and what to do, in a few lines.
-            pub fn explanation(self) -> &'static str {
-                match self { $(Code::$code => $explanation),* }
-            }
-
-            fn name(self) -> &'static str {
-                match self { $(Code::$code => stringify!($code)),* }
+            fn number(self) -> &'static str {
+                match self { $(Code::$name => stringify!($number)),* }
             }
         }
     };
 }
 
-// 01xx reading files, 02xx the network, 03xx crypto material, 04xx channels, 05xx rendering, 06xx
-// output, 07xx exposure and other workloads, 08xx chaincodes, 09xx several companies, and changes
-// of a running network. Retired, never use again: FK0116, FK0228, FK0229, FK0246, FK0262, FK0267,
-// FK0294, FK0298, FK0299, FK0339, FK0340, FK0361, FK0711, FK0712, FK0713, FK0714, FK0715, FK0717,
-// FK0724, FK0742, FK0743, FK0750, FK0751, FK0752, FK0753, FK0780, FK0807, FK0820, FK0821, FK0825,
-// FK0902, FK0315.
-// 02xx is full, so new rules about the network take the next free number from FK1001 on.
+// The gaps are retired numbers, which must not be used again.
 codes! {
-    FK0101 Error "invalid YAML"
-        "Parsing stopped at the reported line. The cause is often one or two lines above: a tab, a missing\nspace after a colon, an unclosed quote or bracket. fabkube also refuses files with more than a\nmillion values or more than 100 levels."
-    FK0102 Error "a required file was not found"
-        "fabkube did not find crypto-config.yaml in the project folder, or a file that an option or setting\nnames. `-C DIR` selects another project folder, and `--crypto-config FILE` another file instead of\ncrypto-config.yaml."
-    FK0103 Error "a value has the wrong type"
-        "The key is correct, but its value has the wrong type: for example, a word instead of a number, or a\nlist instead of a map."
-    FK0104 Error "unknown key"
-        "Fabric's configtxgen refuses a configtx.yaml with an unknown key anywhere in the file. fabkube\nrefuses unknown keys in values.yaml, because a misspelt setting would silently have no effect."
-    FK0105 Warning "a key that has no effect"
-        "cryptogen or fabkube ignores this key. It may be misspelt, such as `peerorgs` instead of `PeerOrgs`.\nOr it works only in another place or together with another setting: for example, `namespaces.of` in\nvalues.yaml works only with `mode: per-org`."
-    FK0106 Error "duplicate key"
-        "One map contains the same key twice. Fabric 3.x refuses such a file; Fabric 2.x silently uses the\nlast value. Remove one of the two."
-    FK0107 Warning "duplicate key, and the last value is used"
-        "One map contains the same key more than once. Fabric up to 2.5 uses the last value, but Fabric 3.x\nrefuses the file. Remove the other values."
-    FK0108 Warning "a merge that overrides keys above it"
-        "A map has `<<:` below some of its own keys. Up to Fabric 2.5, the merged values then override these\nkeys. In Fabric 3.x, they do not. Put `<<:` first in the map: then its own keys apply in every\nversion."
-    FK0109 Warning "more than one YAML document"
-        "`---` starts a new YAML document, and Fabric reads only the first document of a file. To use the\nwhole file, remove the `---`. Otherwise, move the rest into another file."
-    FK0110 Error "invalid --set"
-        "`--set` takes `path.to.key=value`, as in Helm. Dots separate keys, and commas separate settings. If\na key or a value contains a dot, a comma or `=`, write a backslash before it:\n`--set 'orgs.org1\\.example\\.com.name=org1'`."
-    FK0111 Error "unknown anchor, or a merge of something that is not a map"
-        "`*name` needs an `&name` above it in the same file. `<<:` takes a map or a list of maps."
-    FK0112 Warning "a setting of PIVT's charts"
-        "This setting belongs to PIVT's Helm charts for Fabric, and fabkube ignores it. The help line names\nfabkube's own setting, if there is one. `fabkube explain pivt` lists all of them. If network.yaml\nand values.yaml contain the same setting, fabkube uses the one in network.yaml."
-    FK0113 Error "incomplete lock file"
-        "fabkube.lock was cut off or edited. Without its data, fabkube could start a second network or change\nnode ports. Restore the file from git. A complete file ends with the line `# The end.`."
-    FK0114 Note "files found in a subfolder"
-        "The project folder has no crypto-config.yaml or no configtx.yaml, so fabkube uses the nearest one in\na subfolder. To use another one, add `--crypto-config FILE` or `--configtx FILE`."
-    FK0115 Warning "several files could be configtx.yaml"
-        "The project folder has no configtx.yaml, but several subfolders have one. Select one of them with\n`--configtx FILE`. Without it, the network has no channels."
-    FK0117 Note "no channel in configtx.yaml"
-        "configtx.yaml has no profile for a channel, as in the folder `addOrg3` of Fabric's test-network. The\nnodes start, but join no channel until you add one."
-    FK0118 Error "a path or a link that fabkube does not follow"
-        "A pull request or another company can choose paths and links, so they must stay in their folder: an\nMSP, a chaincode, `crypto-config`, the templates. Other links, and the paths of chaincodes, must\nstay in the git work tree. The folder of keys contains no links, and no path leads to a private key.\nfabkube never writes through a link, and reads only regular files. Files\nand folders that you name on the command line can be anywhere."
-    FK0201 Error "no organization in crypto-config.yaml"
-        "crypto-config.yaml needs at least one org under `PeerOrgs` or `OrdererOrgs`. Check the spelling of\nthese keys, including the capital letters."
-    FK0202 Error "two orgs with the same Domain"
-        "Two orgs under `PeerOrgs`, or two under `OrdererOrgs`, have the same Domain. They would share one\nfolder and one set of keys."
-    FK0203 Error "an org without a Domain"
-        "The Domain is the name of the org's folder and the end of its nodes' names. Without it, cryptogen\nwould write into the parent folder."
-    FK0204 Error "an org name that is invalid in Kubernetes"
-        "The names of an org's Kubernetes objects begin with its short name. This name can contain lower-case\nletters, digits and `-`, and must begin with a letter. To change it, set `orgs.<Domain>.name` in\nvalues.yaml."
-    FK0205 Error "an unlikely number of nodes or users"
-        "With such a high number, fabkube would generate keys for hours. Check it for a typing mistake."
-    FK0206 Error "a node without a name"
-        "Every entry under `Specs` needs a `Hostname` or a `CommonName`."
-    FK0207 Error "a name that is invalid in a certificate or as a folder name"
-        "fabkube uses this name in certificates and as the name of a folder. It can contain letters from A to\nZ, digits, `.`, `-` and `_`. Write an international name in its `xn--` form."
-    FK0208 Error "a node name that is invalid in Kubernetes"
-        "The Kubernetes name of a node is `<org>-<hostname>`, with at most 52 characters. Change the\nHostname, or set a shorter name for the org as `orgs.<Domain>.name` in values.yaml."
-    FK0209 Error "duplicate node"
-        "Two nodes of an org have the same common name or the same Kubernetes name. cryptogen would silently\nskip one of them. Change the Hostname of one node."
-    FK0210 Error "invalid name template"
-        "A name in crypto-config.yaml can contain only certain variables. In the `Hostname` of a `Template`,\nthese are `{{.Prefix}}`, `{{.Index}}` and `{{.Domain}}`. In `CommonName` and `SANS`, they are\n`{{.Hostname}}`, `{{.Domain}}` and `{{.CommonName}}`. Replace all other placeholders, such as\n`_DOMAIN_`, with real names."
-    FK0211 Error "invalid Kubernetes name"
-        "Names of namespaces and networks are DNS labels: at most 63 lower-case letters, digits and `-`. The\nname of a network also starts with a letter. Other objects have their own rules; the message says\nwhich one is broken."
-    FK0212 Error "invalid value for a setting"
-        "The setting accepts only certain values. The help line lists them."
-    FK0213 Error "unknown Fabric version"
-        "`fabric.version` and `--fabric-version` take a release (`2.5.16`) or a release line (`2.5`) that\nthis fabkube knows. For a newer line, update fabkube."
-    FK0214 Error "two objects with the same name"
-        "Two objects would have the same kind, namespace and name. In the cluster, the second one would\nsilently replace the first."
-    FK0215 Error "settings for an unknown org or node"
-        "A misspelt Domain or Hostname under `orgs`, or a misspelt org under `namespaces.of`, would silently\nhave no effect."
-    FK0216 Error "invalid size or time"
-        "Volume sizes are Kubernetes quantities: `10Gi`, `500Mi`. A number without a unit means bytes. Sizes\nbelow 1Mi are refused, because they usually lack a unit. Times are whole seconds."
-    FK0217 Error "an empty or unusable setting"
-        "Kubernetes or the program that reads this setting would refuse the value."
-    FK0218 Error "`-n`, although each org has its own namespace"
-        "`-n` puts all objects into one namespace. With `namespaces.mode: per-org`, each org has its own, and\naddresses and certificates depend on it. Use `namespaces.of` instead."
-    FK0219 Error "an org with two namespaces"
-        "`namespaces.of` accepts an org's Name or its Domain. This org has an entry for both, with different\nnamespaces. Remove one of them."
-    FK0220 Error "a loopback address that belongs to no node"
-        "`127.0.0.1` does not say which node you mean. fabkube recognizes an orderer by such an address only\nif a consenter has the same host and port. Write the node's common name instead, such as\n`orderer0.example.com`."
-    FK0221 Error "a host name that belongs to several nodes"
-        "Write the common name of the node that you mean, such as `peer0.org1.example.com`."
-    FK0222 Error "a host name that belongs to no node"
-        "crypto-config.yaml has no such node. Write the common name of one of its nodes, such as\n`orderer0.example.com`. For an external node, write its full DNS name."
-    FK0223 Warning "an unknown host in the Domain of your org"
-        "fabkube treats an unknown host with a dot as an external node. This one ends in the Domain of one of\nyour orgs, so it is probably misspelt."
-    FK0224 Error "invalid address"
-        "An address is `host:port`, with a port from 1 to 65535."
-    FK0225 Warning "an unknown address, treated as one of your orderers"
-        "Files often contain addresses of another deployment, such as old Service names or `127.0.0.1:7050`.\nfabkube uses the orderer that the message names instead. If you mean another one, write its common\nname."
-    FK0226 Warning "unknown patch release of Fabric"
-        "fabkube knows this release line of Fabric, but not this patch release. If the patch is newer than\nyour fabkube, ignore the warning. Otherwise, correct the version: it does not exist, so its images\ncannot be pulled."
-    FK0227 Error "an image that cannot be pulled"
-        "Write `registry/repository:tag` or, to pin the image, `registry/repository@sha256:…`. Never put a\npassword into the name, because everyone who reads the manifests can see it. Use `image.pullSecrets`\ninstead."
-    FK0230 Error "invalid channel name"
-        "A channel name begins with a lower-case letter and can contain lower-case letters, digits, `.` and\n`-`. It has at most 249 characters. configtxgen does not check this, but orderers refuse the block."
-    FK0231 Error "duplicate channel"
-        "Two entries in network.yaml have the same channel name. Remove or rename one of them."
-    FK0232 Error "ambiguous channel names"
-        "Without network.yaml, each channel profile becomes a channel. Here, two channels would get the same\nname, or an existing channel could belong to several profiles. Set `channels[].name` and\n`channels[].profile` in network.yaml."
-    FK0233 Error "unknown profile"
-        "A channel uses the profile that `channels[].profile` in network.yaml names or, if this is not set,\nthe profile with the channel's own name. configtx.yaml does not have this profile."
-    FK0234 Error "a profile that cannot create a channel"
-        "The profile of a new channel needs an `Orderer` and an `Application` section. If the channel is\ncreated through a system channel, its profile needs `Consortium` and `Application` instead."
-    FK0235 Error "a capability that this Fabric version does not have"
-        "Nodes refuse a channel with a capability that they do not know, often with a misleading message.\nRemove the capability, or use a later version of Fabric."
-    FK0236 Error "capabilities for the channel, but not for its orderers"
-        "The channel has capabilities, but its Orderer section has none. Orderers refuse such a channel:\n`cannot enable channel capabilities without orderer support first`. Add `Capabilities: {V2_0: true}`\nto the Orderer section."
-    FK0237 Error "an unknown org in a channel"
-        "`channels[].orgs` in network.yaml lists the orgs whose peers join the channel. They must be peer\norgs of crypto-config.yaml."
-    FK0238 Error "an org that is not a member of the channel"
-        "Only the orgs under `Application.Organizations` in the channel's profile are its members. Peers of\nother orgs cannot join."
-    FK0239 Error "invalid name of an organization or policy"
-        "Names of organizations and policies can contain letters, digits, `.` and `-`. configtxgen does not\ncheck this, but orderers refuse the block."
-    FK0240 Error "invalid policy"
-        "An `ImplicitMeta` rule is `ANY`, `ALL` or `MAJORITY`, followed by the name of a policy:\n`MAJORITY Admins`. A `Signature` rule combines members in quotes with `OR`, `AND` and `OutOf`:\n`OR('Org1MSP.admin', 'Org2MSP.admin')`."
-    FK0241 Error "missing policies"
-        "configtxgen 2.x requires the policies `Admins`, `Readers` and `Writers` for the channel, its Orderer\nand Application sections and every organization. The Orderer section also needs `BlockValidation`."
-    FK0242 Warning "no Endorsement policy"
-        "If the Application section has the capability `V2_0` or later, chaincodes can be committed only with\nthe policy `/Channel/Application/Endorsement`."
-    FK0243 Warning "a policy that names an MSP outside the channel"
-        "The policy requires the signature of an MSP that is not in the channel, so nobody can satisfy it.\nFabric does not report this. Correct the MSP ID."
-    FK0244 Warning "an org without an anchor peer"
-        "Peers find the peers of other orgs through anchor peers, for service discovery and private data.\nWithout one, others cannot find the peers of this org. Each of your own orgs gets its first peer."
-    FK0245 Warning "a policy that depends on missing policies"
-        "For example, the rule `MAJORITY Endorsement` is satisfied if most organizations satisfy their own\npolicy `Endorsement`. If too few of them have this policy, nobody can satisfy the rule. Fabric does\nnot report this. Add the missing policies."
-    FK0247 Error "invalid Kafka brokers"
-        "All brokers in configtx.yaml must belong to the same Kafka. List all pods of one StatefulSet with\nthe same port (`kafka-0.kafka-headless.default:9092` and so on), or one Service for all of them\n(`kafka:9092`). Channels keep these names permanently. See `fabkube explain ordering`."
-    FK0248 Note "brokers that could be external"
-        "fabkube runs Kafka only if the brokers in configtx.yaml are named like pods or a Service of this\ncluster, or are in the Domain of one of its orgs. It treats all other names as external brokers. If\nsomeone else runs your brokers, set `kafka: {create: false}`."
-    FK0249 Warning "too few Kafka brokers or ZooKeeper servers"
-        "Fabric stores each message on three brokers. With a fourth, you can still create channels while one\nis down. ZooKeeper works while more than half of its servers are running."
-    FK0250 Error "unknown OrdererType"
-        "Fabric has `etcdraft`, `BFT` (3.x), `kafka` (up to 2.5) and `solo`."
-    FK0251 Error "no consenters"
-        "configtxgen and orderers refuse a Raft or BFT channel without consenters."
-    FK0252 Error "duplicate consenter"
-        "Orderers refuse two consenters with the same certificate, address or ID."
-    FK0253 Error "incomplete consenter"
-        "Every consenter needs `Host`, `Port`, `ClientTLSCert` and `ServerTLSCert`, and for BFT also `ID`\n(above 0), `MSPID` and `Identity`."
-    FK0254 Error "a consenter with settings of two nodes"
-        "The host and the certificates of a consenter must belong to the same node. Otherwise, the other\norderers refuse the connection."
-    FK0255 Error "a wrong certificate path for a consenter"
-        "The consenter is one of your orderers, but this is not the path of its certificate. Correct the\npath."
-    FK0256 Error "a consenter outside the ordering orgs"
-        "A consenter's TLS certificate must come from one of the `Orderer.Organizations` of the channel."
-    FK0257 Error "a channel without orderer addresses"
-        "Peers and clients find orderers through the `OrdererEndpoints` of ordering orgs, or the channel's\n`Addresses`."
-    FK0258 Error "invalid number, size or duration"
-        "A size is a number of bytes, or a whole number with KB, MB or GB. A duration needs a unit, as in Go:\n`2s`, `500ms`."
-    FK0259 Error "PreferredMaxBytes is larger than AbsoluteMaxBytes"
-        "Orderers refuse a `PreferredMaxBytes` above `AbsoluteMaxBytes`."
-    FK0260 Warning "a duration without a unit"
-        "Fabric reads a number without a unit as nanoseconds."
-    FK0261 Error "conflicting consensus options"
-        "Orderers refuse these options. Raft needs an `ElectionTick` above `HeartbeatTick`; ten times as much\nis usual."
-    FK0263 Error "a setting that needs a later capability"
-        "`OrdererEndpoints` need the channel capability V1_4_2 or later, and `ACLs` the application\ncapability V1_2 or later. configtxgen does not check this, but orderers refuse the block."
-    FK0264 Error "a conflict with the capability V3_0"
-        "BFT needs the channel capability V3_0. With it, every ordering org needs its own `OrdererEndpoints`,\nand the channel cannot have `Addresses`."
-    FK0265 Error "incomplete SmartBFT options"
-        "Set all options of `SmartBFT`, or remove the whole section. configtxgen sets the defaults only if\nthe section is missing. Orderers refuse a block with incomplete options\n(`bad config metadata option RequestForwardTimeout`)."
-    FK0266 Note "consenters that add no fault tolerance"
-        "Raft works while more than half of its consenters are running, BFT while more than two thirds are.\nFour Raft consenters tolerate one failure, as three do. BFT needs at least four to tolerate one."
-    FK0268 Error "an org in a system namespace"
-        "With `namespaces.mode: per-org`, an org's namespace has the name of the org. `default`,\n`kube-system` and similar ones exist in every cluster and contain other pods. To use one anyway, set\nit in `namespaces.of`."
-    FK0269 Warning "a Service name with the wrong namespace"
-        "The host is the Service name of one of your nodes, but with another namespace, so the cluster's DNS\ncannot resolve it. The message says which node fabkube uses instead. Write the node's common name,\nwhich works in every namespace."
-    FK0270 Error "duplicate organization"
-        "Two organizations in one section have the same `Name` or `ID`. Fabric would silently keep only the\nlast one."
-    FK0271 Error "incomplete organization"
-        "Every organization needs `Name`, `ID` and `MSPDir`."
-    FK0272 Error "unknown MSPType"
-        "Fabric has `bccsp` (the default) and `idemix`."
-    FK0273 Error "`SkipAsForeign` for an org that must be defined"
-        "With `SkipAsForeign: true`, the definition of the org is left out. Genesis blocks and transactions\nfor anchor peers need it, so remove `SkipAsForeign` there. Only `fabkube channel update` works\nwithout it, if the org is already a member."
-    FK0274 Error "an anchor peer without host or port"
-        "Peers of other orgs find this org through the `Host` and `Port` of its anchor peers."
-    FK0275 Warning "an unknown anchor peer, replaced by one of your peers"
-        "Files often contain addresses of another deployment, such as old Service names or `127.0.0.1`. Any\npeer can be the anchor peer of its org, so fabkube uses one of the org's own peers instead."
-    FK0276 Error "two MSPs with the same MSP ID"
-        "Two organizations with different CAs have the same MSP ID in one channel. Orderers refuse this:\n`Attempted to define two different versions of MSP`. Give one of them another ID."
-    FK0277 Error "one MSP with two MSP IDs"
-        "configtx.yaml gives the same org two MSP IDs. A node can have only one, so a channel with the other\nID does not accept it. Use the same ID everywhere."
-    FK0278 Error "no channel selected, or several"
-        "This command works with one channel. Select it with `--channel NAME`. If network.yaml does not list\nit, also select its profile in configtx.yaml with `--profile NAME`."
-    FK0279 Error "the wrong command for this type of channel"
-        "A channel that is created through a system channel starts with transactions. Generate them with\n`fabkube channel tx` and, for its anchor peers, `fabkube channel anchors`. All other channels, and\nthe system channel itself, start with a genesis block: use `fabkube channel genesis`."
-    FK0280 Error "a key that this Fabric version does not know"
-        "configtxgen refuses a file with an unknown key, even if nothing uses it. Some keys exist only in\ncertain versions of Fabric: `Resources` up to 2.1, `SkipAsForeign` from 2.0 on, `Kafka` up to 2.5,\nand `ConsenterMapping` and `SmartBFT` from 3.0 on."
-    FK0281 Error "a feature that Fabric 3 no longer has"
-        "Fabric 3 no longer has system channels, the transactions for them, and `OrdererType: solo`. Its\nconfigtxgen still accepts them, but its orderers refuse them. To remove the system channel of a running\nnetwork, see `fabkube explain upgrade`."
-    FK0282 Warning "a transaction that removes policies"
-        "With configtxgen 1.4, the transaction for anchor peers also removes policies: the org keeps only\nReaders, Writers and Admins, and loses others such as Endorsement. To keep all policies, omit\n`--as-written`."
-    FK0283 Warning "a network without TLS"
-        "`tlsEnabled: false` is for networks that were started without TLS. Raft consenters still use TLS, on\na separate port. An orderer that falls far behind cannot fetch the missing blocks."
-    FK0284 Error "orderers that need exactly one system channel"
-        "Up to Fabric 2.2, orderers start with the genesis block of a system channel (`genesis.block`), and\nall other channels are created through it. From Fabric 2.3 on, orderers can start without one and\njoin channels one by one. Fabric 3 has no system channel."
-    FK0285 Error "an OrdererType that needs a system channel"
-        "Orderers can join a channel by its genesis block only with Raft or BFT. Solo and Kafka need a system\nchannel, and Fabric 3 supports neither. Use `OrdererType: etcdraft`."
-    FK0286 Error "Solo with several orderers"
-        "With Solo, each orderer works independently. Two of them would create two different channels with\nthe same name."
-    FK0287 Error "a chaincode runtime that this Fabric version does not support"
-        "Peers can run chaincode as a service from Fabric 2.4.1 on. Older peers build and start chaincodes in\nDocker. The builder for Kubernetes (`k8s`) needs TLS and Fabric 2.5.11 or later."
-    FK0288 Warning "Docker in the pods of peers"
-        "Up to Fabric 2.4.0, peers run chaincodes in Docker. fabkube adds a Docker container to the pod of\neach peer, or one for all peers of an org. It is privileged: a chaincode that breaks out of it\ncontrols the machine."
-    FK0289 Error "a Fabric version that is too old"
-        "fabkube runs nodes of Fabric 1.4.5 and later. Use 1.4.12, the last release of that line: it can read\nthe existing ledgers."
-    FK0290 Error "a Fabric setting that fabkube manages"
-        "fabkube sets the addresses, identities, TLS files, data folders and state database of a node, and\nthe way it starts. Certificates, Services, volumes and probes depend on these values. Another value\nin `config` or `extraEnv` would break the node or have no effect. Remove it."
-    FK0291 Warning "unknown key in core.yaml"
-        "Peers ignore unknown keys, so a misspelt one silently has no effect. Fabric's own core.yaml of this\nversion does not have this key. If you know that Fabric reads it anyway, you can ignore this\nwarning."
-    FK0292 Error "unknown key in orderer.yaml"
-        "An orderer does not start if its orderer.yaml has an unknown key."
-    FK0293 Error "a name that fabkube uses itself"
-        "fabkube needs its own labels, annotations, containers, volumes and mount paths, so you cannot\nreplace them. Choose another name."
-    FK0295 Error "two peers with the same CouchDB"
-        "The databases in a CouchDB are named after channels and chaincodes, not after peers. Two peers with\nthe same CouchDB would overwrite each other's data. Give each peer its own CouchDB."
-    FK0296 Warning "a pod that needs a lower Pod Security level"
-        "The Pod Security level of a namespace limits the rights of its pods. This pod needs more rights than\nthe strictest level allows, so the whole namespace needs a weaker level. fabkube sets it if it\ncreates the namespace; otherwise, set the label yourself. fabkube does not consider pods from your\nown templates, so Kubernetes may refuse them."
-    FK0297 Error "a setting that does not apply to this node or org"
-        "The setting would silently have no effect. For example, orderers have no state database, and an org\nwithout peers needs no settings for peers."
-    FK0300 Note "a channel name that fabkube chose"
-        "configtxgen takes the profile and the name of a channel from its command line. If network.yaml does\nnot set them, fabkube chooses them. A running channel cannot be renamed, so change the name before\nthe first deployment."
-    FK0301 Error "missing keys or certificates"
-        "The network needs a certificate or key that does not exist, and this command does not generate it.\nRun `fabkube render` on the machine with the network's keys, or restore the `crypto-config` folder.\nIf the key is in an HSM, your CA must issue the certificate."
-    FK0302 Error "this network's keys are stored elsewhere"
-        "fabkube.lock knows this org, but its CA is not in the `crypto-config` folder: this is a fresh clone,\nor the wrong folder. New keys would belong to another network. Restore the folder, or start a new\nnetwork with `--new-network`."
-    FK0303 Error "a CA that differs from the one in fabkube.lock"
-        "The `crypto-config` folder belongs to another network, or the CA was generated again. Nodes that\nknow one CA do not trust certificates of the other. Restore the old CA, or start a new network with\n`--new-network`."
-    FK0304 Error "a consenter's key that differs from the one in fabkube.lock"
-        "A channel recognizes a consenter by the public key of its TLS certificate and, with BFT, also by its\nsigning key. With another key, the orderer cannot order transactions. Restore the old key and its\ncertificate from a backup, or replace them with `fabkube crypto renew --new-key`."
-    FK0305 Error "a genesis block that names a missing key"
-        "A channel's genesis block contains the certificates of its consenters. The key for one of them is\nmissing here, so its orderer cannot order transactions. Restore the key from a backup. A new key\nworks only after a config update of the channel."
-    FK0306 Error "an unreadable certificate"
-        "The file is damaged or contains something else. Nodes that read it do not start, or silently ignore\nit. Restore it from a backup."
-    FK0307 Error "a missing private key"
-        "The certificate has no matching private key, and a node does not start without it. Restore the key.\nIf you do not need keys in the output, use `--secrets omit` or `--secrets redact`."
-    FK0308 Error "a CA that cannot issue a missing certificate"
-        "To issue a certificate, fabkube needs the unencrypted private key of the org's CA in `ca/` or\n`tlsca/`. The key can be ECDSA (P-256 or P-384), RSA (2048 to 4096 bits) or, for Fabric 3, Ed25519.\nIf the CA's key is kept elsewhere, issue the certificate there. Then copy the certificate and its\nown key into the `crypto-config` folder."
-    FK0309 Error "a certificate from an unknown CA"
-        "No CA of the org issued this certificate, so the node does not start, or others do not trust it.\nUsually, the org's CAs were generated again, but the old certificates were kept. Restore the old CA."
-    FK0310 Error "a node's certificate is not valid today"
-        "The certificate of a node, or of the CA that issued its TLS certificate, has expired or is not valid\nyet. Nodes do not start with it, or refuse each other's connections.\n`fabkube crypto renew --node NAME` (for a CA, `--ca NAME`) renews it and keeps the key."
-    FK0311 Warning "a certificate is not valid today"
-        "The certificate of a user or a signing CA has expired or is not valid yet. Nodes keep running, but\nmay refuse what it signs. `fabkube crypto renew --node NAME` (for a CA, `--ca NAME`) renews it and\nkeeps the key."
-    FK0312 Error "an orderer's certificate lacks its host name"
-        "Other nodes connect to the orderer by a host name that is not in its TLS certificate, so every\nconnection fails. `fabkube crypto renew --missing-sans` adds the name and keeps the key. Or set\n`addressing: domain` in values.yaml: nodes then connect by the host names in your files."
-    FK0313 Warning "a peer's certificate lacks host names"
-        "Clients cannot connect to a peer by a name that is not in its TLS certificate.\n`fabkube crypto renew --missing-sans` adds the names and keeps the key. Or set `addressing: domain`\nin values.yaml: nodes then connect by the host names in your files."
-    FK0314 Error "a name that cannot be in a certificate or path"
-        "fabkube uses the names in your files in certificates and as names of folders. DNS names in\ncertificates must be ASCII (write an international domain as `xn--…`), and a common name cannot\ncontain slashes."
-    FK0316 Warning "a file that Fabric ignores"
-        "Fabric reads every file in an MSP folder and ignores those without a PEM block. Restore the\ncertificate, or move the file away."
-    FK0317 Warning "`EnableNodeOUs` differs from the existing MSP"
-        "`EnableNodeOUs` in crypto-config.yaml differs from the org's existing MSP. fabkube keeps the setting\nof the MSP, because members with and without a role OU do not work together. To change a running\nnetwork to NodeOUs, see `fabkube explain keys`."
-    FK0330 Error "a private key that does not match its certificate"
-        "A node does not start with such a pair. Usually, one of the two was restored or generated again\nwithout the other. Restore the one that matches."
-    FK0331 Error "a type of key that Fabric does not support"
-        "The key of an identity must be ECDSA or, from Fabric 3.0 on, Ed25519. From Fabric 2.0 on, a node\nwith an RSA identity does not start (`KeyMaterial not found in SigningIdentityInfo`). TLS\ncertificates and CAs can also have RSA keys. Fabric never accepts the curve secp256k1."
-    FK0332 Error "an invalid CA certificate"
-        "Every certificate in the CA folders of an MSP must belong to a CA, have a subject key identifier,\nand be allowed to sign certificates. Otherwise, Fabric refuses the whole MSP, and the node does not\nstart."
-    FK0333 Error "missing extended key usages"
-        "If a certificate in the chain of an identity has extended key usages, Fabric requires `serverAuth`\namong them. The TLS certificate of a node needs `serverAuth`. Orderers also need `clientAuth`,\nbecause they connect to each other."
-    FK0334 Error "an identity that is older than its CA"
-        "The certificate of an identity must start on a day when the certificate of its CA is valid.\nOtherwise, Fabric never accepts it. Issue the certificate again."
-    FK0335 Error "an identity that channels refuse"
-        "The node starts and may even join a channel, but nobody accepts its signatures. With NodeOUs, its\ncertificate needs exactly one OU for a role, such as `peer`, and must be issued by the CA that\n`config.yaml` names. Fabric also refuses an identity with several chains to a root CA, or from a CA\nthat has issued other CAs."
-    FK0336 Error "an organizational unit with an unknown CA"
-        "In `config.yaml` of an MSP, each organizational unit names the certificate of its CA. It must be one\nof those in `cacerts` or `intermediatecerts`. Otherwise, Fabric refuses the whole MSP\n(`Certificate not in root or intermediate certs`)."
-    FK0337 Error "an MSP without administrators"
-        "An MSP needs administrators: certificates in `admincerts`, or a `config.yaml` whose NodeOUs define\nthem. Without either, Fabric refuses the MSP\n(`administrators must be declared when no admin ou classification is set`). Often, `config.yaml` was\nnot copied."
-    FK0338 Error "an MSP folder without a CA that it needs"
-        "The `msp` folder of an org, and that of each of its nodes, must contain the CA that issued their\ncertificates. Otherwise, nodes do not start, or others do not trust them. Put the CA's certificate\nthere."
-    FK0341 Warning "an identity with the wrong role"
-        "With NodeOUs, the OU of a certificate says whether it belongs to a peer, an orderer, an\nadministrator or a client. This certificate has the wrong role, so policies that require the right\none refuse the identity."
-    FK0342 Note "some keys are not generated yet"
-        "`crypto verify` only checks what exists. `fabkube crypto generate` or the next `fabkube render`\ngenerates the missing keys."
-    FK0343 Note "keys that your files do not name"
-        "The `crypto-config` folder has orgs, nodes or users that crypto-config.yaml does not name, from\nearlier files or another project. fabkube does not check or change them."
-    FK0344 Note "certificates without their private keys"
-        "Without private keys, fabkube cannot check whether they match their certificates. This is normal for\norgs of other companies, and for copies that are used for reviews and CI."
-    FK0345 Warning "a CA that expires soon"
-        "When a CA expires, all TLS certificates that it issued stop working, even renewed ones. Renew the CA\nwith `fabkube crypto renew --ca NAME`. Its new certificate must then reach every node and every\nchannel: see `fabkube explain keys`."
-    FK0347 Warning "orderers know a consenter by its exact certificate"
-        "Old orderers find themselves among a channel's consenters only by their exact certificate. With a\nrenewed one, they stop ordering, even if the key is the same. First upgrade Fabric: for Raft to\n1.4.9, 2.2.1 or later, for BFT to 3.1.2 or later."
-    FK0350 Error "a root CA that is not self-signed"
-        "Fabric requires self-signed CAs in `cacerts`. Nodes with such an MSP do not start. Move the\ncertificate to `intermediatecerts`, and put the CA that issued it into `cacerts`."
-    FK0360 Warning "channels know a CA by its old certificate"
-        "The renewed certificate has the same key and subject as the old one, so both work until the old one\nexpires. Add the new one to the channels before that day with `fabkube apply`. Otherwise, the\nchannels refuse new certificates of this CA, and TLS connections fail."
-    FK0362 Error "a private key in a certificate file"
-        "Certificate files are copied whole into MSP folders, ConfigMaps and blocks, which every member of a\nchannel can read. Move the private key into its own file. If others already have a copy, replace the\nkey."
-    FK0363 Warning "a certificate that expires soon"
-        "The certificate expires within 30 days. After that, nobody can connect to its node.\n`fabkube crypto renew --expiring 30d` renews it and keeps the key, so channels still accept it."
-    FK0370 Error "a revoked certificate that is still needed"
-        "A node or an administrator of your files has a revoked certificate, so channels and nodes would\nrefuse it. `fabkube crypto renew --new-key` gives it a new key. A revoked key never gets another\ncertificate."
-    FK0371 Error "an invalid revocation list"
-        "Fabric refuses an MSP with a damaged file in `crls`. With a list that has no authority key\nidentifier, it refuses all members of the MSP."
-    FK0372 Warning "an old key that is not revoked"
-        "A new key does not end the rights of the old one. fabkube needs the old certificate to revoke it,\nfor example from git, a backup or a Secret in the cluster."
-    FK0373 Error "a user's certificate that differs from values.yaml"
-        "The role and the attributes of a user are part of its certificate, which stays valid until it is\nrevoked. `fabkube crypto renew --new-key` issues a new one, and revokes the old one."
-    FK0374 Error "a key that cannot be revoked or replaced"
-        "Nodes and `Admin` need a key, so you replace theirs with `fabkube crypto renew --new-key`. A\nconsenter cannot vote while its key changes, so its channel needs three of them. Only the CA that\nissued a certificate can revoke it."
-    FK0375 Warning "private keys that are not sealed"
-        "This project keeps encrypted copies of its private keys in git, but these keys have none yet, or git\nignores the copies. If this machine is lost, so are the keys (`fabkube explain sealing`)."
-    FK0376 Error "keys that cannot be sealed or unsealed"
-        "A recipient or an identity is invalid, no key is sealed for the identity, or a sealed file does not\ncontain the key of its certificate (`fabkube explain sealing`)."
-    FK0377 Error "a missing or unconfirmed key for backups"
-        "`crypto-config/backup.key` encrypts and authenticates backups. A pull request could replace it, so\nfabkube uses it only if `backup.pub` has proofs from the private keys of your administrators."
-    FK0378 Error "a CA that was only partly replaced"
-        "`fabkube crypto renew --new-key --ca` was interrupted. The old keys are safe in the folders\n`renewed-…`, and the same command completes the new ones."
-    FK0379 Warning "a CA that is being replaced"
-        "`fabkube.lock` says which stage the replacement is in, and the manifests are those of that stage. If\nCI has finished it, the lock file in git is outdated, and its manifests would bring back the old keys.\n`fabkube apply` reads the stage from the cluster, and updates the file (`fabkube explain leak`)."
-    FK0401 Error "this network's genesis blocks are stored elsewhere"
-        "fabkube.lock knows a channel's genesis block, but `channel-artifacts/` does not have it: this is a\nfresh clone, or the wrong folder. A new block would start a second channel with the same name.\nRestore the folder, select it with `--artifacts-dir`, or start a new network with `--new-network`."
-    FK0402 Error "a missing genesis block"
-        "`channel-artifacts/` has no genesis block for the channel, and this command does not generate it.\nRun `fabkube render` without `--frozen` or `--check`."
-    FK0403 Error "a genesis block that differs from the one in fabkube.lock"
-        "All nodes of a channel must start from the same block file. Two blocks that were generated\nseparately always differ, even with the same configuration. Restore the block that fabkube.lock\nknows."
-    FK0404 Error "not a genesis block"
-        "The file in `channel-artifacts/` was cut off, is another type of file, or is a later block of the\nchannel. Restore the genesis block."
-    FK0405 Error "a block of another channel"
-        "A block contains the name of its channel. Orderers and peers refuse it under another name."
-    FK0407 Error "a genesis block with other CAs"
-        "The genesis block has other CA certificates than the `crypto-config` folder, so the channel would\naccept none of the nodes. The keys and the block come from different networks. Restore those that\nbelong together."
-    FK0408 Error "a missing or incomplete MSP folder"
-        "The `MSPDir` of an organization needs at least one PEM certificate in `cacerts`; without it,\nconfigtxgen stops. `MSPDir` is relative to the folder of configtx.yaml."
-    FK0409 Error "a certificate that a channel needs was not found"
-        "The `ClientTLSCert` or `ServerTLSCert` of a consenter, or the `Certificate` of an organizational\nunit, names a file that does not exist or is not a certificate."
-    FK0410 Warning "the certificate of a node OU was not found"
-        "The `config.yaml` of an MSP can name a CA for each role. Only this CA can then issue certificates\nwith the role. If the file of the CA does not exist, Fabric ignores the entry, and any CA of the\norganization can issue them. Usually, the path in `config.yaml` is wrong."
-    FK0411 Error "administrators that the channel does not recognize"
-        "Every MSP in a channel needs administrators. If its NodeOUs define them, the channel needs the\ncapability `V2_0` or, with Fabric 1.4, `V1_4_3`. If nothing defines them, put an administrator's\ncertificate into the folder `admincerts` of the MSP."
-    FK0412 Error "a consenter's certificate lacks its host name"
-        "Orderers connect to each other by the host names in the channel's configuration. TLS requires that\nthe certificate contains this name."
-    FK0413 Warning "two MSP folders for the same org"
-        "`MSPDir` names a folder with other CAs than the org's folder in `crypto-config`. fabkube uses\n`crypto-config`, because `MSPDir` often comes from another machine. configtxgen would use `MSPDir`."
-    FK0414 Error "a genesis block that names missing brokers"
-        "The brokers store the messages of every channel, and new orderers find them through the genesis\nblock. Add the missing brokers to configtx.yaml again. You can add more brokers, but never remove\nany."
-    FK0415 Note "an org whose peers do not join its channel"
-        "If a channel in network.yaml has `orgs`, only peers of these orgs join it. Without `orgs`, the peers\nof all members join."
-    FK0416 Error "policies that require roles, and certificates without them"
-        "A policy with `Org1MSP.peer` accepts only certificates with the role `peer`. Certificates contain\nroles only with `EnableNodeOUs: true`, and only channels with capabilities read them. Without roles,\nnobody can satisfy the policy: orderers answer the org's peers with FORBIDDEN."
-    FK0417 Error "a genesis block with host names that the cluster cannot resolve"
-        "Nodes connect to the addresses in a channel's genesis block, but the cluster cannot resolve these.\nIf they are the host names in your files, set `addressing: domain` in values.yaml. Or, if no node\nhas joined the channel, create a new block with `fabkube channel genesis --replace`."
-    FK0418 Error "a channel that may already be running"
-        "This network had a system channel, which your files no longer define. If the channel was created\nthrough it, the channel already has a genesis block: fetch it with `fabkube channel fetch 0`. A new\nblock would start a second channel with the same name."
-    FK0420 Error "a file that cannot be inspected"
-        "`fabkube channel inspect` reads Fabric's binary files: blocks, transactions, config updates and\nconfigurations. It has to detect the type of a file, because the file does not contain it. If that\nfails, set the type with `--type`."
-    FK0421 Warning "a part that cannot be decoded"
-        "The part is printed unchanged, in base64, and the rest is decoded. configtxlator would refuse the\nwhole file."
-    FK0422 Note "unknown fields"
-        "The JSON leaves out fields that this version does not know, as configtxlator does. If you convert it\nback to protobuf, these fields are lost."
-    FK0430 Error "not a channel's configuration"
-        "A config update starts from the latest config block of the channel. Fetch it with\n`fabkube channel fetch config`. Other blocks contain only transactions. If you have JSON, convert it to\nprotobuf with configtxlator first."
-    FK0431 Error "a change that orderers refuse"
-        "Orderers would refuse this update after everyone has signed it. An org cannot change its MSP ID. The\ntype of the consensus can change only in maintenance mode, which starts and ends with updates that\nchange nothing else."
-    FK0432 Note "a part of the channel that stays unchanged"
-        "The update does not change orgs with `SkipAsForeign: true`, and orgs and consenters whose\ncertificates are missing here. This is normal for orgs of other companies."
-    FK0433 Warning "an org that leaves a channel"
-        "Your files describe the whole channel, so the update removes every org that they do not name. The\npeers of such an org get no more blocks, and its orderers stop ordering. Before you sign, check that\nyour files are not older than the channel."
-    FK0434 Error "not a config update"
-        "You can sign a `ConfigUpdate`, a `ConfigUpdateEnvelope` or an `Envelope` of the type CONFIG_UPDATE,\nin binary form. `fabkube channel update`, `configtxlator compute_update` and\n`peer channel signconfigtx` write such files."
-    FK0435 Error "an identity that has already signed"
-        "Orderers count each identity once. A second signature usually means that `--msp-dir` names the wrong\nfolder."
-    FK0436 Error "a proposal that does not fit the channel"
-        "A proposal changes one version of a channel. After another change of the same part, orderers refuse\nit, and all signatures must be collected again. The company that wants the change runs `fabkube\napply`, which writes a new proposal."
-    FK0437 Error "an update that undoes a revocation"
-        "The channel has revoked a certificate that no list in your `msp/crls` contains. Your files are\nprobably older than the channel."
-    FK0438 Error "a configuration that would break its channel"
-        "Orderers accept configurations after which nothing works, not even the update that would undo them.\nSo fabkube tries each with your identities. Each orderer must satisfy `/Channel/Writers` and\n`BlockValidation`, and each peer `/Channel/Readers`. A user must satisfy the ACL `peer/Propose` and\n`/Channel/Writers`. The peers together must satisfy each endorsement policy, and the administrators\nthe `Admins` of whatever changes. One of them must satisfy `/Channel/Writers`. A signature counts once,\nso `AND('A.admin', 'A.admin')` needs two administrators. `AbsoluteMaxBytes` must fit the configuration."
-    FK0439 Warning "a configuration that may break its channel"
-        "Transactions and updates may still work, but something else does not, or it depends on identities that\nyour project lacks. For a running channel, `fabkube apply` asks for consent."
-    FK0501 Error "a template that failed"
-        "The reported line is in the template. Your own templates can use only the variables\nthat `fabkube show -o yaml` prints. An unknown variable is an error, not an empty text."
-    FK0502 Error "a template that renders invalid YAML"
-        "Values are written as JSON, so do not put quotes around them: `name: {{ peer.name }}`."
-    FK0503 Error "a template that does not render a Kubernetes object"
-        "Every object needs `apiVersion`, `kind` and `metadata.name`. A template can also render nothing."
-    FK0504 Error "a template that would never be rendered"
-        "fabkube uses only templates in these folders: `network`, `namespace`, `org`, `ca`, `cli`,\n`chaincode`, `docker`, `orderer`, `peer`, `zookeeper`, `kafka`, `descriptions`, `agent` and\n`job`. Move the template to one of them. If other templates include it, begin its name with\n`_`."
-    FK0505 Error "templates that render the same object twice"
-        "Two objects would have the same kind, namespace and name. If a template is rendered for several\nnodes or orgs, the name of its object must contain their names: `name: {{ peer.name }}`."
-    FK0506 Note "a large object"
-        "`kubectl apply` fails for objects of more than 256 KiB. Use `kubectl apply --server-side`."
-    FK0507 Error "an object that is too large for Kubernetes"
-        "The data of a Secret or ConfigMap is limited to 1 MiB."
-    FK0601 Error "unknown or invalid name"
-        "Nothing has this name or matches this pattern, or the name cannot be used. Check its spelling."
-    FK0602 Error "a file already exists"
-        "fabkube never overwrites blocks, keys and your own files. Use another name, or move the existing\nfile away."
-    FK0603 Error "another fabkube is running"
-        "Only one run at a time can generate or renew keys in a folder. This run has waited for two minutes.\nTry again when the other one has finished."
-    FK0604 Warning "private keys that git does not ignore"
-        "`git add` would take private keys: files in `crypto-config` with unusual names. Add them to .gitignore.\nIf a private key has already been pushed, replace it."
-    FK0605 Error "no store for external secrets"
-        "`render --secrets external` prints ExternalSecrets, from which the External Secrets Operator creates\nthe Secrets. They need the name of your SecretStore or ClusterSecretStore. See\n`fabkube explain security`."
-    FK0606 Error "a private key in something public"
-        "Only Secrets and the key files in `crypto-config` contain private keys. fabkube checks everything\nelse before it writes, signs or prints it: blocks, updates, exports and all other manifests."
-    FK0700 Error "a node port that is not allocated yet"
-        "The first `fabkube render` allocates missing node ports and stores them in fabkube.lock, so that\nthey never change. `--frozen`, `--check` and `fabkube export` allocate none. Run `fabkube render`\nwhere the keys are kept, and commit fabkube.lock."
-    FK0701 Error "two nodes with the same port or address"
-        "Two nodes or gateways have the same node port, or the same external `host:port`. Connections can\nreach only one of them."
-    FK0702 Error "invalid node ports"
-        "`nodePorts.range` is the first and the last node port that fabkube can use. By default, clusters\nallow 30000 to 32767."
-    FK0703 Note "an exposed node without an external host name"
-        "The node gets an external Service, but its TLS certificate and the channels contain only addresses\ninside the cluster. If other organizations connect to it, set `host` or `domain` under `expose`."
-    FK0704 Error "invalid external host name"
-        "All nodes of a channel use this host name, even those in the same cluster as the exposed node. With\n`ingress` and `tlsRoute`, one controller serves many nodes, so each node needs its own DNS name."
-    FK0705 Error "address ranges without a load balancer"
-        "`loadBalancerSourceRanges` works only with `type: loadBalancer`. With another type, everyone could\nconnect instead of only the addresses that you list."
-    FK0706 Error "an Ingress or a TLSRoute without TLS"
-        "An Ingress or a TLSRoute finds the right node by the host name in the TLS handshake. It works only\nin a network with TLS."
-    FK0707 Error "a TLSRoute without a Gateway"
-        "A TLSRoute needs an existing Gateway with a listener of `protocol: TLS` and\n`tls: {mode: Passthrough}`."
-    FK0708 Error "another run has allocated node ports"
-        "Two runs read fabkube.lock at the same time, and the other one wrote it first. This run generated\nnothing. Run it again."
-    FK0709 Error "an external host name that belongs to another node"
-        "fabkube adds the external host name of a node or gateway to its TLS certificates. If another node or\nService already has this name, these certificates could be used to impersonate it. Choose another\nhost name."
-    FK0710 Error "a host alias for a node of this network"
-        "With this alias, pods connect to a fixed IP address, often that of an old Service, and not to the\nnode's current Service. Remove it. `hostAliases` is only for external hosts."
-    FK0716 Error "one host name for two nodes"
-        "With `addressing: domain`, a host name leads to one Service, so two nodes cannot share it, even with\ndifferent ports. Give each node its own host name, or use `addressing: service`."
-    FK0718 Error "the lock file with the node ports is missing"
-        "fabkube.lock stores the allocated node ports, which others may already use. Restore the file from\ngit. If nobody uses the nodes yet, `fabkube render --new-network` allocates new ports and keeps the\nkeys and blocks."
-    FK0720 Error "a Fabric CA without its private keys"
-        "A Fabric CA needs the private keys of the org's CA and TLS CA, unencrypted, in `ca/` and `tlsca/`.\nIf another Fabric CA already issues the certificates of this org, keep using it and set `ca.enabled`\nto `false` for the org."
-    FK0721 Error "a CA that Fabric CA does not support"
-        "A Fabric CA issues certificates only with ECDSA keys: it refuses existing RSA keys and does not know\nEd25519. It also identifies its CAs by their subject and issuer, which must differ between the org's\nCA and its TLS CA."
-    FK0722 Warning "unknown key in fabric-ca-server-config.yaml"
-        "A Fabric CA ignores unknown keys, so a misspelt one silently has no effect."
-    FK0723 Warning "a CLI pod without all Fabric tools"
-        "Fabric 3 no longer publishes the image `fabric-tools`, which has all of Fabric's programs. CLI pods\ntherefore use the image of peers, which has `peer` but not `osnadmin`. To manage the channels of\norderers, use your own image or another machine."
-    FK0730 Error "a connection profile without a peer org"
-        "A connection profile is for the applications of one peer org. Select it with `--org`. Ordering orgs\nhave no connection profile."
-    FK0731 Error "a connection profile with nodes that are not exposed"
-        "Older SDKs connect to every peer of their org and to the orderers of its channels. For applications\noutside the cluster, all of them need an external host name: see `fabkube explain exposure`."
-    FK0740 Error "Prometheus would find no metrics"
-        "Nodes have metrics for Prometheus only with `metrics: {provider: prometheus}`. With another\nprovider, Prometheus would report the nodes as down. Change the provider, or disable the\nServiceMonitor."
-    FK0741 Warning "alerts or a dashboard without metrics"
-        "fabkube's alerts and dashboard need metrics with the labels `network`, `org`, `node` and `role`.\nfabkube's ServiceMonitor adds them. Without it, you have to add them yourself."
-    FK0744 Warning "Prometheus would refuse a node's certificate"
-        "With `operations.tls`, Prometheus connects to all nodes of an org by the name of their common\nService. This node's certificate does not contain that name, so Prometheus would report the node as\ndown. `fabkube crypto renew --missing-sans` adds it."
-    FK0745 Warning "the CouchDB password in a log"
-        "With this log level, a peer writes the password of its CouchDB to its log, where everyone who can\nread logs can see it. The help line shows a log level without the password."
-    FK0746 Warning "Prometheus would get the keys of administrators"
-        "With `operations.tls`, Prometheus needs a client certificate. Without `clientSecret`, it uses that\nof each org's administrator, with which it could also remove orderers from channels."
-    FK0763 Error "invalid settings for backups"
-        "Backups go to one store: a folder, a claim, S3 or Azure. Scheduled ones run in the cluster, so they\ncannot use a folder. See `fabkube explain backup`."
-    FK0764 Error "orderers that must be restored together"
-        "An orderer that is restored to an earlier state can create blocks that differ from those that peers\nalready have. Restore all orderers together, and the peers with them."
-    FK0765 Warning "a state database that is not in the backup"
-        "A backup contains the blocks of a peer, but not its external CouchDB. After a restore, this database\nis newer than the blocks, and the peer does not start. Empty the database first: the peer rebuilds\nit from its blocks."
-    FK0767 Error "a backup that cannot be used"
-        "fabkube reads a whole backup before it stops a node. It refuses one that is incomplete, damaged, or\nfrom a network with other keys or genesis blocks. A backup is never overwritten."
-    FK0768 Warning "a store for backups without TLS"
-        "Backups are encrypted and authenticated, but the requests to the store are not. Others on the way can\nsee their names, and use or repeat the credentials to delete them."
-    FK0770 Warning "an image of another Fabric version"
-        "The tag of an image changes only the program. Settings, probes and blocks still match\n`fabric.version`, so nodes may not start, or may lack features that channels need. Set\n`fabric.version` instead of the tag."
-    FK0771 Warning "no images for ARM machines"
-        "Fabric's images run on ARM machines from Fabric 2.5.0 on. Pods with older images do not start there.\nIf your registry has ARM images of your own, you can ignore this warning."
-    FK0772 Error "no image of fabkube"
-        "The operator, flows and scheduled backups run fabkube in the cluster. No image is published, so\nbuild one. See `fabkube explain operator`."
-    FK0773 Warning "size limits that disagree"
-        "`AbsoluteMaxBytes` is the size of the largest transaction in a channel. Orderers, Kafka, peers and\nCouchDB must all accept that much: a node cannot skip a block that is too large for it."
-    FK0774 Warning "a setting that contradicts the rest of the network"
-        "Some settings work only together with another setting, on the same node or on those that it connects\nto. fabkube adjusts the other setting of the same node if you have not set it, and reports the\nremaining conflicts."
-    FK0775 Note "the size limit of an external CouchDB"
-        "CouchDB 3 refuses documents above 8 MB by default. A peer that cannot store a value crashes, and\nrestarts without the channel. fabkube cannot see or change the settings of your own CouchDB."
-    FK0801 Error "invalid chaincode name or version"
-        "The name of a chaincode consists of letters and digits, with single `-` and `_` between them. Its\nversion can also contain `.` and `+`. Names of plugins consist of letters, digits, `-`, `_` and `.`."
-    FK0802 Error "duplicate chaincode"
-        "You can list several versions of a chaincode, each with its own server, until its channels have the\nnew definition. You cannot list the same version twice."
-    FK0803 Error "an org that cannot have this chaincode"
-        "Only peer orgs can install chaincodes, and they can use them only in channels that their peers join."
-    FK0804 Error "a chaincode in an unknown channel"
-        "Chaincodes are defined in the channels of network.yaml or, if it lists none, in those of\nconfigtx.yaml."
-    FK0805 Error "invalid endorsement policy"
-        "Write a rule such as `AND('Org1MSP.peer', 'Org2MSP.peer')`, or the path of a channel policy such as\n`/Channel/Application/Endorsement`."
-    FK0806 Error "chaincode sources that cannot be built"
-        "Go chaincodes are built as modules, Node chaincodes with npm, and Java chaincodes with Gradle or\nMaven. The file that the build starts with, such as go.mod, must be in the chaincode's folder."
-    FK0808 Error "a link in the chaincode sources"
-        "A package contains only files. If a link leads to a file, fabkube packs that file. It does not\nfollow links to folders: replace such a link with a copy of the folder."
-    FK0809 Warning "an endorsement policy that names an MSP outside the channel"
-        "Only members of the channel can endorse. Correct the MSP ID, or remove it from the policy."
-    FK0811 Error "a private data collection that peers refuse"
-        "Peers check collections only when a chaincode is committed, after all orgs have approved it. fabkube\nreports beforehand what they would refuse."
-    FK0812 Error "a chaincode runtime that peers do not have"
-        "`chaincode.runtime` in values.yaml sets how all peers of an org run chaincodes. A chaincode can use\nanother runtime only if the peers have it."
-    FK0813 Error "a chaincode server with an invalid name"
-        "The Deployment and Service of a chaincode server are named after the org, the chaincode and its\nversion. Kubernetes allows 63 characters."
-    FK0814 Warning "a chaincode that nobody runs"
-        "With `chaincode.runtime: ccaas`, peers connect to a server for each chaincode. fabkube runs this\nserver only if the chaincode has a `path` or an `image`, and an org installs it. You can also run\nthe server yourself, under the name in the message."
-    FK0815 Error "a policy that chaincodes of Fabric 1.4 do not support"
-        "Before Fabric 2.0, the endorsement policy of a chaincode cannot refer to a policy of the channel.\nWrite a rule such as `OR('Org1MSP.peer', 'Org2MSP.peer')`."
-    FK0816 Error "no chaincode to package, or several"
-        "A package contains one version of one chaincode in network.yaml. If there are several versions, add\nthe version to the name: `basic_1.0`. If you use `--org`, name an org that installs the chaincode."
-    FK0817 Error "a chaincode that the builder for Kubernetes refuses"
-        "The builder for Kubernetes needs an image with a digest. It also uses the label of the package\n(`basic_1.0`) as a Kubernetes label, so it must be valid there. Without this check, you would see\nthe error only when peers install the package."
-    FK0818 Warning "chaincodes in a namespace with private keys"
-        "With `chaincode.runtime: k8s`, peers can start pods in the namespace for chaincodes, and these pods\ncan read every Secret there. Here, this includes private keys of an org. Use a separate namespace:\nremove `chaincode.k8s.namespace`, or set another one."
-    FK0819 Warning "machines that may not have Docker"
-        "Since version 1.24, Kubernetes runs containers with containerd or CRI-O. Peers can use Docker only\non machines where it is installed separately. Kubernetes does not see what this Docker runs, and a\nchaincode that breaks out of it controls the machine."
-    FK0822 Error "a chaincode with private keys"
-        "Every org of a chaincode installs its package, so all of them would get these keys. List files\nwith keys for tests under `testKeys`; the network's own keys are always refused. A Go package\ncontains the whole folder with the nearest go.mod, so give each chaincode its own."
-    FK0823 Warning "a chaincode that its peers cannot endorse"
-        "A transaction is valid only if enough organizations endorse it, and only peers that run the\nchaincode can do so. Without a `policy`, the channel's policy `Endorsement` applies, usually a\nmajority of its organizations. Each peer counts once, for the first principal that it fits."
-    FK0824 Warning "a channel that does not accept chaincode definitions"
-        "From Fabric 2.0 on, organizations approve and commit chaincodes, but only in channels whose\nApplication section has the capability `V2_0` or `V2_5`. Chaincodes that were instantiated with\nFabric 1.4 keep running without it."
-    FK0826 Error "Docker on OpenShift"
-        "Docker needs privileged pods or the Docker socket of the machine, and OpenShift refuses both. Run\nchaincodes as services, without Docker: peers support it from Fabric 2.4.1 on."
-    FK0830 Warning "a collection with too few peers"
-        "A peer endorses a write only after it has sent the private data to `requiredPeerCount` other peers\nof the collection's members. Use a lower number than there are other peers, so that writes also work\nwhile one restarts."
-    FK0831 Warning "a collection without `memberOnlyRead`"
-        "The `policy` of a collection decides which peers store the data, but not who can ask them for it.\nFabric checks the client's org only with `memberOnlyRead: true`."
-    FK0832 Warning "invalid CouchDB index"
-        "CouchDB cannot create this index. Queries that need it are slow, or fail if they sort."
-    FK0903 Warning "nodes that would get other volumes"
-        "Kubernetes finds the volumes of a node by its namespace and name. A node with a new name starts with\nempty volumes, and the old ones stay unused. A node that takes the name of another one finds the\nledger of that node."
-    FK0905 Error "a change that kubectl would apply by half"
-        "Kubernetes cannot change the volumes of a StatefulSet or the class of a load balancer. kubectl would\nstill apply the other objects, so this is an error for `check`, `render` and `--skip-manifests`.\n`fabkube apply` enlarges volumes if their class allows it, and then updates `fabkube.lock`.\nWith Helm, Argo CD or Flux, and for Kafka, enlarge them by hand: raise the size of each claim with\n`kubectl edit pvc NAME`, render with `--accept-immutable`, and commit the result. Then run\n`kubectl delete statefulset NAME --cascade=orphan`, which keeps the pods, and deploy."
-    FK0906 Error "a first block for another namespace"
-        "A channel's first block contains the addresses of its orderers, with their namespace. Nodes in another\nnamespace would dial these addresses, and could join another network. One set of keys and blocks is\none network; a second one needs an environment (`fabkube explain environments`)."
-    FK0910 Error "the genesis block of a shared channel is missing"
-        "All nodes of a channel must start with the same block. If companies share a channel, one of them\ngenerates the block, and the others import it."
-    FK0911 Warning "a node that others cannot reach"
-        "Exports contain the addresses by which others reach your nodes. A node that is not exposed, or has\nno external host name, is reachable only in its own cluster. See `fabkube explain exposure`."
-    FK0912 Error "a channel with addresses that only this cluster knows"
-        "External peers and orderers learn from a channel's genesis block where to get the next blocks. They\ncannot resolve the Service names of this cluster. See `fabkube explain parties`."
-    FK0913 Error "a private key in a file for others"
-        "Files that companies exchange are public, and `fabkube export` never writes a private key. Tell the\nsender to replace the key."
-    FK0914 Error "an organization that cannot be imported"
-        "Every node of a channel trusts the certificates of its other organizations. You can import an\norganization only if its certificates match each other and have not expired, and if it is not one of\nyour own."
-    FK0915 Error "another certificate or block with the same name exists"
-        "fabkube never overwrites existing certificates and blocks. The other one may be newer, older, or\nfrom someone else. If two companies have created the same channel, one of them must delete its nodes\nbefore the first transaction: see `fabkube explain parties`."
-    FK0916 Error "an external node that cannot be reached"
-        "The channel contains an address that works only inside the node's own cluster, and fabkube cannot\nredirect it to an external address. The message says why. The company that runs the node has to set\na host under `expose` and run `fabkube export` again."
-    FK0917 Error "new trust from another company"
-        "Whoever has the key of a CA or an administrator can act for its organization, and its addresses\ndecide where your nodes connect. Anybody can write an export or a genesis block, so compare the\nfingerprint with the organization concerned, for example by phone, before you add `--trust`."
-    FK0918 Warning "network policies that shut out a partner"
-        "With `networkPolicies.clients`, nodes accept only these sources and your own pods. The nodes of\nother companies must also connect, for blocks, gossip and endorsements."
-    FK0919 Warning "a company that can halt BFT ordering alone"
-        "BFT continues while less than a third of its consenters fail or lie. A company with more can stop\nthe channel for everybody."
-    FK0920 Error "the cluster has another network"
-        "Before it changes anything, fabkube compares the CAs and the genesis blocks in the cluster with\nyours. Applying other keys would lock the nodes out of their channels."
-    FK0921 Error "a volume that cannot change"
-        "A volume can only grow, and only if its StorageClass has `allowVolumeExpansion`. For any other\nchange, delete the StatefulSet and the claims of one node, and run `fabkube apply`: the node fetches\nits ledgers again. Repeat this for each node."
-    FK0922 Error "the cluster rejects an object"
-        "fabkube tries each change with a dry run first. The message comes from Kubernetes."
-    FK0923 Error "a change that Fabric does not permit"
-        "A chaincode keeps its private data collections and their `blockToLive` permanently. Peers can leave\na channel only from Fabric 2.4 on."
-    FK0924 Error "an upgrade that skips a stage"
-        "Upgrade from Fabric 1.4 to 2.5, change to Raft, remove the system channel, and then upgrade to\nFabric 3. Each stage is one `fabkube apply`. See `fabkube explain upgrade`."
-    FK0925 Error "a chaincode definition with a wrong sequence"
-        "Each definition of a chaincode in a channel has the next number. In your own channels, fabkube\ncounts. In a channel with other companies, all write the same `sequence`, so that outdated files\ncannot approve an old definition again."
-    FK0926 Error "somebody else has changed a channel"
-        "fabkube records in the cluster what it has applied. If a channel differs from both this record and\nyour files, somebody else has changed it, and fabkube keeps that change. To accept it, write it in\nyour files. To undo it, accept it first, run `fabkube apply`, and then change your files again."
-    FK0927 Error "a node or a channel that `apply` cannot repair"
-        "A node has forked or has damaged data, or the orderers have lost blocks or their quorum. Waiting does\nnot help. `fabkube explain damage` has the remedy for each symptom."
-    FK0928 Error "a change without consent"
-        "In a terminal, `fabkube apply` asks before it changes anything. Elsewhere it needs `--yes`.\nDestructive changes, which the plan marks, also need `--allow-destructive`. The operator and flows\nleave them to you, unless `operator.allow` has their ID (`fabkube explain operator`)."
-    FK0929 Error "an operator with other files"
-        "The operator holds the network to the files that its manifests were rendered from. If another run had\nother files, each would undo the other's work. `fabkube apply` updates the operator first."
-    FK0930 Error "a redirection that your files do not permit"
-        "fabkube redirects a partner's node with a Service that has the name in the node's address. Such a\nService gets the traffic of every pod that uses this name. So fabkube creates it only in your own\nnamespaces and in those of `namespaces.partners`, and never replaces another Service."
-    FK0931 Warning "MSP IDs that look alike"
-        "Policies compare MSP IDs exactly, but people do not. An organization with such an ID can be added to\na policy without anyone noticing it in the review."
-    FK0932 Warning "a genesis block without your organization"
-        "If you join a running channel, this is expected: a member adds you with an update. If you create the\nchannel together, its founder has left you out, and you would have no vote."
-    FK0933 Error "a wrong clock, or a certificate from the future"
-        "Nodes refuse certificates that are not valid yet, and requests that are more than 15 minutes off.\nIf this machine and the cluster differ by more than 4 minutes, `plan` and `apply` stop, and other\ncommands warn."
-    FK0934 Error "a network that Helm has installed"
-        "`destroy` leaves the objects of a release to Helm. Afterwards, it deletes the Secrets, and with\n`--delete-volumes` the ledgers."
-    FK1001 Error "a project that has not chosen whether it wants Jobs"
-        "The manifests now include Jobs, which need the administrators' keys as Secrets. Earlier versions left\nboth out, so fabkube asks before these keys reach your cluster (`fabkube explain deploy`)."
-    FK1006 Error "a restore without its namespace"
-        "A restore marks each namespace before any node starts, so that no Job or operator sets up a new network.\nWith `--skip-manifests` or `namespaces: {create: false}`, it does not create the namespace."
-    FK1010 Note "a first block that differs from your files"
-        "A channel starts with the configuration in its first block, which fabkube writes once. Later edits\nneed an update of the running channel (`fabkube explain deploy`), or a new block if it never ran."
-    FK1011 Error "an unknown or invalid environment"
-        "An environment is a folder in `environments` with a values.yaml, a fabkube.lock or keys. `-e` takes its\nname, and not a path (`fabkube explain environments`)."
-    FK1012 Error "a command that needs `-e`"
-        "With several environments, only `check` works on all of them. There is no default, so that no\ncommand reaches production by mistake."
-    FK1013 Error "keys outside of the environments"
-        "In a project with environments, each network is one of them. Otherwise, an environment could replace\nthe keys of the network that already runs. Moving its files changes nothing in the cluster\n(`fabkube explain environments`)."
-    FK1014 Error "two environments with the same namespace"
-        "This holds even in different clusters: kubectl does not read `kubeContext`, so with the wrong context,\nthe manifests of one environment would overwrite the keys of the other."
-    FK1015 Error "two environments with the same key"
-        "Whoever has the keys of one environment could act in the other. Usually, a whole folder was copied.\nCopy only its YAML files."
-    FK1016 Error "an address of another environment"
-        "Nodes or clients would connect to the wrong network. Give each environment its own public hosts and\nexternal databases, and name nodes in configtx.yaml as in crypto-config.yaml."
-    FK1017 Error "two environments with the same place for backups"
-        "Each environment lists and deletes the backups in its place, also on a schedule. They can share a\nbucket if each has its own folder in it."
-    FK1020 Warning "an ejected template whose original has changed"
-        "Your copy replaces the built-in template, so it misses what this version of fabkube has changed there.\nEject the template again, and repeat your changes. `git log -p FILE` shows them."
-    FK1021 Error "a label or annotation that Kubernetes refuses"
-        "Keys, and the values of labels, have at most 63 letters, digits, `-`, `_` and `.`. A key can begin\nwith a domain and `/`. The value of an annotation can be any text."
-    FK1022 Error "real Secrets in files that git tracks"
-        "A .gitignore does not apply to tracked files, such as those of a folder that was committed with\n`--secrets redact`. Use one folder for reviews, and another for real Secrets."
-    FK1023 Warning "redacted Secrets that git ignores"
-        "Earlier versions of `fabkube init` wrote `*.secret.yaml` into .gitignore, which also hides redacted\nSecrets. Remove that line: `render` now writes a .gitignore beside real Secrets.\n`git check-ignore -v FILE` finds the rule."
-    FK1024 Error "a folder with other manifests"
-        "Each environment needs its own folder, and so do redacted manifests. Otherwise, `render` would delete\nthe other manifests, or list them in the same kustomization."
-    FK1025 Warning "an orderer address that is not a consenter's"
-        "An orderer that is not a consenter only copies the channel's blocks. It refuses transactions, and the\ngateway of a peer then tries no other orderer, so a share of all calls fails."
-    FK1026 Warning "a consortium that the system channel lacks"
-        "Orderers create a channel only for a consortium of the one system channel that they start with. The\n`Consortiums` of other profiles have no effect."
-    FK1027 Warning "an orderer that is not a consenter of the system channel"
-        "Such an orderer starts, but does not get the channels that are created later. `fabkube status` then\nreports it as not joined."
-    FK1030 Error "two holders with the same key"
-        "Each of them could act as the other, and revoking one would not stop it. If you have not copied\nthe certificate yourself, find out with `git log` who has."
-    FK1031 Error "an unconfirmed key for backups"
-        "Whoever has this key can read all ledgers and private data. A pull request can bring back a key that\nhas leaked, so the cluster records the key, and only `fabkube apply` changes it, with your consent."
-    FK1045 Error "files that are older than the network"
-        "The network has revoked a key or replaced a CA that these files still have. Usually, an old pipeline\nhas run again, or a commit was reverted. If kubectl has applied them, the Secrets have the old keys,\nso run `fabkube apply` with the newest files before nodes restart (`fabkube explain leak`)."
-    FK1050 Warning "keys that are sealed for different recipients"
-        "Usually, one branch has changed the recipients while another has added keys. A new recipient cannot\nopen those keys, and a removed one still can (`fabkube explain sealing`)."
-    FK1051 Warning "keys, blocks or ports that are not generated yet"
-        "This project seals its keys, so that a clone can deploy it with `--frozen`, which generates nothing.\nRender before you commit."
-    FK1052 Warning "a Fabric CA whose keys deployers cannot open"
-        "The Secret of a Fabric CA contains the keys of its CAs. Whoever renders it must be named with `--to`\n(`fabkube explain sealing`)."
-    FK1053 Warning "an administrator without a proof in backup.pub"
-        "`crypto unseal` restores the key for backups only if each administrator's key confirms it. A merge\ncan bring an administrator's key from one branch, and `backup.pub` from another."
-    FK1055 Error "a merge conflict in one of your files"
-        "Git has left both versions in the file. `git status` lists all such files. Resolve yours, and then run\n`fabkube render`, which resolves fabkube.lock and rendered manifests."
-    FK1056 Error "a merge conflict that `render` resolves"
-        "fabkube.lock or a rendered manifest has conflict markers. Even a merge without markers can leave a\nkey or a node port twice in fabkube.lock. Do not take one side: that loses what the other has recorded."
-    FK1057 Error "two sides of a merge that disagree"
-        "An organization has one CA, and a channel has one genesis block. Only you know which is deployed; if\nneither is, keep either. Git keeps one side of a block without marking it, so always restore the file.\nIf only one side has changed the value, run `git checkout --conflict=diff3 fabkube.lock`: `render` then\nsees which."
-    FK1058 Warning "a node port that two branches have assigned"
-        "Each branch took the next free port. One node keeps it, and the other gets a new one. fabkube cannot\nsee which of them is deployed."
-    FK1060 Error "an update that needs several administrators"
-        "The cluster has the key of only one administrator of each organization. If a policy needs more,\nmake the change with `fabkube apply` (`fabkube explain keys`)."
-    FK1065 Error "a duplicate name in a pod"
-        "The containers and volumes of a pod need different names. So do the variables, ports and mount paths\nof a container. Kubernetes refuses duplicates, or drops one of them."
-    FK1066 Warning "a mount without a volume"
-        "Kubernetes refuses a pod that mounts an unknown volume. A list of `extraVolumes` for an org or a node\nreplaces the general one. If an overlay adds the volume, let it add the mount too."
-    FK1067 Error "a chaincode that can never be deployed"
-        "Each of your organizations whose peers join the channel approves the chaincode. Its administrator must\nsatisfy `Writers`, `Readers` and the ACLs for that, and its peers its own policy `Endorsement`. For the\ncommit, the peers that join must satisfy `LifecycleEndorsement`. With `initRequired`, those that run\nthe chaincode must satisfy its policy. Each peer counts once, and `.peer` needs NodeOUs. Other companies\nare assumed to have enough peers. If the chaincode already runs, `--allow FK1067` lets you continue."
-    FK1068 Warning "a channel that cannot work as configured"
-        "The configuration in your files breaks a rule of `fabkube explain FK0438`. This is a warning, so that\nyou can still operate a network that already has the fault. `fabkube apply` refuses to create such a\nchannel, or to add the fault to a running one."
+    // Reading files.
+    FK0101 Error InvalidYaml
+    FK0102 Error FileNotFound
+    FK0103 Error WrongType
+    FK0104 Error UnknownKey
+    FK0105 Warning IgnoredKey
+    FK0106 Error DuplicateKey
+    FK0107 Warning OverriddenKey
+    FK0108 Warning MergeOverridesKeys
+    FK0109 Warning SeveralDocuments
+    FK0110 Error InvalidSet
+    FK0111 Error InvalidAlias
+    FK0112 Warning PivtSetting
+    FK0113 Error InvalidLockFile
+    FK0114 Note FilesInSubfolder
+    FK0115 Warning AmbiguousConfigtx
+    FK0117 Note NoChannel
+    FK0118 Error UnsafePath
+
+    // The network.
+    FK0201 Error NoOrgs
+    FK0202 Error DuplicateDomain
+    FK0203 Error MissingDomain
+    FK0204 Error InvalidOrgName
+    FK0205 Error UnlikelyCount
+    FK0206 Error UnnamedNode
+    FK0207 Error InvalidCommonName
+    FK0208 Error InvalidNodeName
+    FK0209 Error DuplicateNode
+    FK0210 Error InvalidNameTemplate
+    FK0211 Error InvalidKubernetesName
+    FK0212 Error InvalidSetting
+    FK0213 Error UnknownFabricVersion
+    FK0214 Error NameCollision
+    FK0215 Error UnknownOrgOrNode
+    FK0216 Error InvalidQuantity
+    FK0217 Error UnusableSetting
+    FK0218 Error NamespaceOptionPerOrg
+    FK0219 Error OrgInTwoNamespaces
+    FK0220 Error LoopbackAddress
+    FK0221 Error AmbiguousHost
+    FK0222 Error UnknownHost
+    FK0223 Warning UnknownHostInDomain
+    FK0224 Error InvalidAddress
+    FK0225 Warning GuessedOrderer
+    FK0226 Warning UnknownPatchRelease
+    FK0227 Error InvalidImage
+    FK0230 Error InvalidChannelName
+    FK0231 Error DuplicateChannel
+    FK0232 Error AmbiguousChannelNames
+    FK0233 Error UnknownProfile
+    FK0234 Error UnusableProfile
+    FK0235 Error UnsupportedCapability
+    FK0236 Error NoOrdererCapabilities
+    FK0237 Error UnknownChannelOrg
+    FK0238 Error NotAMember
+    FK0239 Error InvalidConfigName
+    FK0240 Error InvalidPolicy
+    FK0241 Error MissingPolicies
+    FK0242 Warning NoEndorsementPolicy
+    FK0243 Warning PolicyNamesOutsider
+    FK0244 Warning NoAnchorPeer
+    FK0245 Warning MissingSubPolicies
+    FK0247 Error InvalidBrokers
+    FK0248 Note AmbiguousBrokers
+    FK0249 Warning TooFewBrokers
+    FK0250 Error UnknownOrdererType
+    FK0251 Error NoConsenters
+    FK0252 Error DuplicateConsenter
+    FK0253 Error IncompleteConsenter
+    FK0254 Error MixedConsenter
+    FK0255 Error WrongConsenterPath
+    FK0256 Error ConsenterOutsideOrgs
+    FK0257 Error NoOrdererAddresses
+    FK0258 Error InvalidNumber
+    FK0259 Error InvalidBatchSize
+    FK0260 Warning DurationWithoutUnit
+    FK0261 Error ConsensusConflict
+    FK0263 Error NeedsCapability
+    FK0264 Error ConflictWithV3
+    FK0265 Error IncompleteBftOptions
+    FK0266 Note NeedlessConsenters
+    FK0268 Error SystemNamespace
+    FK0269 Warning WrongServiceNamespace
+    FK0270 Error DuplicateOrg
+    FK0271 Error IncompleteOrg
+    FK0272 Error UnknownMspType
+    FK0273 Error InvalidSkipAsForeign
+    FK0274 Error IncompleteAnchorPeer
+    FK0275 Warning GuessedAnchorPeer
+    FK0276 Error DuplicateMspId
+    FK0277 Error MspWithTwoIds
+    FK0278 Error ChannelNotSelected
+    FK0279 Error WrongChannelCommand
+    FK0280 Error UnsupportedKey
+    FK0281 Error RemovedInFabric3
+    FK0282 Warning TxRemovesPolicies
+    FK0283 Warning NoTls
+    FK0284 Error NotOneSystemChannel
+    FK0285 Error NeedsSystemChannel
+    FK0286 Error SeveralSoloOrderers
+    FK0287 Error UnsupportedRuntime
+    FK0288 Warning DockerInPeers
+    FK0289 Error FabricTooOld
+    FK0290 Error ManagedSetting
+    FK0291 Warning UnknownCoreKey
+    FK0292 Error UnknownOrdererKey
+    FK0293 Error ReservedName
+    FK0295 Error SharedCouchDb
+    FK0296 Warning PodSecurityLevel
+    FK0297 Error InapplicableSetting
+
+    // Keys and certificates.
+    FK0300 Note GuessedChannelName
+    FK0301 Error MissingKeys
+    FK0302 Error KeysElsewhere
+    FK0303 Error ChangedCa
+    FK0304 Error ChangedConsenterKey
+    FK0305 Error BlockNamesMissingKey
+    FK0306 Error UnreadableCertificate
+    FK0307 Error MissingPrivateKey
+    FK0308 Error CaCannotIssue
+    FK0309 Error UnknownIssuer
+    FK0310 Error NodeNotValidToday
+    FK0311 Warning NotValidToday
+    FK0312 Error OrdererLacksSan
+    FK0313 Warning PeerLacksSans
+    FK0314 Error InvalidSubjectName
+    FK0316 Warning IgnoredMspFile
+    FK0317 Warning NodeOusDiffer
+    FK0330 Error KeyMismatch
+    FK0331 Error UnsupportedKeyType
+    FK0332 Error InvalidCa
+    FK0333 Error MissingKeyUsages
+    FK0334 Error OlderThanCa
+    FK0335 Error RefusedIdentity
+    FK0336 Error OuWithUnknownCa
+    FK0337 Error MspWithoutAdmins
+    FK0338 Error MspWithoutCa
+    FK0341 Warning WrongRole
+    FK0342 Note KeysNotGenerated
+    FK0343 Note OrphanedKeys
+    FK0344 Note OnlyCertificates
+    FK0345 Warning CaExpiresSoon
+    FK0347 Warning PinnedConsenter
+    FK0350 Error RootNotSelfSigned
+    FK0360 Warning OldCaInChannels
+    FK0362 Error KeyInCertificateFile
+    FK0363 Warning ExpiresSoon
+    FK0370 Error RevokedButNeeded
+    FK0371 Error InvalidCrl
+    FK0372 Warning OldKeyNotRevoked
+    FK0373 Error UserDiffers
+    FK0374 Error CannotRevoke
+    FK0375 Warning UnsealedKeys
+    FK0376 Error SealingFailed
+    FK0377 Error NoBackupKey
+    FK0378 Error CaPartlyReplaced
+    FK0379 Warning CaBeingReplaced
+
+    // Channels.
+    FK0401 Error BlocksElsewhere
+    FK0402 Error MissingBlock
+    FK0403 Error ChangedBlock
+    FK0404 Error NotAGenesisBlock
+    FK0405 Error BlockOfOtherChannel
+    FK0407 Error BlockWithOtherCas
+    FK0408 Error MissingMsp
+    FK0409 Error MissingCertificate
+    FK0410 Warning MissingOuCertificate
+    FK0411 Error UnrecognizedAdmins
+    FK0412 Error ConsenterLacksSan
+    FK0413 Warning TwoMspFolders
+    FK0414 Error BlockNamesOldBrokers
+    FK0415 Note PeersDoNotJoin
+    FK0416 Error RolesWithoutNodeOus
+    FK0417 Error UnresolvableBlockHosts
+    FK0418 Error ChannelMayRun
+    FK0420 Error CannotInspect
+    FK0421 Warning UndecodablePart
+    FK0422 Note UnknownFields
+    FK0430 Error NotAChannelConfig
+    FK0431 Error OrderersRefuse
+    FK0432 Note PartUnchanged
+    FK0433 Warning OrgLeavesChannel
+    FK0434 Error NotAConfigUpdate
+    FK0435 Error AlreadySigned
+    FK0436 Error ProposalDoesNotFit
+    FK0437 Error UndoesRevocation
+    FK0438 Error BreaksChannel
+    FK0439 Warning MayBreakChannel
+
+    // Templates.
+    FK0501 Error TemplateFailed
+    FK0502 Error InvalidRenderedYaml
+    FK0503 Error NotAnObject
+    FK0504 Error UnusedTemplate
+    FK0505 Error DuplicateObject
+    FK0506 Note LargeObject
+    FK0507 Error ObjectTooLarge
+
+    // Commands and their output.
+    FK0601 Error UnknownName
+    FK0602 Error FileExists
+    FK0603 Error ProjectLocked
+    FK0604 Warning KeysNotIgnored
+    FK0605 Error NoSecretStore
+    FK0606 Error KeyInPublicText
+
+    // Exposure, and other workloads.
+    FK0700 Error PortNotAllocated
+    FK0701 Error DuplicateEndpoint
+    FK0702 Error InvalidNodePorts
+    FK0703 Note NoExternalHost
+    FK0704 Error InvalidExternalHost
+    FK0705 Error RangesWithoutBalancer
+    FK0706 Error RouteWithoutTls
+    FK0707 Error RouteWithoutGateway
+    FK0708 Error PortsChanged
+    FK0709 Error ExternalHostTaken
+    FK0710 Error AliasForOwnNode
+    FK0716 Error DuplicateHost
+    FK0718 Error PortsLost
+    FK0720 Error FabricCaWithoutKeys
+    FK0721 Error UnsupportedByFabricCa
+    FK0722 Warning UnknownFabricCaKey
+    FK0723 Warning CliLacksTools
+    FK0730 Error ProfileWithoutPeers
+    FK0731 Error ProfileNotExposed
+    FK0740 Error NoMetrics
+    FK0741 Warning AlertsWithoutMetrics
+    FK0744 Warning PrometheusRefusesTls
+    FK0745 Warning PasswordInLog
+    FK0746 Warning PrometheusGetsKeys
+    FK0763 Error InvalidBackupSettings
+    FK0764 Error PartialOrdererRestore
+    FK0765 Warning DatabaseNotInBackup
+    FK0767 Error UnusableBackup
+    FK0768 Warning BackupStoreWithoutTls
+    FK0770 Warning ImageVersionDiffers
+    FK0771 Warning NoArmImages
+    FK0772 Error NoFabkubeImage
+    FK0773 Warning SizeLimitsDisagree
+    FK0774 Warning ContradictorySetting
+    FK0775 Note ExternalCouchDbLimit
+
+    // Chaincodes.
+    FK0801 Error InvalidChaincodeName
+    FK0802 Error DuplicateChaincode
+    FK0803 Error InvalidChaincodeOrg
+    FK0804 Error UnknownChaincodeChannel
+    FK0805 Error InvalidEndorsement
+    FK0806 Error UnbuildableSources
+    FK0808 Error LinkInSources
+    FK0809 Warning EndorserOutsideChannel
+    FK0811 Error InvalidCollection
+    FK0812 Error MissingRuntime
+    FK0813 Error InvalidServerName
+    FK0814 Warning UnusedChaincode
+    FK0815 Error UnsupportedLegacyPolicy
+    FK0816 Error ChaincodeNotSelected
+    FK0817 Error K8sBuilderRefuses
+    FK0818 Warning ChaincodeBesideKeys
+    FK0819 Warning MayLackDocker
+    FK0822 Error KeysInChaincode
+    FK0823 Warning CannotEndorse
+    FK0824 Warning NoLifecycle
+    FK0826 Error DockerOnOpenShift
+    FK0830 Warning CollectionLacksPeers
+    FK0831 Warning NoMemberOnlyRead
+    FK0832 Warning InvalidIndex
+
+    // Several companies, and running networks.
+    FK0903 Warning RenamedVolumes
+    FK0905 Error ImmutableChange
+    FK0906 Error BlockForOtherNamespace
+    FK0910 Error MissingSharedBlock
+    FK0911 Warning UnreachableForPartners
+    FK0912 Error InternalAddresses
+    FK0913 Error KeyInExport
+    FK0914 Error InvalidImport
+    FK0915 Error ImportConflict
+    FK0916 Error UnreachableExternalNode
+    FK0917 Error NewTrust
+    FK0918 Warning PartnerShutOut
+    FK0919 Warning CompanyCanHaltBft
+    FK0920 Error OtherNetwork
+    FK0921 Error ImmutableVolume
+    FK0922 Error ObjectRejected
+    FK0923 Error ChangeNotPermitted
+    FK0924 Error UpgradeSkipsStage
+    FK0925 Error WrongSequence
+    FK0926 Error ChannelDrift
+    FK0927 Error Damage
+    FK0928 Error NoConsent
+    FK0929 Error OperatorDiffers
+    FK0930 Error ForbiddenRedirect
+    FK0931 Warning AlikeMspIds
+    FK0932 Warning BlockWithoutOwnOrg
+    FK0933 Error ClockSkew
+    FK0934 Error HelmRelease
+
+    // Any subject. A new code takes the next number.
+    FK1001 Error JobsUndecided
+    FK1006 Error RestoreWithoutNamespace
+    FK1010 Note BlockDiffersFromFiles
+    FK1011 Error UnknownEnvironment
+    FK1012 Error NeedsEnvironment
+    FK1013 Error KeysOutsideEnvironments
+    FK1014 Error SharedNamespace
+    FK1015 Error SharedEnvironmentKey
+    FK1016 Error OtherEnvironmentAddress
+    FK1017 Error SharedBackupStore
+    FK1020 Warning OutdatedTemplate
+    FK1021 Error InvalidMetadata
+    FK1022 Error TrackedSecrets
+    FK1023 Warning IgnoredRedactions
+    FK1024 Error OtherManifests
+    FK1025 Warning AddressNotAConsenter
+    FK1026 Warning UnknownConsortium
+    FK1027 Warning NotASystemConsenter
+    FK1030 Error SharedKey
+    FK1031 Error UnconfirmedBackupKey
+    FK1045 Error OutdatedFiles
+    FK1050 Warning RecipientsDiffer
+    FK1051 Warning NotGenerated
+    FK1052 Warning FabricCaSealed
+    FK1053 Warning MissingBackupProof
+    FK1055 Error MergeConflict
+    FK1056 Error GeneratedFileConflict
+    FK1057 Error MergeSidesDisagree
+    FK1058 Warning PortAssignedTwice
+    FK1060 Error NeedsSeveralAdmins
+    FK1065 Error DuplicateNameInPod
+    FK1066 Warning MountWithoutVolume
+    FK1067 Error UndeployableChaincode
+    FK1068 Warning UnworkableChannel
 }
 
 impl fmt::Display for Code {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
+        f.write_str(self.number())
     }
 }
 
@@ -699,8 +384,13 @@ impl FromStr for Code {
         Code::ALL
             .iter()
             .copied()
-            .find(|c| c.name() == wanted)
-            .ok_or_else(|| format!("unknown code `{text}`: codes look like `{}`", Code::FK0101))
+            .find(|c| c.number() == wanted)
+            .ok_or_else(|| {
+                format!(
+                    "unknown code `{text}`: codes look like `{}`",
+                    Code::InvalidYaml
+                )
+            })
     }
 }
 
@@ -710,20 +400,9 @@ mod tests {
 
     #[test]
     fn codes_are_sorted_and_round_trip() {
-        assert!(Code::ALL.windows(2).all(|w| w[0].name() < w[1].name()));
+        assert!(Code::ALL.windows(2).all(|w| w[0].number() < w[1].number()));
         for code in Code::ALL {
             assert_eq!(code.to_string().parse(), Ok(*code));
-        }
-    }
-
-    #[test]
-    fn a_title_is_one_line_without_a_full_stop() {
-        for code in Code::ALL {
-            assert!(
-                !code.title().contains('\n') && !code.title().ends_with('.'),
-                "{code}"
-            );
-            assert!(code.explanation().ends_with('.'), "{code}");
         }
     }
 }

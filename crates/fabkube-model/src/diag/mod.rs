@@ -135,7 +135,8 @@ impl Problems {
     /// through an alias.
     pub fn push(&mut self, mut problem: Problem) {
         // The files do not show whether a chaincode was deployed before the fault arose.
-        let can_be_allowed = problem.severity != Severity::Error || problem.code == Code::FK1067;
+        let can_be_allowed =
+            problem.severity != Severity::Error || problem.code == Code::UndeployableChaincode;
         if can_be_allowed && self.policy.allowed.contains(&problem.code) {
             return;
         }

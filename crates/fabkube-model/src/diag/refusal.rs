@@ -40,7 +40,7 @@ impl From<Refusal> for Problem {
             Reason::Conflict { line } => return Problem::conflict(&refusal.path, *line),
             Reason::RenderedConflict => {
                 let help = "run the command again without `--check`, and commit the folder";
-                return Problem::new(Code::FK1056, refusal.to_string())
+                return Problem::new(Code::GeneratedFileConflict, refusal.to_string())
                     .at(&place)
                     .help(help);
             }
@@ -50,7 +50,7 @@ impl From<Refusal> for Problem {
             }
             Reason::Special => "remove it, or replace it with a regular file",
         };
-        Problem::new(Code::FK0118, refusal.to_string())
+        Problem::new(Code::UnsafePath, refusal.to_string())
             .at(&place)
             .help(help)
     }
@@ -80,14 +80,18 @@ impl Problem {
             }
         };
         let message = format!("`{}` has a merge conflict", file.display());
-        Problem::new(Code::FK1055, message)
+        Problem::new(Code::MergeConflict, message)
             .at(&Place::new(file, line))
             .help(help)
     }
 
     /// The problem of something public, such as ``the export``, in which `guard` has found a key.
     pub fn private_key(what: &str) -> Self {
-        Problem::new(Code::FK0606, format!("{what} would contain a private key")).help(
+        Problem::new(
+            Code::KeyInPublicText,
+            format!("{what} would contain a private key"),
+        )
+        .help(
             "remove the key from the certificate, setting or template that it comes from; if \
              others may have seen it, read `fabkube explain leak`",
         )

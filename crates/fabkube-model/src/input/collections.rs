@@ -45,8 +45,8 @@ fn read(
             return Ok(Some(tree.merged(Dialect::V2, problems)));
         }
         // It can be any file of the repository, so the message does not quote it.
-        Some(Some(_)) => (Code::FK0103, "is not a list of collections"),
-        None => (Code::FK0102, "was not found"),
+        Some(Some(_)) => (Code::WrongType, "is not a list of collections"),
+        None => (Code::FileNotFound, "was not found"),
     };
     let help = "write a path relative to the folder of network.yaml, or write the collections \
                 here as a list";

@@ -40,7 +40,7 @@ pub fn names(dir: &Path) -> Result<Vec<String>, Stop> {
                 .all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c))
         {
             let problem = Problem::new(
-                Code::FK1011,
+                Code::UnknownEnvironment,
                 format!("invalid name of an environment: `{name}`"),
             );
             let help = "rename the folder: use letters, digits and `-`, and begin with a letter";
@@ -108,7 +108,10 @@ pub fn select(dir: &Path, wanted: Option<&str>) -> Result<Vec<String>, Stop> {
         if !names.is_empty() {
             help = format!("use {}; {help}", options(&names));
         }
-        let problem = Problem::new(Code::FK1011, format!("unknown environment `{wanted}`"));
+        let problem = Problem::new(
+            Code::UnknownEnvironment,
+            format!("unknown environment `{wanted}`"),
+        );
         return Err(problem.help(help).into());
     }
     names.retain(|name| name == wanted);
@@ -119,7 +122,10 @@ pub fn select(dir: &Path, wanted: Option<&str>) -> Result<Vec<String>, Stop> {
 pub fn select_one(dir: &Path, wanted: Option<&str>) -> Result<Option<String>, Stop> {
     let mut names = select(dir, wanted)?;
     if names.len() > 1 {
-        let problem = Problem::new(Code::FK1012, "the project has several environments");
+        let problem = Problem::new(
+            Code::NeedsEnvironment,
+            "the project has several environments",
+        );
         return Err(problem.help(format!("add {}", options(&names))).into());
     }
     Ok(names.pop())
@@ -160,7 +166,7 @@ fn check_nothing_is_left(project: &Project) -> Result<(), Stop> {
         "`{}` belongs to none of the project's environments",
         path.display()
     );
-    Err(Problem::new(Code::FK1013, message)
+    Err(Problem::new(Code::KeysOutsideEnvironments, message)
         .at(&Place::file(&path))
         .help(help)
         .into())

@@ -33,7 +33,7 @@ pub fn configtx(project: &Project, problems: &mut Problems) -> Option<PathBuf> {
         [only] => {
             let message = format!("no configtx.yaml in the project folder: using {names}");
             let help = "to use another file, add `--configtx FILE`";
-            problems.push(Problem::new(Code::FK0114, message).help(help));
+            problems.push(Problem::new(Code::FilesInSubfolder, message).help(help));
             Some(only.clone())
         }
         [first, ..] => {
@@ -42,7 +42,7 @@ pub fn configtx(project: &Project, problems: &mut Problems) -> Option<PathBuf> {
                  no channels"
             );
             let help = format!("choose one, for example `--configtx {}`", first.display());
-            problems.push(Problem::new(Code::FK0115, message).help(help));
+            problems.push(Problem::new(Code::AmbiguousConfigtx, message).help(help));
             None
         }
     }
@@ -79,7 +79,7 @@ pub fn check_crypto_dir(project: &Project, problems: &mut Problems) {
             tree.display(),
             project.crypto_store().display()
         );
-        let problem = Problem::new(Code::FK0118, message).at(&Place::file(&tree));
+        let problem = Problem::new(Code::UnsafePath, message).at(&Place::file(&tree));
         problems.push(problem.help(help));
     }
 }
@@ -200,7 +200,7 @@ pub fn crypto_config(project: &Project, problems: &mut Problems) -> Result<Vec<P
     if !has_own && (other.lock_file().exists() || other.network_file().exists()) {
         let message = format!("the project is in the folder `{}`", dir.display());
         let help = format!("run the command there, or use `-C {}`", dir.display());
-        problems.push(Problem::new(Code::FK0102, message).help(help));
+        problems.push(Problem::new(Code::FileNotFound, message).help(help));
         return Err(Stop::Reported);
     }
     let names = listed(project, &found);
@@ -211,14 +211,14 @@ pub fn crypto_config(project: &Project, problems: &mut Problems) -> Result<Vec<P
             .collect();
         let message = format!("no crypto-config.yaml in the project folder, but found {names}");
         problems.push(
-            Problem::new(Code::FK0102, message)
+            Problem::new(Code::FileNotFound, message)
                 .help(format!("choose the files to use: `{}`", options.join(" "))),
         );
         return Err(Stop::Reported);
     }
     let message = format!("no crypto-config.yaml in the project folder: using {names}");
     problems.push(
-        Problem::new(Code::FK0114, message)
+        Problem::new(Code::FilesInSubfolder, message)
             .help("to use other files, add `--crypto-config FILE` for each of them"),
     );
     Ok(found)

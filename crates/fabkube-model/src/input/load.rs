@@ -107,7 +107,11 @@ fn load_crypto_config(
     for file in files {
         let Some(bytes) = fs::named::read(file)? else {
             problems.push(
-                Problem::new(Code::FK0102, format!("`{}` was not found", file.display())).help(
+                Problem::new(
+                    Code::FileNotFound,
+                    format!("`{}` was not found", file.display()),
+                )
+                .help(
                     "for a new network, create the files with `fabkube init`; if your files are \
                      in another folder, add `-C DIR`",
                 ),
@@ -322,7 +326,7 @@ fn assigned(
 pub(super) fn parse(file: &Path, bytes: Vec<u8>, problems: &mut Problems) -> Option<Node> {
     let Ok(text) = String::from_utf8(bytes) else {
         problems.push(
-            Problem::new(Code::FK0101, "the file is not UTF-8 text")
+            Problem::new(Code::InvalidYaml, "the file is not UTF-8 text")
                 .at(&Place::file(file))
                 .help("save it as UTF-8, without a BOM"),
         );
@@ -335,8 +339,11 @@ pub(super) fn parse(file: &Path, bytes: Vec<u8>, problems: &mut Problems) -> Opt
 fn report_missing(named: Option<&Path>, problems: &mut Problems) {
     if let Some(file) = named {
         problems.push(
-            Problem::new(Code::FK0102, format!("`{}` was not found", file.display()))
-                .help("check the path"),
+            Problem::new(
+                Code::FileNotFound,
+                format!("`{}` was not found", file.display()),
+            )
+            .help("check the path"),
         );
     }
 }

@@ -221,7 +221,7 @@ pub fn warn_of_difference(values: &Node, network: &Node, problems: &mut Problems
         if !ours.is_null() && !counting.says_nothing() && !ours.same_as(counting) {
             let message =
                 format!("`{path}` is ignored here, because network.yaml has a different value");
-            let problem = Problem::new(Code::FK0112, message)
+            let problem = Problem::new(Code::PivtSetting, message)
                 .at(&ours.place)
                 .at(&counting.place);
             problems.push(problem.help("remove it here, and set it only in network.yaml"));
@@ -234,7 +234,7 @@ pub fn take_out(tree: &mut Node, problems: &mut Problems) {
     for &(path, instead) in KEYS {
         take(tree, path, &mut |key, value| {
             let problem = Problem::new(
-                Code::FK0112,
+                Code::PivtSetting,
                 format!("`{path}` is a setting of PIVT's Helm charts and has no effect"),
             );
             // Most values can be used as they are.

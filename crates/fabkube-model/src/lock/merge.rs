@@ -191,7 +191,7 @@ impl Merge {
         let message = format!(
             "merge conflict: one side has either begun or finished replacing a CA of `{org}`"
         );
-        Problem::new(Code::FK1057, message).at(&self.place).help(
+        Problem::new(Code::MergeSidesDisagree, message).at(&self.place).help(
             "run `git checkout --conflict=diff3 fabkube.lock`, which adds what both sides began \
              with, and then `fabkube render`",
         )
@@ -219,7 +219,7 @@ impl Merge {
         });
         let named: Vec<_> = values.iter().map(|value| self.name(path, value)).collect();
         let message = format!("merge conflict: {what}: {}", named.join(" and "));
-        Problem::new(Code::FK1057, message)
+        Problem::new(Code::MergeSidesDisagree, message)
             .at(&self.place)
             .help(format!(
                 "keep the one that is deployed: {restore}delete only the line with the other value \
@@ -262,7 +262,7 @@ impl Merge {
                 let help = "if the second is already deployed with this port, swap their ports \
                             in fabkube.lock, and render again";
                 problems.push(
-                    Problem::new(Code::FK1058, message)
+                    Problem::new(Code::PortAssignedTwice, message)
                         .at(&self.place)
                         .help(help),
                 );

@@ -300,7 +300,7 @@ impl Lock {
         let place = Place::file(file);
         let incomplete = |what: &str| {
             let message = format!("`fabkube.lock` is incomplete: {what}");
-            Problem::new(Code::FK0113, message).at(&place)
+            Problem::new(Code::InvalidLockFile, message).at(&place)
         };
         let lock = if text.contains(PROMISE) && !text.lines().any(|line| line.trim_end() == END) {
             problems.push(incomplete(&format!("its last line is missing (`{END}`)")));
@@ -344,7 +344,10 @@ impl Lock {
             && let Some(merged) = merge.resolve(&mut of_merge)
         {
             if policy == LockPolicy::Use && !of_merge.has_errors() {
-                let problem = Problem::new(Code::FK1056, "`fabkube.lock` has a merge conflict");
+                let problem = Problem::new(
+                    Code::GeneratedFileConflict,
+                    "`fabkube.lock` has a merge conflict",
+                );
                 problems.push(problem.at(&merge.place).help(
                     "render your folder of manifests as usual, or run `fabkube render >/dev/null`, \
                      and commit the result; previews, `--frozen` and `--check` do not resolve it",

@@ -91,7 +91,7 @@ impl Network {
                      {new} is no longer valid"
                 );
                 let help = "run the command again";
-                let problem = Problem::new(Code::FK0708, message)
+                let problem = Problem::new(Code::PortsChanged, message)
                     .at(&Place::file(lock))
                     .at(&new.place);
                 problems.push(problem.help(help));
@@ -103,7 +103,7 @@ impl Network {
                 let help = "run `fabkube apply`, or `fabkube render` without `--frozen` or \
                             `--check`, and commit fabkube.lock; or choose a port yourself with \
                             `nodePort`, next to `type`";
-                let problem = Problem::new(Code::FK0700, message).at(&new.place);
+                let problem = Problem::new(Code::PortNotAllocated, message).at(&new.place);
                 problems.push(problem.help(help));
             }
         }
@@ -154,14 +154,17 @@ mod tests {
         );
         assert_eq!(codes(&[("a", 30000)], Generate::Missing), []);
         assert_eq!(codes(&[("a", 30000)], Generate::InMemory), []);
-        assert_eq!(codes(&[("a", 30000)], Generate::Never), [Code::FK0700]);
+        assert_eq!(
+            codes(&[("a", 30000)], Generate::Never),
+            [Code::PortNotAllocated]
+        );
         assert_eq!(
             codes(&[("a", 30000), ("other", 30001)], Generate::Missing),
-            [Code::FK0708]
+            [Code::PortsChanged]
         );
         assert_eq!(
             codes(&[("a", 30007), ("b", 30001)], Generate::Missing),
-            [Code::FK0708]
+            [Code::PortsChanged]
         );
 
         let mut lock = Lock {

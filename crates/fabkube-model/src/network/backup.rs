@@ -56,7 +56,7 @@ impl Network {
                 );
                 let help = "before a restore, stop the peer and empty this database: the peer \
                             rebuilds it from its blocks";
-                let problem = Problem::new(Code::FK0765, message).at(&peer.place);
+                let problem = Problem::new(Code::DatabaseNotInBackup, message).at(&peer.place);
                 problems.push(problem.help(help));
             }
         }

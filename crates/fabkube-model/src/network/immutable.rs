@@ -143,7 +143,7 @@ impl Network {
                  run `fabkube render` once with `--accept-immutable`"
             );
             problems.push(
-                Problem::new(Code::FK0905, message)
+                Problem::new(Code::ImmutableChange, message)
                     .at(&lock::place())
                     .help(help),
             );

@@ -171,7 +171,7 @@ impl Network {
                 let known: Vec<_> = self.orgs.iter().map(|org| &*org.short_name).collect();
                 let message = format!("unknown organization `{name}`");
                 let help = names_or("use `--org` with one of", &known, "remove `--org`");
-                let problem = Problem::new(Code::FK0601, message).at(&Place::option("--org"));
+                let problem = Problem::new(Code::UnknownName, message).at(&Place::option("--org"));
                 problems.push(problem.help(help));
                 Stop::Reported
             })

@@ -168,7 +168,7 @@ fn renamed_nodes(org: &Org, names: &[&str], other: &PreviousNode<'_>) -> Problem
             org.domain, other.org_name
         )
     };
-    Problem::new(Code::FK0903, message)
+    Problem::new(Code::RenamedVolumes, message)
         .at(&org.place)
         .help(help)
 }
@@ -187,7 +187,7 @@ fn replaced_nodes(org: &Org, replaced: &[&str]) -> Problem {
         org.namespace,
         replaced.join(",")
     );
-    Problem::new(Code::FK0903, message)
+    Problem::new(Code::RenamedVolumes, message)
         .at(&org.place)
         .help(help)
 }

@@ -159,7 +159,7 @@ fn is_taken<'a>(name: &str, all: impl Iterator<Item = &'a String>) -> bool {
 
 fn check(choices: &Choices, problems: &mut Problems) {
     let mut refuse = |message: String, help: &str| {
-        problems.push(Problem::new(Code::FK0601, message).help(help));
+        problems.push(Problem::new(Code::UnknownName, message).help(help));
     };
     if let Err(reason) = names::check_subdomain(&choices.domain) {
         let message = format!("invalid domain `{}`: {reason}", choices.domain);

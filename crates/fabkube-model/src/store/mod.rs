@@ -228,7 +228,7 @@ impl Store {
             if begun.elapsed() > TIME_TO_GET_CLAIM {
                 let message = format!("another fabkube is using `{dir}`");
                 let help = "wait until it has ended, or stop it, and run this command again";
-                problems.push(Problem::new(Code::FK0603, message).help(help));
+                problems.push(Problem::new(Code::ProjectLocked, message).help(help));
                 return Err(Stop::Reported);
             }
             if !has_noted && begun.elapsed() > Duration::from_secs(1) {

@@ -55,7 +55,11 @@ pub fn assignments(text: &str, kind: SetKind, problems: &mut Problems) -> Option
                 "write `{option} path.to.key=value`; put a backslash before a `.` or `=` in the \
                  name of a key, and before a `,` in a value"
             );
-            problems.push(Problem::new(Code::FK0110, message).at(&place).help(help));
+            problems.push(
+                Problem::new(Code::InvalidSet, message)
+                    .at(&place)
+                    .help(help),
+            );
             None
         }
     }

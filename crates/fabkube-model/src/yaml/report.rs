@@ -81,7 +81,7 @@ impl Context {
             let message = format!("{path} must be {expected}, but it is {found}");
             Problem {
                 help: help.clone(),
-                ..Problem::new(Code::FK0103, message).at(&node.place)
+                ..Problem::new(Code::WrongType, message).at(&node.place)
             }
         });
     }
@@ -98,8 +98,8 @@ impl Context {
     pub fn unknown(&self, key: &Node, path: Path<'_>, known: &[&str], unknown: Unknown) {
         let code = match unknown {
             Unknown::Ignore => return,
-            Unknown::Warn => Code::FK0105,
-            Unknown::Error => Code::FK0104,
+            Unknown::Warn => Code::IgnoredKey,
+            Unknown::Error => Code::UnknownKey,
         };
         let text = key.text().unwrap_or_default();
         let help = match (near(text, known), self.rules.keys) {
@@ -139,7 +139,7 @@ impl Context {
             let message = format!(
                 "configtxgen refuses the key {path}, because it does not read it as a string"
             );
-            Problem::new(Code::FK0103, message)
+            Problem::new(Code::WrongType, message)
                 .at(&key.place)
                 .help(format!("put it in quotes: `\"{text}\"`"))
         });

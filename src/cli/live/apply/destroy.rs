@@ -71,7 +71,7 @@ impl Args {
                  continue: "
             );
             if self.confirm.clone().map_or_else(|| ask(&question), Ok)? != *name {
-                let problem = Problem::new(Code::FK0928, "the network's name was not confirmed");
+                let problem = Problem::new(Code::NoConsent, "the network's name was not confirmed");
                 let help = format!("to delete all ledgers of `{name}`, add `--confirm {name}`");
                 return Err(refuse(args, &[problem.help(help)]));
             }

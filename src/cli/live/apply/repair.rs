@@ -75,7 +75,7 @@ impl Args {
             }
             known.push(node.key.name.as_str());
         }
-        let problem = Problem::new(Code::FK0601, format!("unknown node `{name}`"))
+        let problem = Problem::new(Code::UnknownName, format!("unknown node `{name}`"))
             .at(&Place::option("NODE"))
             .help(names_or("use one of", &known, "leave it out"));
         Err(problem.into())

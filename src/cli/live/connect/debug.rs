@@ -92,7 +92,7 @@ impl<'a> Debugged<'a> {
                 )
             }
         };
-        let problem = Problem::new(Code::FK0601, message).at(&Place::option("--debug"));
+        let problem = Problem::new(Code::UnknownName, message).at(&Place::option("--debug"));
         problems.push(problem.help(help));
         Err(Stop::Reported)
     }

@@ -242,7 +242,7 @@ fn unknown(what: &str, name: &str, known: &[String]) -> Problem {
     known.sort_unstable();
     known.dedup();
     let without_names = "`fabkube status` lists the chaincodes";
-    Problem::new(Code::FK0601, format!("unknown {what} `{name}`")).help(names_or(
+    Problem::new(Code::UnknownName, format!("unknown {what} `{name}`")).help(names_or(
         "use one of",
         &known,
         without_names,
@@ -277,7 +277,9 @@ pub(super) fn open(caller: Caller) -> anyhow::Result<Ledger<Peers>> {
         let message = format!("`{}` has no peers in `{}`", caller.org, caller.channel);
         let help = "use `--org` with an organization that has peers; `fabkube ledger blocks` also \
                     reads from orderers";
-        bail!(Stop::from(Problem::new(Code::FK0601, message).help(help)));
+        bail!(Stop::from(
+            Problem::new(Code::UnknownName, message).help(help)
+        ));
     }
     Ok(Ledger {
         channel: caller.channel.clone(),
@@ -307,7 +309,7 @@ pub(super) fn explained(error: ledger::Error) -> anyhow::Error {
         ledger::Error::Peer(failure) => failure.into(),
         ledger::Error::Unknown(_) => {
             let help = "`fabkube ledger blocks` lists the newest transactions";
-            Stop::from(Problem::new(Code::FK0601, text).help(help)).into()
+            Stop::from(Problem::new(Code::UnknownName, text).help(help)).into()
         }
         ledger::Error::BrokenChain(_) => anyhow!("{text}\n  help: run `fabkube status`"),
         ledger::Error::Index(_) | ledger::Error::DamagedIndex | ledger::Error::Cache(_) => {

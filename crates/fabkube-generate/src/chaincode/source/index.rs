@@ -16,5 +16,9 @@ pub fn check(file: &Path, content: &[u8], problems: &mut Problems) {
     };
     let place = Place::new(file, u32::try_from(line).unwrap_or(0));
     let help = r#"write an index such as `{"index": {"fields": ["owner"]}, "name": "owner", "type": "json"}`"#;
-    problems.push(Problem::new(Code::FK0832, message).at(&place).help(help));
+    problems.push(
+        Problem::new(Code::InvalidIndex, message)
+            .at(&place)
+            .help(help),
+    );
 }

@@ -76,7 +76,7 @@ pub fn read(
             "the chaincode's folder `{}` does not exist",
             folder.shown().display()
         );
-        let problem = Problem::new(Code::FK0806, message).at(place);
+        let problem = Problem::new(Code::UnbuildableSources, message).at(place);
         problems.push(
             problem.help("set `path` to the folder with the sources, relative to network.yaml"),
         );
@@ -151,7 +151,7 @@ fn no_build_file(language: Language, folder: &Folder) -> Problem {
         "the chaincode's folder `{}` has no {build_file}",
         folder.shown().display()
     );
-    Problem::new(Code::FK0806, message).help(format!(
+    Problem::new(Code::UnbuildableSources, message).help(format!(
         "{why}; if the file exists elsewhere or the chaincode is in another language, correct \
          `path` or `language` in network.yaml"
     ))
@@ -159,7 +159,7 @@ fn no_build_file(language: Language, folder: &Folder) -> Problem {
 
 fn packs_too_much(excess: &str, language: Language) -> Problem {
     let message = format!("the chaincode's package would contain {excess}");
-    Problem::new(Code::FK0822, message).help(match language {
+    Problem::new(Code::KeysInChaincode, message).help(match language {
         Language::Golang => {
             "run `go mod init NAME` and `go mod tidy` in the chaincode's own folder: without a \
              `go.mod` there, fabkube packs the parent folder that has one"
@@ -246,7 +246,7 @@ fn walk(
             } else {
                 let place = Place::file(&root.path(&path));
                 let message = format!("`{}` is a link to a folder", path.display());
-                problems.push(Problem::new(Code::FK0808, message).at(&place).help(
+                problems.push(Problem::new(Code::LinkInSources, message).at(&place).help(
                     "replace the link with a copy of the folder, because packages cannot contain \
                      links",
                 ));

@@ -140,9 +140,12 @@ fn packages_never_contain_network_keys() {
     ]);
     assert_eq!(
         packed(Language::Golang, &dir.path().join("chaincode/cc")).codes,
-        [Code::FK0822]
+        [Code::KeysInChaincode]
     );
-    assert_eq!(packed(Language::Node, dir.path()).codes, [Code::FK0822]);
+    assert_eq!(
+        packed(Language::Node, dir.path()).codes,
+        [Code::KeysInChaincode]
+    );
 }
 
 #[cfg(unix)]
@@ -159,7 +162,7 @@ fn module_lookup_uses_the_canonical_path() {
     assert_eq!(packed(Language::Golang, &outer.join("linked")).path, "m/cc");
     assert_eq!(
         packed(Language::Golang, &outer.join("../bare")).codes,
-        [Code::FK0806]
+        [Code::UnbuildableSources]
     );
 }
 
@@ -189,13 +192,15 @@ fn unbuildable_folder_is_reported() {
     let dir = folder(&[("a.txt", ""), ("META-INF/b.json", "{}")]);
     for &language in Language::ALL {
         assert!(
-            packed(language, dir.path()).codes.contains(&Code::FK0806),
+            packed(language, dir.path())
+                .codes
+                .contains(&Code::UnbuildableSources),
             "{language:?}"
         );
     }
     assert_eq!(
         packed(Language::Node, &dir.path().join("none")).codes,
-        [Code::FK0806]
+        [Code::UnbuildableSources]
     );
     assert_eq!(
         indexes(&named(dir.path()), &mut Problems::new())
@@ -244,5 +249,8 @@ fn source_path_can_be_relative() {
 fn a_link_to_a_folder_is_not_followed() {
     let dir = folder(&[("package.json", "{}")]);
     std::os::unix::fs::symlink(".", dir.path().join("up")).unwrap();
-    assert_eq!(packed(Language::Node, dir.path()).codes, [Code::FK0808]);
+    assert_eq!(
+        packed(Language::Node, dir.path()).codes,
+        [Code::LinkInSources]
+    );
 }

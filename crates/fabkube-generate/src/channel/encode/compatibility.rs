@@ -115,7 +115,7 @@ fn check(channel: &Channel, org: &MemberOrg, roles: Roles, problems: &mut Proble
         ),
     };
     problems.push(
-        Problem::new(Code::FK0411, message)
+        Problem::new(Code::UnrecognizedAdmins, message)
             .at(&org.place)
             .help(help),
     );
@@ -185,7 +185,7 @@ pub(super) fn check_policies(
     };
     let places = locked_out.iter().map(|member| member.place.clone());
     problems.push(
-        Problem::new(Code::FK0416, message)
+        Problem::new(Code::RolesWithoutNodeOus, message)
             .at_all(places)
             .help(help),
     );
@@ -239,7 +239,7 @@ pub(super) fn check_names(
         None => reissue.to_owned(),
     };
     problems.push(
-        Problem::new(Code::FK0412, message)
+        Problem::new(Code::ConsenterLacksSan, message)
             .at(&consenter.place)
             .help(help),
     );

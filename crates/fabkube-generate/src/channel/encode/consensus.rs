@@ -152,7 +152,7 @@ pub(super) fn certificate_file(
         }
         Some(_) => return Ok(bytes.and_then(only_certificates)),
     };
-    problems.push(Problem::new(Code::FK0409, message).at(place).help(
+    problems.push(Problem::new(Code::MissingCertificate, message).at(place).help(
         "the path is relative to the folder of configtx.yaml. If your network runs the consenter, \
          add it to crypto-config.yaml, and end the path with \
          `ordererOrganizations/<Domain>/orderers/<node>/tls/server.crt` (for `Identity`: \

@@ -115,7 +115,7 @@ pub fn anchor_peers(
             member.name,
             OF_EVERY_ORG.join(", ")
         );
-        problems.push(Problem::new(Code::FK0282, message).at(&member.place).help(
+        problems.push(Problem::new(Code::TxRemovesPolicies, message).at(&member.place).help(
             "to keep them, omit `--as-written`, which copies this behavior of configtxgen 1.4",
         ));
     }
@@ -138,7 +138,7 @@ fn check_needs_anchor_transaction(channel: &Channel, of: &AnchorsOf<'_>, problem
     // The configtxgen of Fabric 3 does not generate these transactions either.
     if version.is_from(3, 0) {
         let message = format!("Fabric {version} has no transactions for anchor peers");
-        problems.push(Problem::new(Code::FK0281, message).at(&channel.place).help(
+        problems.push(Problem::new(Code::RemovedInFabric3, message).at(&channel.place).help(
             "nothing to do: the genesis block of the channel already has the anchor peers of \
              configtx.yaml",
         ));
@@ -149,7 +149,7 @@ fn check_needs_anchor_transaction(channel: &Channel, of: &AnchorsOf<'_>, problem
              transaction for them",
             channel.name
         );
-        let mut problem = Problem::new(Code::FK0279, message)
+        let mut problem = Problem::new(Code::WrongChannelCommand, message)
             .at(&channel.place)
             .help(format!(
                 "nothing to do: only a channel that is created from `{}.tx` needs such a \
@@ -183,7 +183,7 @@ fn find_member<'a>(
 
     let names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
     let message = format!("`{org}` is not a member of channel `{}`", channel.name);
-    let problem = Problem::new(Code::FK0601, message).at(&channel.place);
+    let problem = Problem::new(Code::UnknownName, message).at(&channel.place);
     problems.push(problem.help(format!("its members are `{}`", names.join("`, `"))));
     Err(Stop::Reported)
 }
@@ -196,13 +196,13 @@ fn check_has_anchor_peers(member: &MemberOrg, network: &Network, problems: &mut 
             member.name
         );
         problems.push(
-            Problem::new(Code::FK0273, message)
+            Problem::new(Code::InvalidSkipAsForeign, message)
                 .at(foreign)
                 .help("remove `SkipAsForeign`, or let the org set its own anchor peers"),
         );
     } else if member.anchor_peers.is_empty() {
         let message = format!("`{}` has no anchor peers in configtx.yaml", member.name);
-        let mut problem = Problem::new(Code::FK0244, message).at(&member.place);
+        let mut problem = Problem::new(Code::NoAnchorPeer, message).at(&member.place);
         problem.severity = Severity::Error;
         let first = member.org().and_then(|id| network.org(id).nodes.first());
         let host = first.map_or("HOST", |peer| &peer.common_name);

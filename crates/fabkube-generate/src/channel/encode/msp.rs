@@ -74,7 +74,7 @@ fn idemix_key(
         dir.path(name.as_ref()).display(),
         org.name
     );
-    problems.push(Problem::new(Code::FK0408, message).at(&org.place).help(
+    problems.push(Problem::new(Code::MissingMsp, message).at(&org.place).help(
         "`MSPDir` of an Idemix MSP must contain the folder `msp` with IssuerPublicKey and \
          RevocationPublicKey, as created by idemixgen",
     ));
@@ -88,7 +88,7 @@ pub(super) fn no_msp_folder(org: &MemberOrg, dir: &Path) -> Problem {
         dir.display(),
         org.name
     );
-    Problem::new(Code::FK0408, message).at(&org.place)
+    Problem::new(Code::MissingMsp, message).at(&org.place)
 }
 
 /// The verifying MSP in a folder.
@@ -140,7 +140,7 @@ impl Verifying<'_> {
         if root_certs.is_empty() {
             let dir = self.dir.display();
             let message = format!("`{dir}` has no CA certificate in `cacerts`");
-            let problem = Problem::new(Code::FK0408, message)
+            let problem = Problem::new(Code::MissingMsp, message)
                 .at(&self.org.place)
                 .help(
                     "set `MSPDir` to an `msp` folder that has the organization's CA certificate in \
@@ -206,7 +206,7 @@ impl Verifying<'_> {
                 });
             } else {
                 let owner = "an organizational unit identifier";
-                self.report_missing(Code::FK0409, &path, owner, problems);
+                self.report_missing(Code::MissingCertificate, &path, owner, problems);
             }
         }
         Ok(identifiers)
@@ -238,7 +238,7 @@ impl Verifying<'_> {
         let certificate = self.certificate_at(&path)?;
         if certificate.is_none() && !path.is_empty() {
             let owner = format!("the node OU `{name}`");
-            self.report_missing(Code::FK0410, &path, &owner, problems);
+            self.report_missing(Code::MissingOuCertificate, &path, &owner, problems);
         }
         Ok(Some(FabricOuIdentifier {
             certificate: certificate.unwrap_or_default(),

@@ -70,7 +70,7 @@ fn preflight_org(
             "`{}` is marked `SkipAsForeign`, so its definition is missing",
             org.name
         );
-        problems.push(Problem::new(Code::FK0273, message).at(foreign).help(
+        problems.push(Problem::new(Code::InvalidSkipAsForeign, message).at(foreign).help(
             "remove `SkipAsForeign`: it works only for an org that is already in the channel",
         ));
         return Ok(problems);
@@ -119,7 +119,7 @@ fn warn_of_another_folder(
         dir.display(),
         org.domain
     );
-    problems.push(Problem::new(Code::FK0413, message).at(&member.place).help(
+    problems.push(Problem::new(Code::TwoMspFolders, message).at(&member.place).help(
         "to use the CAs in `MSPDir`, add `--crypto-dir DIR`, where DIR is the part of `MSPDir` \
          before `peerOrganizations` or `ordererOrganizations`; if another company runs the org, \
          remove the org from crypto-config.yaml",

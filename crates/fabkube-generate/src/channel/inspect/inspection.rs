@@ -95,10 +95,12 @@ impl Inspection {
 fn unknown_type(name: &str) -> Problem {
     let mut names: Vec<&str> = json::types().map(|message| message.name).collect();
     names.sort_unstable();
-    Problem::new(Code::FK0420, format!("unknown type `{name}`")).help(match near(name, &names) {
-        Some(meant) => format!("did you mean `{meant}`?"),
-        None => format!("use one of `{}`", names.join("`, `")),
-    })
+    Problem::new(Code::CannotInspect, format!("unknown type `{name}`")).help(
+        match near(name, &names) {
+            Some(meant) => format!("did you mean `{meant}`?"),
+            None => format!("use one of `{}`", names.join("`, `")),
+        },
+    )
 }
 
 fn unrecognized(bytes: &[u8]) -> Problem {
@@ -120,12 +122,12 @@ fn unrecognized(bytes: &[u8]) -> Problem {
              wrong",
         ),
     };
-    Problem::new(Code::FK0420, what).help(help)
+    Problem::new(Code::CannotInspect, what).help(help)
 }
 
 fn unreadable(message: &Schema, reason: &str) -> Problem {
     Problem::new(
-        Code::FK0420,
+        Code::CannotInspect,
         format!("cannot read the file as `{}`: {reason}", message.name),
     )
     .help("the file is damaged or has another type; omit `--type` to detect the type")
@@ -142,24 +144,25 @@ fn report(remarks: &[Remark], place: &Place, problems: &mut Problems) {
                     format!(" at `{path}`")
                 };
                 let message = format!("unknown field {number} of `{message}`{path} is omitted");
-                Problem::new(Code::FK0422, message).at(place).help(
+                Problem::new(Code::UnknownFields, message).at(place).help(
                     "the file comes from a newer version of Fabric, or has another type; \
                      configtxlator omits the field, too",
                 )
             }
-            RemarkKind::Refused(reason) => {
-                Problem::new(Code::FK0421, format!("`{path}` is not decoded: {reason}"))
-                    .at(place)
-                    .help(
-                        "the JSON contains this part in base64; configtxlator would refuse the \
+            RemarkKind::Refused(reason) => Problem::new(
+                Code::UndecodablePart,
+                format!("`{path}` is not decoded: {reason}"),
+            )
+            .at(place)
+            .help(
+                "the JSON contains this part in base64; configtxlator would refuse the \
                          whole file",
-                    )
-            }
+            ),
         });
     }
     if remarks.len() > NAMED {
         let more = remarks.len() - NAMED;
         let message = format!("{more} more fields and parts are unknown or not decoded");
-        problems.push(Problem::new(Code::FK0422, message).at(place));
+        problems.push(Problem::new(Code::UnknownFields, message).at(place));
     }
 }

@@ -131,7 +131,7 @@ fn may_run(channel: &Channel, system: &str) -> Problem {
         "the genesis block of channel `{name}` was not found, but the channel may already be \
          running, because this network had the system channel `{system}`"
     );
-    Problem::new(Code::FK0418, message)
+    Problem::new(Code::ChannelMayRun, message)
         .at(&channel.place)
         .help(format!(
             "if the channel is running, fetch its genesis block with `fabkube channel fetch 0 \

@@ -32,7 +32,7 @@ pub(super) fn check(
         channel.name,
         gone.join("`, `")
     );
-    let problem = Problem::new(Code::FK0414, message)
+    let problem = Problem::new(Code::BlockNamesOldBrokers, message)
         .at(&Place::file(&stored.path))
         .at(place_of_brokers(channel));
     problems.push(problem.help(format!(

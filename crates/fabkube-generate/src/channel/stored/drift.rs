@@ -56,7 +56,7 @@ fn check_hosts(stored: &Stored, channel: &Channel, network: &Network, problems: 
         replace
     };
     problems.push(
-        Problem::new(Code::FK0417, message)
+        Problem::new(Code::UnresolvableBlockHosts, message)
             .at(&Place::file(&stored.path))
             .help(help),
     );
@@ -86,7 +86,7 @@ fn check_roots(
                 encoding.network.org(id).dir().join("msp").display()
             );
             problems.push(
-                Problem::new(Code::FK0407, message)
+                Problem::new(Code::BlockWithOtherCas, message)
                     .at(&Place::file(&stored.path))
                     .at(&org.place)
                     .help(

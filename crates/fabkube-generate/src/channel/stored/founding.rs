@@ -21,7 +21,7 @@ pub fn check_founder(channel: &Channel, problems: &mut Problems) {
              automatically",
             channel.name
         );
-        problems.push(Problem::new(Code::FK0910, message).at(&channel.place).help(
+        problems.push(Problem::new(Code::MissingSharedBlock, message).at(&channel.place).help(
             "if another company has created the channel, import its file: `fabkube import FILE`; \
              if nobody has created it yet, run `fabkube apply --found` or `fabkube channel \
              genesis --found`, and send the output of `fabkube export` to the others",

@@ -126,7 +126,7 @@ fn missing(
             "`{path}` was not found, but `fabkube.lock` lists it as the genesis block of channel \
              `{name}`"
         );
-        return Some(Problem::new(Code::FK0401, message).at(&channel.place).help(format!(
+        return Some(Problem::new(Code::BlocksElsewhere, message).at(&channel.place).help(format!(
             "restore this file from git, or fetch it from the running channel: `fabkube channel \
              fetch 0 --channel {name} -o {path}`; if it is in another folder, add `--artifacts-dir \
              DIR`; to start a new network, run `fabkube render --new-network`",
@@ -134,7 +134,7 @@ fn missing(
     }
     (generate == Generate::Never).then(|| {
         Problem::new(
-            Code::FK0402,
+            Code::MissingBlock,
             format!("the genesis block of channel `{name}` does not exist yet: `{path}`"),
         )
         .at(&channel.place)
@@ -166,7 +166,7 @@ fn stored(
              `fabkube.lock`",
             channel.name
         );
-        problems.push(Problem::new(Code::FK0403, message).at(&at).help(format!(
+        problems.push(Problem::new(Code::ChangedBlock, message).at(&at).help(format!(
             "restore the original block, which has the hash `{known}`; if another company has \
              also created this channel, see `fabkube explain parties`; to start a new network, \
              run `fabkube render --new-network`",
@@ -200,7 +200,7 @@ fn stored(
                 Beginning::Block | Beginning::Transaction => help,
             };
             problems.push(
-                Problem::new(Code::FK0405, message)
+                Problem::new(Code::BlockOfOtherChannel, message)
                     .at(&at)
                     .at(&channel.place)
                     .help(help),
@@ -209,7 +209,11 @@ fn stored(
         }
         Err(reason) => {
             let message = format!("this is not a genesis block: {reason}");
-            problems.push(Problem::new(Code::FK0404, message).at(&at).help(help));
+            problems.push(
+                Problem::new(Code::NotAGenesisBlock, message)
+                    .at(&at)
+                    .help(help),
+            );
             None
         }
     }

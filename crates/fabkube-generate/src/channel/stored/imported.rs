@@ -92,7 +92,7 @@ pub(super) fn check(
         lines.join("\n")
     );
     Some(
-        Problem::new(Code::FK0917, message)
+        Problem::new(Code::NewTrust, message)
             .at(&Place::file(&stored.path))
             .at(&channel.place)
             .help(help),

@@ -32,7 +32,7 @@ fn a_genesis_block_needs_a_valid_channel_name() {
 fn configtxgen_block_works_if_its_hosts_resolve() {
     let network = raft_two_orgs();
     let problems = judged(&network, &reference_block());
-    assert_eq!(codes(&problems), [Code::FK0417]);
+    assert_eq!(codes(&problems), [Code::UnresolvableBlockHosts]);
     let error = problems.iter().next().unwrap();
     assert!(error.message.contains("`orderer0.example.com`"), "{error}");
 

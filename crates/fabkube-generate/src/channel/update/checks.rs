@@ -11,7 +11,7 @@ use fabric_proto::orderer::ConsensusType;
 use std::collections::{BTreeMap, BTreeSet};
 
 fn refusal(from: &Current, to: &Target, message: String, help: &str) -> Problem {
-    Problem::new(Code::FK0431, message)
+    Problem::new(Code::OrderersRefuse, message)
         .at(&to.places.channel)
         .at(&from.place)
         .help(help)
@@ -100,7 +100,7 @@ pub(super) fn report_leaving(from: &Current, to: &Target, problems: &mut Problem
             from.channel
         );
         problems.push(
-            Problem::new(Code::FK0433, message)
+            Problem::new(Code::OrgLeavesChannel, message)
                 .at(&to.places.channel)
                 .help(
                     "to keep the org, add it to the channel's profile in configtx.yaml; if another \

@@ -45,7 +45,7 @@ impl Current {
             (Err(reason), _) => {
                 let message =
                     format!("this is neither a `Config` message nor a config block: {reason}");
-                problems.push(Problem::new(Code::FK0430, message).at(&place).help(
+                problems.push(Problem::new(Code::NotAChannelConfig, message).at(&place).help(
                     "use a config block, or convert JSON with `configtxlator proto_encode --type \
                      common.Config`",
                 ));

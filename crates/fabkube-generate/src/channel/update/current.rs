@@ -67,7 +67,7 @@ impl Current {
             }),
             Err(reason) => {
                 let message = format!("this is not a config block: {reason}");
-                problems.push(Problem::new(Code::FK0430, message).at(&place).help(
+                problems.push(Problem::new(Code::NotAChannelConfig, message).at(&place).help(
                     "fetch the channel's latest config block: `fabkube channel fetch config \
                      --channel CHANNEL -o FILE`",
                 ));
@@ -90,7 +90,7 @@ impl Current {
             "this file belongs to channel `{other}`, not to `{}`",
             self.channel
         );
-        let problem = Problem::new(Code::FK0405, message)
+        let problem = Problem::new(Code::BlockOfOtherChannel, message)
             .at(place)
             .at(&self.place);
         problems.push(problem.help("use two configurations of the same channel"));
@@ -117,7 +117,7 @@ impl Current {
                 "the orderers of channel `{}` do not support maintenance mode",
                 self.channel
             );
-            problems.push(Problem::new(Code::FK0431, message).at(&self.place).help(
+            problems.push(Problem::new(Code::OrderersRefuse, message).at(&self.place).help(
                 "first add the capability V1_4_2 or later to `/Channel/Orderer`, in a separate \
                  update",
             ));

@@ -155,7 +155,7 @@ impl Elsewhere {
             org.name,
             section.join("/")
         );
-        let problem = Problem::new(Code::FK0432, message).at(&org.place);
+        let problem = Problem::new(Code::PartUnchanged, message).at(&org.place);
         problems.push(problem.help(format!(
             "if another company runs this org, you need to do nothing: its own administrators \
              update it. If it is your org, {remedy}"
@@ -192,7 +192,7 @@ impl Elsewhere {
             consenter.address.deployed(),
             missing.display()
         );
-        problems.push(Problem::new(Code::FK0432, message).at(&consenter.place));
+        problems.push(Problem::new(Code::PartUnchanged, message).at(&consenter.place));
         self.consenters.push(elsewhere);
         Ok(true)
     }

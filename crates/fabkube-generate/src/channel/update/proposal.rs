@@ -123,7 +123,7 @@ impl Wanted {
         let doubt = found.fatal.or_else(|| found.doubts.into_values().next())?;
         let channel = &update.channel;
         let message = format!("if `{channel}` is as in your files, then afterwards {doubt}");
-        Some(Problem::new(Code::FK0439, message).at(update.place()).help(
+        Some(Problem::new(Code::MayBreakChannel, message).at(update.place()).help(
             "before you pass it on, try it on the running channel: `fabkube plan --proposal FILE`",
         ))
     }

@@ -284,7 +284,7 @@ impl Current {
                 let help = "get the newest files of its folder `msp/crls`; to undo the \
                             revocation, run `fabkube apply`";
                 problems.push(
-                    Problem::new(Code::FK0437, message)
+                    Problem::new(Code::UndoesRevocation, message)
                         .at(&self.place)
                         .help(help),
                 );

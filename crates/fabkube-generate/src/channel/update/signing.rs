@@ -39,7 +39,8 @@ impl Signable {
     /// Like [`Signable::read`], without a file. `place` names the source in messages.
     pub fn from_bytes(bytes: &[u8], place: Place, problems: &mut Problems) -> Result<Self, Stop> {
         let Some(found) = update_file::read(bytes) else {
-            let problem = Problem::new(Code::FK0434, "this is not a config update").at(&place);
+            let problem =
+                Problem::new(Code::NotAConfigUpdate, "this is not a config update").at(&place);
             problems.push(problem.help(
                 "create one with `fabkube channel update -o update.pb`, or use a binary file from \
                  configtxlator or `peer`",
@@ -47,7 +48,7 @@ impl Signable {
             return Err(Stop::Reported);
         };
         if guard::holds_key(bytes) {
-            let problem = Problem::new(Code::FK0913, "this update contains a private key");
+            let problem = Problem::new(Code::KeyInExport, "this update contains a private key");
             problems.push(
                 problem
                     .at(&place)
@@ -170,7 +171,7 @@ impl Signable {
                 let message = format!(
                     "the update requires roles in certificates, but `{common_name}` has none"
                 );
-                problems.push(Problem::new(Code::FK0335, message).at(&self.place).help(
+                problems.push(Problem::new(Code::RefusedIdentity, message).at(&self.place).help(
                     "first deploy the renewed certificates: `fabkube render | kubectl apply -f -`",
                 ));
             }
@@ -191,7 +192,7 @@ impl Signable {
                 "`{name}` of `{}` has already signed this update",
                 identity.msp_id()
             );
-            problems.push(Problem::new(Code::FK0435, message).at(&self.place).help(
+            problems.push(Problem::new(Code::AlreadySigned, message).at(&self.place).help(
                 "sign with another identity: `--msp-dir DIR --msp-id ID`; orderers count each \
                  identity only once",
             ));

@@ -273,7 +273,7 @@ impl Wanted {
                 "the update cannot add {unknown} to channel `{channel}`: your files do not \
                  contain its certificates"
             );
-            problems.push(Problem::new(Code::FK0409, message).at(&places.channel).help(
+            problems.push(Problem::new(Code::MissingCertificate, message).at(&places.channel).help(
                 "correct their path in configtx.yaml, or import the organization's file with \
                  `fabkube import FILE`, and remove `SkipAsForeign` if it is set",
             ));
@@ -426,7 +426,7 @@ mod tests {
             .remove("Org2MSP");
         assert_eq!(
             lines(network, &running(known)),
-            Err(vec![Code::FK0432, Code::FK0409])
+            Err(vec![Code::PartUnchanged, Code::MissingCertificate])
         );
     }
 }

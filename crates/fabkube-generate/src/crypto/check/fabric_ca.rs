@@ -31,11 +31,11 @@ impl Check<'_> {
             )
         };
         let problem = match pair.encrypted.as_ref().map(|path| self.store.path(path)) {
-            Some(encrypted) => Problem::new(Code::FK0720, message("is encrypted"))
+            Some(encrypted) => Problem::new(Code::FabricCaWithoutKeys, message("is encrypted"))
                 .at(&self.place(pair))
                 .at(&Place::file(&encrypted))
                 .help(found::decryption_help(&encrypted)),
-            None => Problem::new(Code::FK0720, message("was not found"))
+            None => Problem::new(Code::FabricCaWithoutKeys, message("was not found"))
                 .at(&self.place(pair))
                 .help(
                     "put the key next to the CA's certificate; if another Fabric CA uses the key, \
@@ -55,7 +55,7 @@ impl Check<'_> {
             "the Fabric CA of `{}` cannot issue certificates as `{}`, which has a key of type {}",
             self.org.domain, certificate.common_name, certificate.key_kind
         );
-        let problem = Problem::new(Code::FK0721, message).at(&self.place(pair));
+        let problem = Problem::new(Code::UnsupportedByFabricCa, message).at(&self.place(pair));
         Some(problem.help(
             "Fabric CA supports only ECDSA keys: turn it off in values.yaml with `orgs: \
              {<Domain>: {ca: {enabled: false}}}`, or use an intermediate CA with an ECDSA key",
@@ -75,7 +75,7 @@ impl Check<'_> {
              serve both",
             self.org.domain, one.common_name
         );
-        let problem = Problem::new(Code::FK0721, message)
+        let problem = Problem::new(Code::UnsupportedByFabricCa, message)
             .at(&self.place(ca))
             .at(&self.place(tlsca));
         Some(problem.help(

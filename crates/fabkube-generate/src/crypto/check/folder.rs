@@ -67,11 +67,11 @@ impl Folder<'_> {
         let (code, what) = match List::parse(&file.bytes) {
             Ok(list) if issuers.any(|issuer| list.is_from(issuer) != Signed::No) => return None,
             Ok(_) => (
-                Code::FK0316,
+                Code::IgnoredMspFile,
                 "was not issued by a CA of the MSP, so Fabric ignores it".to_owned(),
             ),
             Err(reason) => (
-                Code::FK0371,
+                Code::InvalidCrl,
                 format!("{reason}, so Fabric would refuse all members"),
             ),
         };
@@ -100,7 +100,7 @@ impl Folder<'_> {
         let is_root = known.roots.iter().any(|root| root.is_same_as(certificate));
         let (code, message, help) = if !self.takes_key(kind, usage) {
             (
-                Code::FK0331,
+                Code::UnsupportedKeyType,
                 format!(
                     "`{name}` is used as a CA, but has a key of type {kind}, which Fabric {} does \
                      not support",
@@ -111,7 +111,7 @@ impl Folder<'_> {
             )
         } else if !is_ca {
             (
-                Code::FK0332,
+                Code::InvalidCa,
                 format!(
                     "`{name}` is used as a CA, but its certificate lacks `CA:TRUE`, `keyCertSign` \
                      or a subject key identifier"
@@ -124,7 +124,7 @@ impl Folder<'_> {
             .is_some_and(|usages| !usages.server)
         {
             (
-                Code::FK0333,
+                Code::MissingKeyUsages,
                 format!(
                     "`{name}` is used as a CA, but its extended key usages lack `serverAuth`, \
                      which Fabric requires in the whole chain"
@@ -134,7 +134,7 @@ impl Folder<'_> {
             )
         } else if is_root && usage == Usage::Identity && !self.takes_root(certificate) {
             (
-                Code::FK0350,
+                Code::RootNotSelfSigned,
                 format!(
                     "`{name}` is used as a root CA, but is not self-signed, which Fabric requires"
                 ),
@@ -188,9 +188,9 @@ impl Folder<'_> {
         let mut findings = Vec::new();
         for (path, names) in units {
             let (code, what) = match self.msp.file(path).map(PemFile::certificate) {
-                None => (Code::FK0410, "it does not exist"),
+                None => (Code::MissingOuCertificate, "it does not exist"),
                 Some(Ok(named)) if !authorities.contains(named) => (
-                    Code::FK0336,
+                    Code::OuWithUnknownCa,
                     "it is not in `cacerts` or `intermediatecerts`",
                 ),
                 // A damaged file is reported elsewhere.
@@ -216,7 +216,7 @@ impl Folder<'_> {
         let by_unit = roles.iter().any(|(role, _)| *role == OuRole::Admin);
         if self.msp.admincerts.is_empty() && !by_unit && !self.admins_to_come {
             return vec![Finding {
-                code: Code::FK0337,
+                code: Code::MspWithoutAdmins,
                 message: "the MSP has no administrators: `admincerts` is empty, and no node OU \
                           defines them"
                     .to_owned(),
@@ -237,7 +237,7 @@ impl Folder<'_> {
                 // A folder without CAs is filled later or reported elsewhere.
                 Err(fault) if !known.roots.is_empty() => (fault.code(), fault.message(certificate)),
                 _ if !roles.is_empty() && !certificate.units.iter().any(may_administer) => (
-                    Code::FK0335,
+                    Code::RefusedIdentity,
                     format!(
                         "`{}` has neither the client OU nor the administrator OU, but NodeOUs are \
                          enabled",

@@ -43,7 +43,7 @@ impl Check<'_> {
             "the identity of `{}` has a key of type {}, {why}",
             certificate.common_name, certificate.key_kind
         );
-        let problem = self.of_member(member, pair, Code::FK0331, message);
+        let problem = self.of_member(member, pair, Code::UnsupportedKeyType, message);
         Some(problem.help(
             "have the CA issue a certificate for a new ECDSA P-256 key; only TLS certificates may \
              use other types",
@@ -79,7 +79,7 @@ impl Check<'_> {
             Usage::Tls => "TLS certificate",
         };
         let message = format!("the {which} of `{}` {what}", certificate.common_name);
-        let problem = self.of_member(member, pair, Code::FK0333, message);
+        let problem = self.of_member(member, pair, Code::MissingKeyUsages, message);
         Some(problem.help(reissue_help(member)))
     }
 
@@ -111,7 +111,7 @@ impl Check<'_> {
         if roles.is_empty() {
             return None;
         }
-        let refusal = |message| self.of_member(member, pair, Code::FK0335, message);
+        let refusal = |message| self.of_member(member, pair, Code::RefusedIdentity, message);
         let own: Vec<(OuRole, &OuIdentifier)> = certificate
             .units
             .iter()
@@ -184,7 +184,7 @@ impl Check<'_> {
             wanted.as_str()
         );
         Some(
-            Problem::new(Code::FK0341, message)
+            Problem::new(Code::WrongRole, message)
                 .at(&self.place(pair))
                 .help(help),
         )
@@ -224,7 +224,7 @@ impl Check<'_> {
             certificate.common_name
         );
         let problem = self
-            .of_member(member, pair, Code::FK0338, message)
+            .of_member(member, pair, Code::MspWithoutCa, message)
             .at(&self.store.place(&folder));
         Some(problem.help(format!("save the certificate of the issuing CA in {what}")))
     }

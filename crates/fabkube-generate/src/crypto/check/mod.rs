@@ -104,8 +104,8 @@ impl<'a> Check<'a> {
         for authority in Usage::BOTH {
             let pair = self.found.authority(authority);
             let code = match authority {
-                Usage::Identity => Code::FK0311,
-                Usage::Tls => Code::FK0310,
+                Usage::Identity => Code::NotValidToday,
+                Usage::Tls => Code::NodeNotValidToday,
             };
             let name = authority.ca_name(self.org);
             let help = format!(
@@ -151,7 +151,7 @@ impl<'a> Check<'a> {
             self.org.domain
         );
         problems.push(
-            Problem::new(Code::FK0317, message)
+            Problem::new(Code::NodeOusDiffer, message)
                 .at(&self.org.place)
                 .at(&self.store.place(&layout::org_msp(self.org)))
                 .help(help),
@@ -202,7 +202,7 @@ impl<'a> Check<'a> {
             "`msp/{folder}` does not contain the CA that issued the certificate of `{}`{others}",
             first.common_name
         );
-        let problem = Problem::new(Code::FK0338, message).at(&self.store.place(&below));
+        let problem = Problem::new(Code::MspWithoutCa, message).at(&self.store.place(&below));
         Some(problem.help(
             "save the certificate of that CA in this folder, because channels trust only the CAs \
              in the org's `msp` folder",
@@ -275,9 +275,9 @@ impl<'a> Check<'a> {
         for &usage in member.pairs() {
             let pair = found.pair(usage);
             let code = if member.is_server() {
-                Code::FK0310
+                Code::NodeNotValidToday
             } else {
-                Code::FK0311
+                Code::NotValidToday
             };
             let mut stranger = self.issued(pair, usage);
             // Flows sign as the administrator.

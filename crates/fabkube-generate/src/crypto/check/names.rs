@@ -28,7 +28,7 @@ impl Check<'_> {
             reissue_help(Member::Node(node))
         );
         Some(
-            Problem::new(Code::FK0744, message)
+            Problem::new(Code::PrometheusRefusesTls, message)
                 .at(&self.place(pair))
                 .help(help),
         )
@@ -56,8 +56,8 @@ impl Check<'_> {
                     .as_ref()
                     .and_then(|exposure| exposure.host.as_deref());
                 let code = match node.role {
-                    Role::Orderer => Code::FK0312,
-                    Role::Peer => Code::FK0313,
+                    Role::Orderer => Code::OrdererLacksSan,
+                    Role::Peer => Code::PeerLacksSans,
                 };
                 let help = if node.role == Role::Peer && nodes_can_dial {
                     format!("{reissue}; or let clients connect to `{}`", node.host)
@@ -74,7 +74,7 @@ impl Check<'_> {
                 (code, help)
             }
             Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => {
-                (Code::FK0313, reissue.to_owned())
+                (Code::PeerLacksSans, reissue.to_owned())
             }
         };
         let message = format!(

@@ -26,7 +26,11 @@ impl Check<'_> {
                     consenter, move its holder's whole folder out of `crypto-config`, and fabkube \
                     generates new ones";
         let place = self.place(pair);
-        Some(Problem::new(Code::FK0309, message).at(&place).help(help))
+        Some(
+            Problem::new(Code::UnknownIssuer, message)
+                .at(&place)
+                .help(help),
+        )
     }
 
     pub(super) fn validity(&self, pair: &FoundPair, code: Code, help: &str) -> Option<Problem> {
@@ -39,7 +43,11 @@ impl Check<'_> {
             let help = "correct this machine's clock; if it is right, wait until then";
             (code, format!("is not valid before {}", minute(begin)), help)
         } else if end - self.now < SOON {
-            (Code::FK0363, format!("expires on {}", end.date()), help)
+            (
+                Code::ExpiresSoon,
+                format!("expires on {}", end.date()),
+                help,
+            )
         } else {
             return None;
         };
@@ -61,7 +69,11 @@ impl Check<'_> {
         let help = "have the org's CA issue a certificate for the key in the HSM, and save it as \
                     this file (`fabkube explain keys`)";
         let place = self.place(pair);
-        Some(Problem::new(Code::FK0301, message).at(&place).help(help))
+        Some(
+            Problem::new(Code::MissingKeys, message)
+                .at(&place)
+                .help(help),
+        )
     }
 
     pub(super) fn key(&self, member: Member<'_>, pair: &FoundPair) -> Option<Problem> {
@@ -87,12 +99,12 @@ impl Check<'_> {
             let message = format!(
                 "the private key of `{name}` is encrypted, but Fabric cannot read encrypted keys"
             );
-            let problem = Problem::new(Code::FK0307, message).at(&place);
+            let problem = Problem::new(Code::MissingPrivateKey, message).at(&place);
             let help = found::decryption_help(&self.store.path(encrypted));
             return Some(problem.at(&self.store.place(encrypted)).help(help));
         }
         let message = format!("no private key was found for the certificate of `{name}`");
-        Some(Problem::new(Code::FK0307, message).at(&place).help(
+        Some(Problem::new(Code::MissingPrivateKey, message).at(&place).help(
             "run `fabkube crypto unseal -i KEY`, or restore the key from the node's Secret (`fabkube \
              explain keys`); if the key file exists, check that you have permission to read it; if \
              the output needs no keys, add `--secrets omit`",
@@ -108,7 +120,7 @@ impl Check<'_> {
                 "none of the {several} private keys next to the certificate of `{name}` matches it"
             ),
         };
-        let mut problem = Problem::new(Code::FK0330, message)
+        let mut problem = Problem::new(Code::KeyMismatch, message)
             .at(&self.place(pair))
             .at(&self.store.place(first));
         problem.severity = severity;

@@ -31,7 +31,7 @@ impl Check<'_> {
             } else {
                 format!("run `fabkube crypto revoke {name}`")
             };
-            let problem = Problem::new(Code::FK0370, message).at(&place());
+            let problem = Problem::new(Code::RevokedButNeeded, message).at(&place());
             return Some(vec![problem.help(help)]);
         }
         if !member.is_essential() {
@@ -39,7 +39,7 @@ impl Check<'_> {
         }
 
         let message = format!("the certificate of `{name}` is revoked");
-        let mut problem = Problem::new(Code::FK0370, message).at(&place());
+        let mut problem = Problem::new(Code::RevokedButNeeded, message).at(&place());
         // Nodes run with a revoked administrator unless their MSP lists it. Only `apply` needs one.
         if !member.is_server() && !self.org.node_ous.lists_admins() {
             problem.severity = Severity::Warning;
@@ -81,7 +81,11 @@ impl Check<'_> {
                         path.display()
                     );
                     let place = Place::file(&path);
-                    return Some(Problem::new(Code::FK0370, message).at(&place).help(help));
+                    return Some(
+                        Problem::new(Code::RevokedButNeeded, message)
+                            .at(&place)
+                            .help(help),
+                    );
                 }
             }
         }
@@ -110,7 +114,7 @@ impl Check<'_> {
         let message = format!("the certificate of `{name}` has {what} than values.yaml");
         let help = format!("{}, which also revokes the old certificate", new_key(name));
         Some(
-            Problem::new(Code::FK0373, message)
+            Problem::new(Code::UserDiffers, message)
                 .at(&named.place)
                 .at(&self.place(pair))
                 .help(help),

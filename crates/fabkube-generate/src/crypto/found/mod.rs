@@ -281,7 +281,7 @@ impl<'a> Reader<'a> {
     fn unreadable(&mut self, path: &Path, reason: &str) {
         let message = format!("the certificate cannot be read: {reason}");
         let help = "restore the file from a backup";
-        self.report(Code::FK0306, path, message, help);
+        self.report(Code::UnreadableCertificate, path, message, help);
     }
 
     /// A file that others may see, if it exists.

@@ -60,7 +60,7 @@ impl Renewal<'_> {
                 }
                 Err(reason) => {
                     let problem = Problem::new(
-                        Code::FK0308,
+                        Code::CaCannotIssue,
                         format!("the CA `{name}` cannot be renewed here: {reason}"),
                     );
                     problems.push(problem.at(&place).help(
@@ -90,7 +90,11 @@ impl Renewal<'_> {
              explain keys`)"
         );
         let place = self.request.store.place(&pair.path);
-        Some(Problem::new(Code::FK0345, message).at(&place).help(help))
+        Some(
+            Problem::new(Code::CaExpiresSoon, message)
+                .at(&place)
+                .help(help),
+        )
     }
 
     /// Explains how to update the channels.
@@ -107,7 +111,7 @@ impl Renewal<'_> {
             (true, Usage::Identity) => "now, because channels reject new identities until then",
             (true, Usage::Tls) => "now, because nodes of other orgs refuse connections until then",
         };
-        Problem::new(Code::FK0360, message).help(format!(
+        Problem::new(Code::OldCaInChannels, message).help(format!(
             "add the new certificate with `fabkube apply` {until}"
         ))
     }

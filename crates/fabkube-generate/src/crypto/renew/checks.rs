@@ -12,7 +12,7 @@ use std::iter::zip;
 
 /// The problem of a name on the command line.
 pub(super) fn unknown(name: &str) -> Problem {
-    Problem::new(Code::FK0601, format!("unknown node or user `{name}`")).help(
+    Problem::new(Code::UnknownName, format!("unknown node or user `{name}`")).help(
         "use the common name (`peer0.org1.example.com`, `Admin@org1.example.com`) or the name of \
          a node, such as `org1-peer0`; `fabkube crypto list` prints the common names",
     )
@@ -31,7 +31,11 @@ pub(super) fn unknown_authorities(
             let place = Place::option(&format!("--ca {name}"));
             let help = "use a common name that `fabkube crypto list` prints, such as \
                         `ca.org1.example.com` or `tlsca.org1.example.com`";
-            problems.push(Problem::new(Code::FK0601, message).at(&place).help(help));
+            problems.push(
+                Problem::new(Code::UnknownName, message)
+                    .at(&place)
+                    .help(help),
+            );
         }
     }
     problems
@@ -53,7 +57,7 @@ impl Renewal<'_> {
             if let Some(pair) = authority_called(name, orgs, found) {
                 let message = format!("`{name}` is a CA, not a node or a user");
                 let help = format!("to renew this CA, use `--ca '{name}'`");
-                let problem = Problem::new(Code::FK0601, message).at(&option);
+                let problem = Problem::new(Code::UnknownName, message).at(&option);
                 problems.push(problem.at(&store.place(&pair.path)).help(help));
                 continue;
             }
@@ -66,7 +70,11 @@ impl Renewal<'_> {
                 let message = format!("`{name}` has no certificate to renew");
                 let help = "run `fabkube crypto generate` to generate missing certificates";
                 let place = store.place(&found.identity.path);
-                problems.push(Problem::new(Code::FK0601, message).at(&place).help(help));
+                problems.push(
+                    Problem::new(Code::UnknownName, message)
+                        .at(&place)
+                        .help(help),
+                );
             }
         }
     }
@@ -76,7 +84,7 @@ impl Renewal<'_> {
     pub(super) fn check_roles(&self, org: &Org, found: &FoundOrg, problems: &mut Problems) {
         if org.node_ous == NodeOus::Early {
             let message = format!("the channels of `{}` are too old for NodeOUs", org.domain);
-            problems.push(Problem::new(Code::FK0411, message).at(&org.place).help(
+            problems.push(Problem::new(Code::UnrecognizedAdmins, message).at(&org.place).help(
                 "first raise their capabilities to `V2_0` (`fabkube explain upgrade`), then run \
                  this command again",
             ));
@@ -99,7 +107,7 @@ impl Renewal<'_> {
                 );
                 let path = layout::org_msp(org).join("admincerts").join(&file.name);
                 problems.push(
-                    Problem::new(Code::FK0335, message)
+                    Problem::new(Code::RefusedIdentity, message)
                         .at(&self.request.store.place(&path))
                         .help(
                             "have the org's CA reissue the certificate for the same key, with \
@@ -116,7 +124,7 @@ impl Renewal<'_> {
         let place = self.request.store.place(job.path);
         if let Err(reason) = issue::check(&Profile::of_member(job.org, job.member, job.usage)) {
             problems.push(
-                Problem::new(Code::FK0314, reason)
+                Problem::new(Code::InvalidSubjectName, reason)
                     .at(&place)
                     .help("change the name in crypto-config.yaml"),
             );
@@ -136,7 +144,11 @@ impl Renewal<'_> {
             let help = format!(
                 "restore its own certificate, or run `fabkube crypto renew --new-key --node {name}`"
             );
-            problems.push(Problem::new(Code::FK0308, message).at(&place).help(help));
+            problems.push(
+                Problem::new(Code::CaCannotIssue, message)
+                    .at(&place)
+                    .help(help),
+            );
         }
         if self.is_known_by_certificate(job) {
             let version = self.request.network.fabric_version;
@@ -145,7 +157,7 @@ impl Renewal<'_> {
                  not only by its key",
                 job.member.common_name()
             );
-            problems.push(Problem::new(Code::FK0347, message).at(&place).help(
+            problems.push(Problem::new(Code::PinnedConsenter, message).at(&place).help(
                 "upgrade Fabric first (Raft: 1.4.9, 2.2.1 or later; BFT: 3.1.2 or later); or \
                  renew one consenter at a time: put its new certificate into every channel with a \
                  config update, then restart it",
@@ -160,7 +172,7 @@ impl Renewal<'_> {
                  without a role",
                 node.common_name
             );
-            problems.push(Problem::new(Code::FK0335, message).at(&place).help(
+            problems.push(Problem::new(Code::RefusedIdentity, message).at(&place).help(
                 "set `EnableNodeOUs: false` for this organization, because it already uses BFT",
             ));
         }

@@ -210,7 +210,11 @@ impl<'a> Renewal<'a> {
                     let others = more(chosen.len(), 1);
                     let message = format!("`{name}`{others} cannot be renewed: {reason}");
                     let place = self.request.store.place(&found.authority(usage).path);
-                    problems.push(Problem::new(Code::FK0308, message).at(&place).help(help));
+                    problems.push(
+                        Problem::new(Code::CaCannotIssue, message)
+                            .at(&place)
+                            .help(help),
+                    );
                     continue;
                 }
             };
@@ -271,7 +275,11 @@ impl<'a> Renewal<'a> {
                     format!("the key of `{name}` is revoked, so it gets no new certificate");
                 let help = format!("run `fabkube crypto renew --new-key --node {name}`");
                 let place = self.request.store.place(&files.identity.path);
-                problems.push(Problem::new(Code::FK0370, message).at(&place).help(help));
+                problems.push(
+                    Problem::new(Code::RevokedButNeeded, message)
+                        .at(&place)
+                        .help(help),
+                );
             }
         }
     }
@@ -357,7 +365,7 @@ fn issued_by_another(old: &Certificate, path: &Path) -> Problem {
         "`{}` cannot be renewed here: it was issued by another CA, whose key is not here",
         old.common_name
     );
-    Problem::new(Code::FK0308, message)
+    Problem::new(Code::CaCannotIssue, message)
         .at(&Place::file(path))
         .help(
             "put the certificate and the key of the CA that issued it into the org's `ca` or \

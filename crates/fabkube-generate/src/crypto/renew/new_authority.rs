@@ -63,7 +63,7 @@ impl NewAuthorities<'_> {
         let found = found::read(network, store, problems)?;
         recorded::check(request, &found, problems)?;
         // This command is the remedy for a replacement that was interrupted.
-        problems.retain(|problem| problem.code != Code::FK0378);
+        problems.retain(|problem| problem.code != Code::CaPartlyReplaced);
         problems.extend(unknown_authorities(self.names, &network.orgs, &found));
 
         let mut begun = Vec::new();
@@ -137,7 +137,9 @@ impl<'a> Succession<'a> {
             let refusal = |reason: &str, help: &str| {
                 let message = format!("`{}` cannot be replaced: {reason}", usage.ca_name(org));
                 let place = self.store.place(&pair.path);
-                Problem::new(Code::FK0374, message).at(&place).help(help)
+                Problem::new(Code::CannotRevoke, message)
+                    .at(&place)
+                    .help(help)
             };
             let is_pending = replacing.is_some_and(|replacing| {
                 let mut former = found.former.iter().filter(|former| former.usage == usage);
@@ -176,7 +178,11 @@ impl<'a> Succession<'a> {
                 let help = "restore the key of the CA that has issued this certificate; or replace the \
                             certificate with one from the org's current CA";
                 let place = self.store.place(&pair.path);
-                problems.push(Problem::new(Code::FK0308, message).at(&place).help(help));
+                problems.push(
+                    Problem::new(Code::CaCannotIssue, message)
+                        .at(&place)
+                        .help(help),
+                );
             }
         }
     }
@@ -198,7 +204,11 @@ impl<'a> Succession<'a> {
                 let place = self.store.place(&holder.found.pair(usage).path);
                 let help = "restore it with `fabkube crypto unseal`, or from the cluster \
                             (`fabkube explain keys`)";
-                problems.push(Problem::new(Code::FK0307, message).at(&place).help(help));
+                problems.push(
+                    Problem::new(Code::MissingPrivateKey, message)
+                        .at(&place)
+                        .help(help),
+                );
             }
             if pairs.contains(&Usage::Tls) {
                 problems.extend(holder.refuse_new_key(self.network));

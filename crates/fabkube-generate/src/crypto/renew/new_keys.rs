@@ -46,7 +46,8 @@ impl NewKeys<'_> {
         recorded::check(request, &found, problems)?;
         // This command is the remedy for a consenter's key that is lost or has changed, and for
         // a shared key.
-        problems.retain(|problem| !matches!(problem.code, Code::FK0304 | Code::FK1030));
+        problems
+            .retain(|problem| !matches!(problem.code, Code::ChangedConsenterKey | Code::SharedKey));
         for name in self.names {
             let mut members = network.orgs.iter().flat_map(Member::all);
             if !members.any(|member| member.is_called(name)) {
@@ -105,7 +106,7 @@ fn keys_of_fabric_ca(org: &Org) -> Option<Problem> {
         "if the Secret `{secret}` has leaked too, replace its CAs (`fabkube explain leak`)"
     );
     Some(
-        Problem::new(Code::FK0372, message)
+        Problem::new(Code::OldKeyNotRevoked, message)
             .at(&org.place)
             .help(help),
     )
@@ -118,7 +119,7 @@ fn in_hsm(member: Member<'_>) -> Option<Problem> {
     let message = format!("the key of `{}` is in an HSM", node.common_name);
     let help = "generate a new key there (`fabkube explain keys`), and revoke the old certificate \
                 with `fabkube crypto revoke FILE`";
-    let problem = Problem::new(Code::FK0374, message).at(&node.place);
+    let problem = Problem::new(Code::CannotRevoke, message).at(&node.place);
     node.hsm.then(|| problem.help(help))
 }
 
@@ -169,7 +170,7 @@ impl<'a> Issuing<'a> {
             let help = "if somebody else may have the old key, revoke its certificate: `fabkube \
                         crypto revoke FILE`";
             problems.push(
-                Problem::new(Code::FK0372, message)
+                Problem::new(Code::OldKeyNotRevoked, message)
                     .at(&self.org.place)
                     .help(help),
             );

@@ -62,7 +62,7 @@ impl Holder<'_> {
         let help = "add orderers until it has three (`fabkube explain growth`), and run this \
                     command again";
         Some(
-            Problem::new(Code::FK0374, message)
+            Problem::new(Code::CannotRevoke, message)
                 .at(&channel.place)
                 .help(help),
         )

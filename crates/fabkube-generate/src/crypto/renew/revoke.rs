@@ -55,7 +55,7 @@ impl<'a> Revocation<'a> {
             .collect();
         let refusal = |reason: &str| {
             let message = format!("`{holder}` cannot be revoked here: {reason}");
-            Problem::new(Code::FK0374, message).at(&org.place)
+            Problem::new(Code::CannotRevoke, message).at(&org.place)
         };
         if new
             .iter()
@@ -153,7 +153,9 @@ pub(super) fn open(
     issuer(org, found, usage, None, remedy).map_err(|Obstacle { reason, help }| {
         let message = format!("`{}` cannot sign: {reason}", usage.ca_name(org));
         let place = store.place(&found.authority(usage).path);
-        Problem::new(Code::FK0308, message).at(&place).help(help)
+        Problem::new(Code::CaCannotIssue, message)
+            .at(&place)
+            .help(help)
     })
 }
 
@@ -221,12 +223,14 @@ fn foreign_certificate(file: &Path) -> Problem {
     let help = "use a file from a `signcerts` folder; only the company that has issued a \
                 certificate can revoke it";
     let place = Place::file(file);
-    Problem::new(Code::FK0374, message).at(&place).help(help)
+    Problem::new(Code::CannotRevoke, message)
+        .at(&place)
+        .help(help)
 }
 
 /// Refuses to stop a node, or to lock out the administrator.
 fn check(org: &Org, found: &FoundOrg, certificates: &[Certificate]) -> Result<(), Problem> {
-    let refusal = |message: String| Problem::new(Code::FK0374, message).at(&org.place);
+    let refusal = |message: String| Problem::new(Code::CannotRevoke, message).at(&org.place);
     if let Some(ca) = certificates.iter().find(|certificate| certificate.is_ca) {
         let name = &ca.common_name;
         let help = format!("replace it with `fabkube crypto renew --new-key --ca {name}`");

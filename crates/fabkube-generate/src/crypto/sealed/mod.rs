@@ -272,7 +272,7 @@ fn warn_of_ignored(store: &Store, problems: &mut Problems) {
         let places = ignored.iter().map(|path| store.place(path));
         let help = "find the rule with `git check-ignore -v FILE`, and remove it; the `.gitignore` \
                     in `crypto-config` excludes the private keys";
-        let problem = Problem::new(Code::FK0375, message).at_all(places);
+        let problem = Problem::new(Code::UnsealedKeys, message).at_all(places);
         problems.push(problem.help(help));
     }
 }
@@ -312,7 +312,7 @@ fn not_sealed(store: &Store, keys: &BTreeSet<PathBuf>) -> Option<Problem> {
     let help = "where these keys are, repeat your `fabkube crypto seal --to …` with all \
                 recipients, and commit";
     Some(
-        Problem::new(Code::FK0375, message)
+        Problem::new(Code::UnsealedKeys, message)
             .at_all(places)
             .help(help),
     )

@@ -42,7 +42,7 @@ pub fn warn_of_undeployable(
         let message = format!("`{first}` is not generated yet, so a clone cannot deploy");
         let help =
             "run your usual `fabkube render` where the keys are, seal any new ones, and commit";
-        problems.push(Problem::new(Code::FK1051, message).help(help));
+        problems.push(Problem::new(Code::NotGenerated, message).help(help));
     }
 
     let current = current(store, &names)?;
@@ -124,7 +124,7 @@ fn withheld_from_fabric_ca(org: &Org, current: &[&Name]) -> Option<Problem> {
     let help = "repeat your `fabkube crypto seal` with `--to` in place of `--deployer`; if no \
                 deployer applies the Secrets, add `--allow FK1052`";
     Some(
-        Problem::new(Code::FK1052, message)
+        Problem::new(Code::FabricCaSealed, message)
             .at(&org.place)
             .help(help),
     )
@@ -156,7 +156,7 @@ pub(super) fn other_recipients(store: &Store, current: &[&Name]) -> Option<Probl
                 `fabkube crypto seal --to …` with all current recipients, and commit";
     let places = odd.iter().map(|name| store.place(&name.file()));
     Some(
-        Problem::new(Code::FK1050, message)
+        Problem::new(Code::RecipientsDiffer, message)
             .at_all(places)
             .help(help),
     )

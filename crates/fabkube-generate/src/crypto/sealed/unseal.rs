@@ -113,22 +113,25 @@ fn damaged(store: &Store, name: &Name) -> Problem {
                     are, or move it back to unseal them; otherwise, find out with `git log` who has \
                     copied them";
         return Problem::new(
-            Code::FK0376,
+            Code::SealingFailed,
             "some keys were not sealed in this environment",
         )
         .at(&store.place(layout::SEALED.as_ref()))
         .help(help);
     }
     let message = "this sealed file is damaged, or does not contain the key that its name says";
-    Problem::new(Code::FK0376, message)
+    Problem::new(Code::SealingFailed, message)
         .at(&store.place(&name.file()))
         .help("find out with `git log` who has changed it, and restore it from git")
 }
 
 fn in_the_way(store: &Store, path: &Path) -> Problem {
-    Problem::new(Code::FK0376, "this file is not the key that is sealed")
-        .at(&store.place(path))
-        .help("move it out of `crypto-config`, and run this command again")
+    Problem::new(
+        Code::SealingFailed,
+        "this file is not the key that is sealed",
+    )
+    .at(&store.place(path))
+    .help("move it out of `crypto-config`, and run this command again")
 }
 
 fn nothing_to_open(store: &Store, closed: usize) -> Problem {
@@ -144,7 +147,7 @@ fn nothing_to_open(store: &Store, closed: usize) -> Problem {
              `fabkube crypto seal`",
         ),
     };
-    Problem::new(Code::FK0376, message)
+    Problem::new(Code::SealingFailed, message)
         .at(&store.place(layout::SEALED.as_ref()))
         .help(help)
 }

@@ -50,7 +50,7 @@ fn a_key_without_a_certificate_is_kept_but_not_certified() {
     }
     // A block identifies an orderer by its key, so it gets no other.
     case.delete(&format!("{ORDERER}/tls/server.crt"));
-    assert_eq!(case.codes(), [Code::FK0304]);
+    assert_eq!(case.codes(), [Code::ChangedConsenterKey]);
 }
 
 #[test]
@@ -160,7 +160,7 @@ fn store_from_another_tool_is_read_unchanged() {
         ..case.network.orgs[1].users[0].clone()
     };
     case.network.orgs[1].users.insert(1, user);
-    assert_eq!(case.codes(), [Code::FK0308; 2]);
+    assert_eq!(case.codes(), [Code::CaCannotIssue; 2]);
     case.refused();
 }
 
@@ -175,7 +175,7 @@ fn a_file_without_pem_is_skipped_with_a_warning() {
     let (result, problems) = case.run();
     assert_eq!(
         problems.iter().map(|p| p.code).collect::<Vec<_>>(),
-        [Code::FK0316]
+        [Code::IgnoredMspFile]
     );
     assert_eq!(
         result

@@ -42,7 +42,7 @@ fn locked_ca_can_be_any_ca_in_the_msp() {
             &fs::testing::read(&stranger.path(&format!("{org}/{file}"))).unwrap(),
         );
     }
-    assert_eq!(case.codes(), [Code::FK0303]);
+    assert_eq!(case.codes(), [Code::ChangedCa]);
 }
 
 #[test]
@@ -134,7 +134,7 @@ fn damaged_files_are_reported_without_panicking() {
 fn invalid_signature_is_detected() {
     let case = Case::made();
     damage_signature(&case, &format!("{PEER}/tls/server.crt"));
-    assert_eq!(case.codes(), [Code::FK0309]);
+    assert_eq!(case.codes(), [Code::UnknownIssuer]);
 }
 
 fn damage_signature(case: &Case, file: &str) {

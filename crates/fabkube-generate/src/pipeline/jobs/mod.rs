@@ -158,7 +158,7 @@ fn note_old_blocks(network: &Network, starts: &[Start], problems: &mut Problems)
              channels`); only if it never ran, replace the block: {}",
             first(3, commands.iter())
         );
-        problems.push(Problem::new(Code::FK1010, message).help(help));
+        problems.push(Problem::new(Code::BlockDiffersFromFiles, message).help(help));
     }
 }
 

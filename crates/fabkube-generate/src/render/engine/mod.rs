@@ -138,7 +138,7 @@ fn invalid_yaml(template: &Template, scope: &Scope, text: &str, line: u32, why: 
         "line {line} of the output is `{shown}`; values already have quotes, so do not add any. \
          To add text to a value, write `{{{{ org.name ~ \"-x\" }}}}`"
     );
-    Problem::new(Code::FK0502, message)
+    Problem::new(Code::InvalidRenderedYaml, message)
         .at(&place(template, 0))
         .help(help)
 }
@@ -148,7 +148,7 @@ fn not_an_object(template: &Template, scope: &Scope, why: &str) -> Problem {
         "the output of the template `{}` for `{}` is not a Kubernetes object: {why}",
         template.name, scope.name
     );
-    Problem::new(Code::FK0503, message).at(&place(template, 0))
+    Problem::new(Code::NotAnObject, message).at(&place(template, 0))
 }
 
 /// Reports an error at its line, which may be in an included template.
@@ -171,7 +171,7 @@ fn report(error: &Error, template: &Template, templates: &Templates) -> Problem 
         ),
         _ => format!("the template `{}` failed: {reason}", failed.name),
     };
-    Problem::new(Code::FK0501, what)
+    Problem::new(Code::TemplateFailed, what)
         .at(&place(failed, line))
         .help(match error.kind() {
             ErrorKind::SyntaxError => {

@@ -59,7 +59,10 @@ impl<'a> Run<'a> {
         let path = format!("{name}/{INDEX}");
         // S3 answers 403 for a missing file if the user may not list the bucket.
         if let Ok(Some(_)) = self.store.get(&path).await {
-            let problem = Problem::new(Code::FK0767, format!("the backup `{name}` already exists"));
+            let problem = Problem::new(
+                Code::UnusableBackup,
+                format!("the backup `{name}` already exists"),
+            );
             return Err(problem.help("use another name").into());
         }
         // Find out whether the store accepts files before any node stops.

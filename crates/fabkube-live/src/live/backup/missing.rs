@@ -54,7 +54,9 @@ impl Run<'_> {
             if cluster.lacks_namespace(name).await? {
                 let message = format!("the namespace `{name}` does not exist");
                 let help = format!("run `kubectl create namespace {name}`, and restore again");
-                return Err(Problem::new(Code::FK1006, message).help(help).into());
+                return Err(Problem::new(Code::RestoreWithoutNamespace, message)
+                    .help(help)
+                    .into());
             }
         }
         Ok(())

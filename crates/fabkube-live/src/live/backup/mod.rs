@@ -89,7 +89,9 @@ async fn stateful_set(cluster: &Cluster, key: &Key) -> Result<StatefulSet, Error
             let help = "run `fabkube apply`; before a restore from a claim, start only the nodes: \
                         `fabkube render --set jobs.enabled=false,operator.enabled=false | kubectl \
                         apply -f -`";
-            Err(Problem::new(Code::FK0767, message).help(help).into())
+            Err(Problem::new(Code::UnusableBackup, message)
+                .help(help)
+                .into())
         }
         found => Ok(found?),
     }

@@ -267,5 +267,5 @@ fn last_copy(node: &Key, channel: &str, number: u64) -> Error {
          app={node}` (`fabkube explain damage`)",
         node.namespace
     );
-    Problem::new(Code::FK0927, message).help(help).into()
+    Problem::new(Code::Damage, message).help(help).into()
 }

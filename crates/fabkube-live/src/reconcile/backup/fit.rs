@@ -148,7 +148,7 @@ impl Index {
         let help = "if they have got new keys since, put their folders `renewed-…` back into \
                     `crypto-config`; if you have removed them, use the files of that time; or \
                     restore a newer backup";
-        Err(Problem::new(Code::FK0767, message).help(help))
+        Err(Problem::new(Code::UnusableBackup, message).help(help))
     }
 
     fn needs_its_files(&self, reason: &str) -> Problem {

@@ -217,7 +217,7 @@ impl Index {
     /// The problem with a backup; `reason` continues the sentence.
     pub fn unusable(name: &str, reason: &str) -> Problem {
         let message = format!("the backup `{name}` {reason}");
-        Problem::new(Code::FK0767, message)
+        Problem::new(Code::UnusableBackup, message)
             .help("nothing was changed; `fabkube backup list` shows other backups")
     }
 

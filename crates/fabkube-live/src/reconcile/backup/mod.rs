@@ -43,7 +43,7 @@ pub fn check_orderers(desired: &Desired) -> Result<(), Problem> {
     };
     let help = "select an organization with peers: `--org ORG`; its peers fetch newer blocks from \
                 the orderers";
-    Err(Problem::new(Code::FK0764, message).help(help))
+    Err(Problem::new(Code::PartialOrdererRestore, message).help(help))
 }
 
 /// The orderers that are consenters of all their channels.
@@ -229,7 +229,7 @@ pub fn targets<'a>(
         );
         let help = "restore only the peers of one organization: `--org ORG`; for an orderer that \
                     has lost its volume, run `fabkube apply`";
-        return Err(Problem::new(Code::FK0764, message)
+        return Err(Problem::new(Code::PartialOrdererRestore, message)
             .at(&channel.place)
             .help(help));
     }
@@ -275,7 +275,7 @@ pub fn check_other_nodes(
     );
     let help =
         "use the files of the running network, or first remove these nodes with `fabkube apply`";
-    Err(Problem::new(Code::FK0764, message).help(help))
+    Err(Problem::new(Code::PartialOrdererRestore, message).help(help))
 }
 
 /// Whether a restore replaces the ledgers of orderers.

@@ -82,7 +82,7 @@ fn orderers_are_not_restored_without_those_of_other_companies() {
     case.desired.channels[0].has_other_consenters = true;
     assert_eq!(
         targets(&case.desired, &index, &[]).unwrap_err().code,
-        Code::FK0764
+        Code::PartialOrdererRestore
     );
 }
 
@@ -98,7 +98,7 @@ fn a_backup_of_another_network_is_refused() {
     for index in [keys, blocks] {
         assert_eq!(
             targets(&case.desired, &index, &[]).unwrap_err().code,
-            Code::FK0767
+            Code::UnusableBackup
         );
     }
 }

@@ -77,14 +77,14 @@ pub fn cures<'a>(
             (Depth::Databases, None) => Cure::Rebuild(node),
             (_, Some(Cure::Empty(_))) => {
                 let message = format!("`{}` is damaged again, although it was emptied", node.key);
-                return Err(Problem::new(Code::FK0927, message).help("check its disk, and its log"));
+                return Err(Problem::new(Code::Damage, message).help("check its disk, and its log"));
             }
             _ if node.role == Role::Orderer && desired.has_system_channel() => {
                 let message = format!(
                     "`{}` cannot fetch its ledgers again, because the network has a system channel",
                     node.key
                 );
-                return Err(Problem::new(Code::FK0927, message)
+                return Err(Problem::new(Code::Damage, message)
                     .help("restore a backup (`fabkube backup list`)"));
             }
             _ => {
@@ -141,7 +141,7 @@ fn check_spare(desired: &Desired, observed: &Observed, node: &Node) -> Result<()
             );
             let help = "if other orderers are down, start them, and run this command again; \
                         otherwise restore a backup (`fabkube explain damage`)";
-            return Err(Problem::new(Code::FK0927, message).help(help));
+            return Err(Problem::new(Code::Damage, message).help(help));
         }
     }
     Ok(())
@@ -167,14 +167,14 @@ fn rescue<'a>(
             survivor.key
         );
         let help = "correct what `fabkube status` reports about them, and run this command again";
-        return Err(Problem::new(Code::FK0927, message).help(help));
+        return Err(Problem::new(Code::Damage, message).help(help));
     }
 
     let membership = observed.membership(name);
     let mut others = Quorum::new(desired, observed, channel, membership).own;
     if !others.iter().all(|node| desired.manages(&node.org)) {
         let message = format!("the repair of `{name}` changes the orderers of other organizations");
-        return Err(Problem::new(Code::FK0927, message).help("leave out `--org`"));
+        return Err(Problem::new(Code::Damage, message).help("leave out `--org`"));
     }
     others.retain(|node| node.key != survivor.key);
     Ok(Rescue {

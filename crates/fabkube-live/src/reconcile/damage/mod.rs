@@ -357,6 +357,6 @@ impl Damage {
     /// The same damage as an obstacle of a plan.
     pub fn problem(&self) -> Problem {
         let message = format!("{}: {}", self.subject(), self.message());
-        Problem::new(Code::FK0927, message).help(self.help(&Commands::default()))
+        Problem::new(Code::Damage, message).help(self.help(&Commands::default()))
     }
 }

@@ -33,7 +33,7 @@ pub(super) fn other_files(desired: &Desired, observed: &Observed) -> Option<Prob
     } else {
         "apply the current manifests to all namespaces first: `fabkube render | kubectl apply -f -`"
     };
-    Some(Problem::new(Code::FK0929, message).help(help))
+    Some(Problem::new(Code::OperatorDiffers, message).help(help))
 }
 
 impl Planner<'_> {
@@ -94,7 +94,10 @@ impl Planner<'_> {
                     .is_some_and(|node| !unapplied.contains(&node))
         });
         plan.add(Step::waiting(key, "its manifest has not been applied yet"));
-        let problem = Problem::new(Code::FK0929, format!("`{key}` differs from its manifest"));
+        let problem = Problem::new(
+            Code::OperatorDiffers,
+            format!("`{key}` differs from its manifest"),
+        );
         plan.obstacles
             .push(problem.help("if kubectl cannot apply it, run `fabkube apply`"));
         plan
@@ -104,7 +107,7 @@ impl Planner<'_> {
     fn objection(&self, step: &Step, ids: &str) -> Option<Problem> {
         let label = step.label();
         if step.action.kind() == Kind::Snapshot {
-            let problem = Problem::new(Code::FK0928, format!("{label}: this copies a snapshot"));
+            let problem = Problem::new(Code::NoConsent, format!("{label}: this copies a snapshot"));
             return Some(problem.help("run `fabkube apply`"));
         }
         if matches!(step.action, Action::Update { .. })
@@ -112,7 +115,9 @@ impl Planner<'_> {
             && let Some(msp_id) = step.others.iter().find(|msp_id| self.signs_for(msp_id))
         {
             let message = format!("{label}: needs another administrator of `{msp_id}`");
-            return Some(Problem::new(Code::FK1060, message).help("run `fabkube apply`"));
+            return Some(
+                Problem::new(Code::NeedsSeveralAdmins, message).help("run `fabkube apply`"),
+            );
         }
 
         let can_be_allowed = step.effect != Effect::Remove;
@@ -129,7 +134,7 @@ impl Planner<'_> {
             );
         }
         let message = format!("{label}: needs consent: {}", harms.join("; "));
-        (!harms.is_empty()).then(|| Problem::new(Code::FK0928, message).help(help))
+        (!harms.is_empty()).then(|| Problem::new(Code::NoConsent, message).help(help))
     }
 
     fn removed_nodes(&self) -> Option<Problem> {
@@ -139,6 +144,6 @@ impl Planner<'_> {
             first(5, removed.iter().map(|key| &key.name))
         );
         let help = "to remove these nodes, run `fabkube apply`";
-        (!removed.is_empty()).then(|| Problem::new(Code::FK0928, message).help(help))
+        (!removed.is_empty()).then(|| Problem::new(Code::NoConsent, message).help(help))
     }
 }

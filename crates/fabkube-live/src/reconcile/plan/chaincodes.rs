@@ -165,7 +165,7 @@ impl<'a> Planner<'a> {
                 let help = format!(
                     "write `sequence: {sequence}` in network.yaml, as the other companies must"
                 );
-                let problem = Problem::new(Code::FK0925, message).at(&chaincode.place);
+                let problem = Problem::new(Code::WrongSequence, message).at(&chaincode.place);
                 out.plan.obstacles.push(problem.help(help));
                 return Vec::new();
             }

@@ -35,7 +35,7 @@ impl<'a> Planner<'a> {
             let message = format!("`{name}` is in maintenance mode, and accepts no transactions");
             let help =
                 "end it with `fabkube channel update --state normal` (`fabkube explain channels`)";
-            let problem = Problem::new(Code::FK0926, message).help(help);
+            let problem = Problem::new(Code::ChannelDrift, message).help(help);
             out.plan.obstacles.push(problem);
         }
 
@@ -265,7 +265,7 @@ fn changed_by_others(view: &View<'_>, differences: &[&Difference<'_>]) -> Proble
         "make the same changes in configtx.yaml:\n{}",
         lines.join("\n")
     );
-    Problem::new(Code::FK0926, message)
+    Problem::new(Code::ChannelDrift, message)
         .at(&view.desired.place)
         .help(help)
 }

@@ -168,7 +168,7 @@ impl<'a> Planner<'a> {
             view.name(),
             first(5, empty.iter().map(|node| &node.key.name))
         );
-        let problem = Problem::new(Code::FK0927, message)
+        let problem = Problem::new(Code::Damage, message)
             .help("restore their volumes from a backup (`fabkube explain damage`)");
         // If it may be unused, a peer is away. `readiness` waits for that, and then the case is
         // clear.

@@ -65,7 +65,7 @@ pub(super) fn check_definition(
              replace it, write `sequence: {next}`",
             committed.version
         );
-        let problem = Problem::new(Code::FK0926, message).at(&chaincode.place);
+        let problem = Problem::new(Code::ChannelDrift, message).at(&chaincode.place);
         out.plan.obstacles.push(problem.help(help));
         return None;
     }
@@ -105,7 +105,7 @@ fn unusable_number(
         }
         let message = format!("in Fabric 1.4, `{key}` of {what} changes only with a new version");
         let help = "raise its `version` in network.yaml";
-        return Some(Problem::new(Code::FK0923, message).help(help));
+        return Some(Problem::new(Code::ChangeNotPermitted, message).help(help));
     };
 
     let next = sequence.saturating_add(1);
@@ -121,7 +121,7 @@ fn unusable_number(
         "remove `sequence`: fabkube counts it".to_owned()
     };
     let help = format!("if your files are the newer ones, {remedy}");
-    Some(Problem::new(Code::FK0925, message).help(help))
+    Some(Problem::new(Code::WrongSequence, message).help(help))
 }
 
 /// Refuses what peers would refuse (fabric `core/chaincode/lifecycle/scc.go`,
@@ -160,7 +160,7 @@ fn check_collections(
                 continue;
             }
         };
-        let problem = Problem::new(Code::FK0923, message).at(&chaincode.place);
+        let problem = Problem::new(Code::ChangeNotPermitted, message).at(&chaincode.place);
         out.plan.refuse(problem.help(help));
     }
     harms

@@ -26,7 +26,7 @@ pub fn other_network(desired: &Desired, observed: &Observed) -> Option<Problem> 
         }
     };
     let help = format!("{remedy}; to replace that network and lose its data, delete its namespace");
-    Some(Problem::new(Code::FK0920, reason).help(help))
+    Some(Problem::new(Code::OtherNetwork, reason).help(help))
 }
 
 fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
@@ -112,7 +112,7 @@ fn other_channel(desired: &Desired, observed: &Observed) -> Option<Problem> {
              `channel-artifacts`",
             node.key
         );
-        Some(Problem::new(Code::FK0920, message).help(format!(
+        Some(Problem::new(Code::OtherNetwork, message).help(format!(
             "restore `channel-artifacts` and `fabkube.lock` from git; or delete `{name}.block` and \
              its entry in `fabkube.lock`, and in the folder of that file, run `fabkube channel \
              fetch 0 --channel {name} -o channel-artifacts/{name}.block`"
@@ -130,7 +130,7 @@ impl Planner<'_> {
                 org.admin
             );
             let help = format!("run `fabkube crypto renew --new-key --node {}`", org.admin);
-            refusals.push(Problem::new(Code::FK0370, message).help(help));
+            refusals.push(Problem::new(Code::RevokedButNeeded, message).help(help));
         }
 
         let reasons: BTreeSet<_> = self
@@ -138,7 +138,7 @@ impl Planner<'_> {
             .filter_map(|node| self.observed.nodes.get(&node.key)?.anonymous.as_ref())
             .collect();
         refusals.extend(reasons.into_iter().map(|reason| {
-            Problem::new(Code::FK0307, reason).help(
+            Problem::new(Code::MissingPrivateKey, reason).help(
                 "run `fabkube crypto unseal`, renew the certificate with `fabkube crypto \
                  renew`, or select another organization with `--org`",
             )
@@ -177,7 +177,7 @@ impl Planner<'_> {
                 node.key
             );
             let help = format!("{stage}, and run `fabkube apply` (`fabkube explain upgrade`)");
-            Some(Problem::new(Code::FK0924, message).help(help))
+            Some(Problem::new(Code::UpgradeSkipsStage, message).help(help))
         })
     }
 

@@ -31,7 +31,7 @@ impl<'a> Planner<'a> {
             let message = format!("fabkube cannot reach the orderers that create `{name}`");
             let help =
                 "the Jobs can, without `fabkube.image`: `fabkube render | kubectl apply -f -`";
-            let problem = Problem::new(Code::FK0927, message).at(&view.desired.place);
+            let problem = Problem::new(Code::Damage, message).at(&view.desired.place);
             return out.plan.obstacles.push(problem.help(help));
         }
         let members: BTreeSet<_> = view.peers.iter().map(|peer| peer.msp_id.clone()).collect();
@@ -92,7 +92,7 @@ impl<'a> Planner<'a> {
             "to start it with a new ledger, run `fabkube channel genesis --replace --channel \
              {name}`"
         );
-        let problem = Problem::new(Code::FK0927, message).at(&view.desired.place);
+        let problem = Problem::new(Code::Damage, message).at(&view.desired.place);
         out.plan.refuse(problem.help(help));
     }
 
@@ -278,7 +278,7 @@ impl<'a> Planner<'a> {
                             format!("peers of Fabric {version} cannot leave the channel `{name}`");
                         let help = "keep the channel and its `orgs` in network.yaml, or upgrade \
                                     to Fabric 2.5";
-                        Some(Problem::new(Code::FK0923, message).help(help))
+                        Some(Problem::new(Code::ChangeNotPermitted, message).help(help))
                     }
                     // Fabric lets orderers keep all channels that the system channel has created.
                     Role::Orderer if self.desired.has_system_channel() => None,
@@ -317,7 +317,7 @@ impl<'a> Planner<'a> {
         (record.is_shared && !ledger.is_passive).then(|| {
             let message =
                 format!("other companies use `{channel}`, and your orderers are its consenters");
-            Problem::new(Code::FK0923, message).help(
+            Problem::new(Code::ChangeNotPermitted, message).help(
                 "keep the channel in network.yaml, and first remove your consenters or these \
                  companies from its profile",
             )

@@ -99,7 +99,7 @@ impl<'a> Planner<'a> {
                 _ => format!("write `OrdererType: {old}` in configtx.yaml again"),
             };
             let message = format!("`{}` cannot change from `{old}` to `{new}`", view.name());
-            let problem = Problem::new(Code::FK0924, message).at(&view.desired.place);
+            let problem = Problem::new(Code::UpgradeSkipsStage, message).at(&view.desired.place);
             refusals.push(problem.help(format!("{help} (`fabkube explain upgrade`)")));
         }
         refusals

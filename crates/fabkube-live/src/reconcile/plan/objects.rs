@@ -136,7 +136,11 @@ impl<'a> Planner<'a> {
 
     /// Only the first volume is reported: they usually have the same cause.
     fn refuse_volume(&self, workload: &Key, message: String, remedy: &str, plan: &mut Plan) {
-        if plan.refusals.iter().any(|known| known.code == Code::FK0921) {
+        if plan
+            .refusals
+            .iter()
+            .any(|known| known.code == Code::ImmutableVolume)
+        {
             return;
         }
         let mut help = format!("{remedy} in values.yaml");
@@ -153,7 +157,7 @@ impl<'a> Planner<'a> {
                 workload.namespace
             );
         }
-        plan.refuse(Problem::new(Code::FK0921, message).help(help));
+        plan.refuse(Problem::new(Code::ImmutableVolume, message).help(help));
     }
 
     /// Deletes objects last, after the `other` steps, when no channel needs them.
@@ -277,14 +281,14 @@ fn refusal(object: &ObjectKey, found: &Object) -> Option<Problem> {
                               manifests, add `--skip-manifests`"
                     .to_owned(),
             };
-            Some(Problem::new(Code::FK0922, message).help(help))
+            Some(Problem::new(Code::ObjectRejected, message).help(help))
         }
         Object::PodRefused(reason) => {
             let message = format!("the cluster would refuse the pods of `{key}`: {reason}");
             let help = "correct the section of each container in values.yaml (`peer`, `couchdb`, \
                         `orderer`, `chaincode`, …), such as with `resources: {limits: {cpu: 1, \
                         memory: 1Gi}}`, or ask the cluster's administrator";
-            Some(Problem::new(Code::FK0922, message).help(help))
+            Some(Problem::new(Code::ObjectRejected, message).help(help))
         }
         Object::Occupied => {
             let namespace = &key.namespace;
@@ -294,7 +298,7 @@ fn refusal(object: &ObjectKey, found: &Object) -> Option<Problem> {
             );
             let help = "ask that company to use another namespace, or to set a `host` in \
                         `expose`, and import its new file";
-            Some(Problem::new(Code::FK0930, message).help(help))
+            Some(Problem::new(Code::ForbiddenRedirect, message).help(help))
         }
         _ => None,
     }
@@ -324,7 +328,7 @@ fn check_consenter(orderer: &Key, views: &[View<'_>], plan: &mut Plan) {
                 "`{orderer}` is no longer in crypto-config.yaml, but stays a consenter of `{}`",
                 view.name()
             );
-            let problem = Problem::new(Code::FK0923, message).at(&view.desired.place);
+            let problem = Problem::new(Code::ChangeNotPermitted, message).at(&view.desired.place);
             let help = "also remove it from `Consenters` and `OrdererEndpoints` in configtx.yaml";
             plan.refuse(problem.help(help));
         }

@@ -70,7 +70,7 @@ impl Folder {
             target.path(Path::new("")).display()
         );
         let help = "give the chaincode a folder of its own: other organizations get its files";
-        Err(Problem::new(Code::FK0822, message)
+        Err(Problem::new(Code::KeysInChaincode, message)
             .at(&self.place)
             .help(help)
             .into())
@@ -102,7 +102,7 @@ impl Folder {
         };
         let path = dir.path(file);
         let message = format!("the chaincode's file `{}` contains {whose}", path.display());
-        let problem = Problem::new(Code::FK0822, message).at(&Place::file(&path));
+        let problem = Problem::new(Code::KeysInChaincode, message).at(&Place::file(&path));
         Err(problem.at(&self.place).help(help).into())
     }
 
@@ -126,6 +126,6 @@ pub fn misplaced(error: fs::Error, place: &Place) -> Stop {
     };
     let help = "move or copy it into the project's git repository (without git: into the project, \
                 or beside it), and correct the path";
-    let problem = Problem::new(Code::FK0118, refusal.to_string());
+    let problem = Problem::new(Code::UnsafePath, refusal.to_string());
     problem.at(place).help(help).into()
 }

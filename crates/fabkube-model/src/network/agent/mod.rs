@@ -119,7 +119,11 @@ pub fn missing_image(what: &str, instead: &str) -> Problem {
          docker-image fabkube:dev`) or push it, and write `fabkube: {{image: {{repository: \
          fabkube, tag: dev}}}}` in values.yaml; {instead} works without an image"
     );
-    Problem::new(Code::FK0772, format!("{what} needs an image of fabkube")).help(help)
+    Problem::new(
+        Code::NoFabkubeImage,
+        format!("{what} needs an image of fabkube"),
+    )
+    .help(help)
 }
 
 /// The folder in which a pod mounts the `msp` and `tls` of an org's administrator.

@@ -43,7 +43,7 @@ impl<'a> Context<'a> {
         if let Err(reason) = names::check_label(name, names::LABEL_LIMIT) {
             let message = format!("invalid network name `{name}`: {reason}");
             let help = "use lower-case letters, digits and `-`; begin with a letter";
-            let problem = Problem::new(Code::FK0211, message).at(&name.place);
+            let problem = Problem::new(Code::InvalidKubernetesName, message).at(&name.place);
             problems.push(problem.help(help));
         }
         let wanted = WantedChannels::new(inputs, lock);
@@ -151,7 +151,7 @@ pub fn cluster_domain(values: &Values, problems: &mut Problems) -> String {
     {
         let message = format!("invalid cluster domain `{domain}`");
         let help = "write the DNS domain of the cluster: `cluster.local` in most clusters";
-        let problem = Problem::new(Code::FK0211, message).at(&domain.place);
+        let problem = Problem::new(Code::InvalidKubernetesName, message).at(&domain.place);
         problems.push(problem.help(help));
     }
     domain.trim_end_matches('.').to_owned()
@@ -189,7 +189,7 @@ fn addressing(inputs: &Inputs, lock: &Lock, problems: &mut Problems) -> Addressi
         None => {
             let message = format!("unknown addressing `{given}`");
             let help = "write `service` or `domain`";
-            let problem = Problem::new(Code::FK0212, message).at(&given.place);
+            let problem = Problem::new(Code::InvalidSetting, message).at(&given.place);
             problems.push(problem.help(help));
             Addressing::Service
         }
@@ -203,7 +203,7 @@ fn certificate_lifetime(values: &Values, problems: &mut Problems) -> Duration {
         _ => {
             let message = format!("invalid lifetime `{given}`");
             let help = "write a number with `h`, `d`, `w` or `y`, such as `90d`";
-            let problem = Problem::new(Code::FK0224, message).at(&given.place);
+            let problem = Problem::new(Code::InvalidAddress, message).at(&given.place);
             problems.push(problem.help(help));
             Duration::ZERO
         }

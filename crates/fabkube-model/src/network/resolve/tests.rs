@@ -99,7 +99,7 @@ fn try_beside(network: &str, configtx: &str, values: &str) -> (Result<Network, S
 
 /// The reported codes, except for those about small networks.
 fn reported(problems: &Problems) -> Vec<Code> {
-    let of_hosts = |code: &Code| ![Code::FK0244, Code::FK0266].contains(code);
+    let of_hosts = |code: &Code| ![Code::NoAnchorPeer, Code::NeedlessConsenters].contains(code);
     problems
         .iter()
         .map(|problem| problem.code)
@@ -153,9 +153,10 @@ fn host_matches_a_node_by_any_of_its_names() {
     let (network, problems) = resolved(&configtx(&endpoints, CONSENTERS, &[]), "");
     // The third orderer is not a consenter.
     assert!(
-        problems
-            .iter()
-            .all(|problem| matches!(problem.code, Code::FK0266 | Code::FK1025)),
+        problems.iter().all(|problem| matches!(
+            problem.code,
+            Code::NeedlessConsenters | Code::AddressNotAConsenter
+        )),
         "{problems:?}"
     );
     for (address, (host, expected)) in ordering(&network).orderer_endpoints.iter().zip(table) {
@@ -320,7 +321,7 @@ peer:
     volumeMounts: [{name: data, mountPath: /a}, {name: data, mountPath: /b}]
 ";
     let (network, problems) = resolved(&configtx(&["one:7050"], CONSENTERS, &[]), values);
-    assert!(!reported(&problems).contains(&Code::FK0103));
+    assert!(!reported(&problems).contains(&Code::WrongType));
     let peer = &network.org(network.channels[0].members[0]).nodes[0];
     assert_eq!(
         peer.pod.containers[0]["env"][0]["value"].as_str(),
@@ -332,12 +333,18 @@ peer:
 #[test]
 fn every_kind_of_pod_refuses_the_same_mistakes() {
     const MISTAKES: [(&str, Code); 6] = [
-        ("podLabels: {at: '12:30'}", Code::FK1021),
-        ("nodeSelector: {'a b': c}", Code::FK1021),
-        ("podLabels: {app.kubernetes.io/name: mine}", Code::FK0293),
-        ("podAnnotations: {checksum/config: mine}", Code::FK0293),
-        ("affinity: {nodeafinity: {}}", Code::FK0104),
-        ("affinity: {podAffinity: all}", Code::FK0103),
+        ("podLabels: {at: '12:30'}", Code::InvalidMetadata),
+        ("nodeSelector: {'a b': c}", Code::InvalidMetadata),
+        (
+            "podLabels: {app.kubernetes.io/name: mine}",
+            Code::ReservedName,
+        ),
+        (
+            "podAnnotations: {checksum/config: mine}",
+            Code::ReservedName,
+        ),
+        ("affinity: {nodeafinity: {}}", Code::UnknownKey),
+        ("affinity: {podAffinity: all}", Code::WrongType),
     ];
     const NETWORK: &str = "{network: {channels: [{name: channel}], chaincodes: [{name: basic, \
                            image: 'example.com/basic:1', channels: [{name: channel}]}]}}";

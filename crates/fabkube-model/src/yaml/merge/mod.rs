@@ -87,7 +87,7 @@ fn sources(value: Node, problems: &mut Problems) -> Vec<Node> {
         .partition(|item| matches!(item.content, Content::Mapping(_)));
     for other in others {
         problems.push(
-            Problem::new(Code::FK0111, "`<<` can merge only maps")
+            Problem::new(Code::InvalidAlias, "`<<` can merge only maps")
                 .at(&other.place)
                 .help(
                     "write `<<: *name`, where `&name` is the anchor of a map; for several maps, \
@@ -129,7 +129,7 @@ impl Entries {
 
     /// yaml.v2: keys and merges apply in the order written.
     fn decode(&mut self, entries: Vec<(Node, Node)>, dialect: Dialect, problems: &mut Problems) {
-        report_duplicates(&entries, Code::FK0107, problems);
+        report_duplicates(&entries, Code::OverriddenKey, problems);
         let mut written = BTreeSet::new();
         for (key, value) in entries {
             if !key.is_merge() {
@@ -164,7 +164,7 @@ impl Entries {
                         "`<<` overrides the `{name}` above it in Fabric 2.5 and earlier, but not \
                          in Fabric 3"
                     );
-                    let problem = Problem::new(Code::FK0108, message)
+                    let problem = Problem::new(Code::MergeOverridesKeys, message)
                         .at(&key.place)
                         .at(&old.place);
                     problems.push(problem.help(format!(
@@ -197,7 +197,7 @@ impl Entries {
 
     /// v4: a map's own key wins, then the first merged map that has the key.
     fn collect(&mut self, entries: Vec<(Node, Node)>, dialect: Dialect, problems: &mut Problems) {
-        report_duplicates(&entries, Code::FK0106, problems);
+        report_duplicates(&entries, Code::DuplicateKey, problems);
         let own: BTreeSet<String> = entries
             .iter()
             .filter(|(k, _)| !k.is_merge())
@@ -234,7 +234,7 @@ fn report_duplicates(entries: &[(Node, Node)], code: Code, problems: &mut Proble
     for (key, _) in entries {
         let Some(text) = key.text() else { continue };
         if let Some(first) = seen.get(text) {
-            let effect = if code == Code::FK0107 {
+            let effect = if code == Code::OverriddenKey {
                 ": the last value is used"
             } else {
                 ""

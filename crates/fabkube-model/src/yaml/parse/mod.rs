@@ -32,7 +32,7 @@ pub fn parse(file: &Path, text: &str, problems: &mut Problems) -> Option<Node> {
             if let Some(place) = next {
                 let message = "everything after this line is ignored: only the first document of \
                                a file is read";
-                problems.push(Problem::new(Code::FK0109, message).at(&place).help(
+                problems.push(Problem::new(Code::SeveralDocuments, message).at(&place).help(
                     "remove this `---` to use the whole file, or move the rest into another file",
                 ));
             }
@@ -138,7 +138,9 @@ impl<'a> Builder<'a> {
                 Event::Alias(id) => {
                     let Some(built) = self.anchors.get(&id).cloned() else {
                         let message = "this alias refers to the value that contains it";
-                        return Err(Box::new(Problem::new(Code::FK0111, message).at(&place)));
+                        return Err(Box::new(
+                            Problem::new(Code::InvalidAlias, message).at(&place),
+                        ));
                     };
                     self.values += built.values;
                     self.add(built, 0)?
@@ -236,7 +238,7 @@ impl<'a> Builder<'a> {
             return Ok(());
         };
         Err(Box::new(
-            Problem::new(Code::FK0101, message)
+            Problem::new(Code::InvalidYaml, message)
                 .at(place)
                 .help("use fewer aliases, or nest values less deeply"),
         ))
@@ -249,7 +251,7 @@ impl<'a> Builder<'a> {
         let line = self.text[..before].matches('\n').count() + 1;
         let message = format!("control character U+{:04X} in this line", u32::from(c));
         Err(Box::new(
-            Problem::new(Code::FK0101, message)
+            Problem::new(Code::InvalidYaml, message)
                 .at(&self.place(line))
                 .help("remove it"),
         ))
@@ -270,7 +272,9 @@ impl<'a> Builder<'a> {
             let name = self.alias_at(error.marker().line(), error.marker().col());
             let message = format!("unknown anchor: `*{name}` needs `&{name}` above it");
             let help = self.anchor_help(&name, line);
-            return Problem::new(Code::FK0111, message).at(&place).help(help);
+            return Problem::new(Code::InvalidAlias, message)
+                .at(&place)
+                .help(help);
         }
         let help = if error.info().contains("tab") {
             "indent with spaces: YAML does not allow tabs there"
@@ -280,7 +284,7 @@ impl<'a> Builder<'a> {
             "check this line and the lines above it for a missing space after `:` or `-`, wrong \
              indentation, or a quote or bracket that is not closed"
         };
-        Problem::new(Code::FK0101, format!("invalid YAML: {}", error.info()))
+        Problem::new(Code::InvalidYaml, format!("invalid YAML: {}", error.info()))
             .at(&place)
             .help(help)
     }

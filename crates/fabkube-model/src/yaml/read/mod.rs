@@ -87,7 +87,7 @@ pub fn read<T: DeserializeOwned>(node: &Node, rules: Rules, problems: &mut Probl
         Err(Failure { message, found, .. }) => {
             let (path, place) =
                 found.unwrap_or_else(|| (Path::Root.to_string(), node.place.clone()));
-            problems.push(Problem::new(Code::FK0103, format!("{path}: {message}")).at(&place));
+            problems.push(Problem::new(Code::WrongType, format!("{path}: {message}")).at(&place));
             None
         }
     }

@@ -28,7 +28,11 @@ pub fn try_capabilities(network: &Network, channel: &Channel) -> Vec<Problem> {
             .installs
             .iter()
             .any(|install| matches!(install.content, Content::Source { .. }));
-        let code = if may_run { Code::FK0824 } else { Code::FK1067 };
+        let code = if may_run {
+            Code::NoLifecycle
+        } else {
+            Code::UndeployableChaincode
+        };
         let message = format!(
             "the channel `{}` cannot define the chaincode `{}` yet: its Application section lacks \
              the capability `V2_0`",
@@ -82,7 +86,9 @@ pub fn try_chaincodes(
         };
         match trial.deploy() {
             Ok(()) => found.extend(trial.warnings()),
-            Err(obstacle) => found.push(trial.problem(Code::FK1067, "be deployed", obstacle)),
+            Err(obstacle) => {
+                found.push(trial.problem(Code::UndeployableChaincode, "be deployed", obstacle))
+            }
         }
     }
     found
@@ -286,7 +292,7 @@ impl Trial<'_> {
         let Defined { chaincode, of } = self.defined;
         let mut found = Vec::new();
         if let Err(obstacle) = self.endorse("a transaction", of.endorsement.as_ref()) {
-            found.push(self.problem(Code::FK0823, "be endorsed", obstacle));
+            found.push(self.problem(Code::CannotEndorse, "be endorsed", obstacle));
         }
         for collection in &chaincode.collections {
             let what = format!("a write to the collection `{}`", collection.name);
@@ -294,7 +300,7 @@ impl Trial<'_> {
                 && let Err(obstacle) = self.endorse(&what, Some(policy))
             {
                 found.push(
-                    self.problem(Code::FK0823, "be endorsed", obstacle)
+                    self.problem(Code::CannotEndorse, "be endorsed", obstacle)
                         .at(&collection.place),
                 );
             }
@@ -323,7 +329,7 @@ impl Trial<'_> {
             let help =
                 "in its `policy`, name an org whose peers join the channel, with the role `member`";
             return Some(
-                Problem::new(Code::FK0830, message)
+                Problem::new(Code::CollectionLacksPeers, message)
                     .at(&collection.place)
                     .help(help),
             );
@@ -335,7 +341,7 @@ impl Trial<'_> {
         );
         let help = format!("write `requiredPeerCount: {others}`, or add peers");
         Some(
-            Problem::new(Code::FK0830, message)
+            Problem::new(Code::CollectionLacksPeers, message)
                 .at(&required.place)
                 .help(help),
         )

@@ -139,7 +139,7 @@ impl Objections {
             self.fatal.as_ref()?
         );
         let help = "correct the policy or the value in configtx.yaml";
-        Some(places.problem(Code::FK0438, message).help(help))
+        Some(places.problem(Code::BreaksChannel, message).help(help))
     }
 
     /// Warnings for the files of a channel, which may already run with these faults.
@@ -161,7 +161,7 @@ impl Objections {
             );
         }
         let message = format!("`{name}` cannot work as configured: {fatal}");
-        vec![places.problem(Code::FK1068, message).help(help)]
+        vec![places.problem(Code::UnworkableChannel, message).help(help)]
     }
 
     /// The [`Self::refusal`], or else a warning for each doubt.
@@ -173,7 +173,7 @@ impl Objections {
         self.doubts
             .values()
             .map(|doubt| format!("in `{channel}`, {doubt}"))
-            .map(|message| places.problem(Code::FK0439, message).help(help))
+            .map(|message| places.problem(Code::MayBreakChannel, message).help(help))
             .collect()
     }
 }

@@ -68,7 +68,7 @@ fn channel_created_by_transaction_only_updates_its_profile_sections() {
         (lines, codes),
         (
             vec!["- /Channel/Application/Org2MSP".to_owned()],
-            vec![Code::FK0433]
+            vec![Code::OrgLeavesChannel]
         )
     );
     let mut with_orderers = raft_two_orgs();
@@ -120,7 +120,7 @@ fn consortium_orgs_are_added_and_removed() {
     ] {
         assert!(lines.iter().any(|known| known == line), "{lines:?}");
     }
-    assert_eq!(codes, [Code::FK0433]);
+    assert_eq!(codes, [Code::OrgLeavesChannel]);
     // An external org stays unchanged, under its name in the channel.
     let mut renamed = known.clone();
     let consortium = at(&mut renamed, &["Consortiums", "SampleConsortium"]);
@@ -132,7 +132,7 @@ fn consortium_orgs_are_added_and_removed() {
     orgs[0].policies.clear();
     assert_eq!(
         update(foreign, RAFT, &running(renamed)),
-        (vec![], vec![], vec![Code::FK0432])
+        (vec![], vec![], vec![Code::PartUnchanged])
     );
 }
 
@@ -144,18 +144,21 @@ fn consortiums_cannot_be_added_or_removed_or_change_their_msps() {
     without.channels[0].config.consortiums = None;
     assert_eq!(
         refusals(without, RAFT, &running(known.clone())),
-        [Code::FK0431]
+        [Code::OrderersRefuse]
     );
     let mut other = known.clone();
     other.groups.remove("Consortiums");
-    assert_eq!(refusals(system(), RAFT, &running(other)), [Code::FK0431]);
+    assert_eq!(
+        refusals(system(), RAFT, &running(other)),
+        [Code::OrderersRefuse]
+    );
     let mut exchanged = known;
     let consortium = at(&mut exchanged, &["Consortiums", "SampleConsortium"]);
     let second = consortium.groups.remove("Org2MSP").unwrap();
     consortium.groups.insert("Org1MSP".into(), second);
     assert_eq!(
         refusals(system(), RAFT, &running(exchanged)),
-        [Code::FK0431]
+        [Code::OrderersRefuse]
     );
 }
 
@@ -220,7 +223,7 @@ fn an_idemix_org_changes_its_keys_or_stays_unchanged() {
     application(&mut elsewhere).orgs[1].msp = MspSource::Idemix("nowhere".into());
     assert_eq!(
         update(elsewhere, RAFT, &current),
-        (vec![], vec![], vec![Code::FK0432])
+        (vec![], vec![], vec![Code::PartUnchanged])
     );
 }
 
@@ -367,7 +370,7 @@ fn bft_consenters_without_local_certificates_stay_unchanged() {
     consenters[2].consenter.server_tls_cert = CertificateSource::File(PathBuf::from("nowhere.crt"));
     assert_eq!(
         update(network, BFT, &running(known)),
-        (vec![], vec![], vec![Code::FK0432; 2])
+        (vec![], vec![], vec![Code::PartUnchanged; 2])
     );
 }
 

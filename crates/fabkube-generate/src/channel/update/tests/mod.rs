@@ -242,7 +242,7 @@ fn changes_that_orderers_refuse_are_errors() {
         |consensus: &mut ConsensusType| consensus.r#type = "solo".into(),
     );
     let refused = |known: &ConfigGroup| codes(&updates(raft_two_orgs(), &running(known.clone())).1);
-    assert_eq!(refused(&solo), [Code::FK0431]);
+    assert_eq!(refused(&solo), [Code::OrderersRefuse]);
     // Maintenance mode allows the change, and stays on.
     change(
         at(&mut solo, &["Orderer"]),
@@ -263,7 +263,7 @@ fn changes_that_orderers_refuse_are_errors() {
     let orgs = &mut at(&mut renamed, &["Application"]).groups;
     let second = orgs.remove("Org2MSP").unwrap();
     orgs.insert("Org1MSP".into(), second);
-    assert_eq!(refused(&renamed), [Code::FK0431]);
+    assert_eq!(refused(&renamed), [Code::OrderersRefuse]);
 }
 
 #[test]
@@ -297,7 +297,7 @@ fn the_consensus_state_changes_in_its_own_update() {
             .target_of_state(ConsensusState::Maintenance, &mut problems)
             .is_err()
     );
-    assert_eq!(codes(&problems), [Code::FK0431]);
+    assert_eq!(codes(&problems), [Code::OrderersRefuse]);
 }
 
 #[test]
@@ -360,7 +360,7 @@ fn an_org_cannot_leave_while_a_policy_needs_its_signature() {
             .updates_to(target, Form::Bare, &mut problems)
             .is_err()
     );
-    assert_eq!(codes(&problems), [Code::FK0438]);
+    assert_eq!(codes(&problems), [Code::BreaksChannel]);
 }
 
 /// For example truncated files, or files with changed bytes.

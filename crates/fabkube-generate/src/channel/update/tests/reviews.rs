@@ -135,7 +135,9 @@ fn reviews(update: &[u8], channel: &Current) -> Option<Reviews> {
     let summary = summary.replace(&update.fingerprint(), "");
     Some(Reviews {
         has_ignored_field: summary.contains("orderers ignore")
-            || problems.iter().any(|problem| problem.code == Code::FK0422),
+            || problems
+                .iter()
+                .any(|problem| problem.code == Code::UnknownFields),
         summary: format!("{summary}{problems:?}"),
         effects: match channel.review(&update, None) {
             Standing::Open(review) => review.changes.iter().map(Change::to_string).collect(),

@@ -59,7 +59,7 @@ fn a_revert_needs_consent_in_the_files() {
     let mut case = operated(revert);
     assert_eq!(
         (case.ready().len(), obstacles(&mut case)),
-        (0, vec![Code::FK0928])
+        (0, vec![Code::NoConsent])
     );
 
     // Users have this ID in their files, so it must never change.
@@ -88,7 +88,7 @@ fn consent_for_one_revert_does_not_permit_the_next() {
         revert(world);
     });
     second.desired.allowed = operated(revert).hazards().into_iter().collect();
-    assert_eq!(obstacles(&mut second), [Code::FK0928]);
+    assert_eq!(obstacles(&mut second), [Code::NoConsent]);
 }
 
 #[test]
@@ -109,14 +109,14 @@ fn an_operator_removes_nothing_even_with_consent() {
     });
     case.desired.allowed = case.hazards().into_iter().collect();
     assert_eq!(case.ready(), [""; 0]);
-    assert!(obstacles(&mut case).contains(&Code::FK0928));
+    assert!(obstacles(&mut case).contains(&Code::NoConsent));
 }
 
 #[test]
 fn an_operator_with_older_files_does_nothing() {
     let mut case = operated(outdate);
     case.desired.scope.checksum = "old".into();
-    assert_eq!(case.refusals(), [Code::FK0929]);
+    assert_eq!(case.refusals(), [Code::OperatorDiffers]);
 }
 
 #[test]
@@ -146,7 +146,7 @@ fn an_operator_reports_removed_nodes() {
         ..Default::default()
     };
     case.observed.workloads.insert(key("gone"), node);
-    assert_eq!(obstacles(&mut case), [Code::FK0928]);
+    assert_eq!(obstacles(&mut case), [Code::NoConsent]);
 }
 
 #[test]
@@ -162,7 +162,7 @@ fn an_operator_neither_restarts_nor_touches_a_node_whose_manifest_is_missing() {
     let without = |name: &str| obstacles(&mut operated(|world| _ = world.workloads.remove(name)));
     assert_eq!(
         (without("a1"), without("a-1")),
-        (vec![Code::FK0929], vec![])
+        (vec![Code::OperatorDiffers], vec![])
     );
 }
 
@@ -174,7 +174,7 @@ fn an_operator_only_repairs_until_all_manifests_are_applied() {
     });
     case.desired.workloads[4].settings.insert("new".into());
     assert_eq!(case.ready(), ["join `one`: b1"]);
-    assert_eq!(obstacles(&mut case), [Code::FK0929]);
+    assert_eq!(obstacles(&mut case), [Code::OperatorDiffers]);
 }
 
 #[test]
@@ -281,7 +281,7 @@ fn partner_cannot_request_changes_that_are_not_in_the_files() {
 
 #[test]
 fn an_agent_asks_for_a_second_administrator_only_if_no_partner_can_help() {
-    for (needed, expected) in [(1, &[][..]), (2, &[Code::FK1060])] {
+    for (needed, expected) in [(1, &[][..]), (2, &[Code::NeedsSeveralAdmins])] {
         let mut case = with_partners(|world| world.files.batch_size = 1);
         for setting in case.comparison().running.values_mut() {
             setting.guard = Rule::of_policies(needed, vec![two_of("a"), Rule::member_of("b")]);

@@ -66,7 +66,7 @@ impl Case {
 
     fn has_lost_quorum(&mut self) -> bool {
         let plan = self.plan();
-        let is_reported = matches!(&plan.obstacles[..], [only] if only.code == Code::FK0927);
+        let is_reported = matches!(&plan.obstacles[..], [only] if only.code == Code::Damage);
         is_reported && plan.ready().next().is_none()
     }
 

@@ -189,7 +189,7 @@ fn older_files_need_consent_even_if_they_cannot_read_the_channel() {
 fn the_administrator_is_never_locked_out() {
     let mut case = Case::running();
     case.desired.orgs[0].is_locked_out = true;
-    assert_eq!(case.refusals(), [Code::FK0370]);
+    assert_eq!(case.refusals(), [Code::RevokedButNeeded]);
 }
 
 #[test]
@@ -231,7 +231,7 @@ fn only_a_person_changes_the_key_for_backups() {
     let of_agent =
         crate::reconcile::plan::Planner::new(&case.desired, &case.observed).without_a_person(plan);
     assert_eq!(of_agent.ready().count(), 0);
-    assert_eq!(of_agent.obstacles[0].code, Code::FK0928);
+    assert_eq!(of_agent.obstacles[0].code, Code::NoConsent);
 }
 
 #[test]
@@ -268,5 +268,5 @@ fn a_dropped_ca_never_comes_back() {
     );
     assert_eq!(case.refusals(), []);
     case.desired.orgs[0] = old_files;
-    assert_eq!(case.refusals(), [Code::FK1045]);
+    assert_eq!(case.refusals(), [Code::OutdatedFiles]);
 }

@@ -155,7 +155,7 @@ fn another_network_is_refused() {
     ledgers.get_mut("one").unwrap().as_mut().unwrap().genesis = Some(vec![1]);
 
     for mut case in [keys, volumes, blocks] {
-        assert_eq!(case.refusals(), [Code::FK0920]);
+        assert_eq!(case.refusals(), [Code::OtherNetwork]);
     }
 }
 
@@ -185,10 +185,10 @@ fn volumes_only_grow() {
     };
     assert_eq!(resized("2Gi", None).ready(), ["enlarge volume: data-a0-0"]);
     assert!(resized("1024Mi", None).plan().is_empty());
-    assert_eq!(resized("1G", None).refusals(), [Code::FK0921]);
+    assert_eq!(resized("1G", None).refusals(), [Code::ImmutableVolume]);
     assert_eq!(
         resized("2Gi", Some("not expandable")).refusals(),
-        [Code::FK0921]
+        [Code::ImmutableVolume]
     );
 }
 
@@ -213,26 +213,26 @@ fn a_jump_between_versions_is_refused() {
     case.desired.version = FabricVersion::new(3, 1, 5);
     assert_eq!(case.refusals(), []);
     case.desired.former_system_channel = Some("one".into());
-    assert_eq!(case.refusals(), [Code::FK0924]);
+    assert_eq!(case.refusals(), [Code::UpgradeSkipsStage]);
     case.desired.version = FabricVersion::new(1, 4, 12);
-    assert_eq!(case.refusals(), [Code::FK0924]);
+    assert_eq!(case.refusals(), [Code::UpgradeSkipsStage]);
 }
 
 #[test]
 fn old_peers_cannot_leave_a_channel() {
     let mut case = Case::new(|world| world.files.channels = ["two"].into());
     case.desired.version = FabricVersion::new(2, 2, 15);
-    assert_eq!(case.refusals(), [Code::FK0923]);
+    assert_eq!(case.refusals(), [Code::ChangeNotPermitted]);
 }
 
 #[test]
 fn a_collection_keeps_its_name_and_its_lifetime() {
     let mut case = Case::running();
     case.collection().block_to_live = 5;
-    assert_eq!(case.refusals(), [Code::FK0923]);
+    assert_eq!(case.refusals(), [Code::ChangeNotPermitted]);
     let mut case = Case::running();
     case.collection().name = "other".into();
-    assert_eq!(case.refusals(), [Code::FK0923]);
+    assert_eq!(case.refusals(), [Code::ChangeNotPermitted]);
 }
 
 #[test]
@@ -403,5 +403,5 @@ fn a_channel_cannot_start_without_the_orderers_of_its_genesis_block() {
     let mut world = World::default();
     world.plan();
     world.files.orderers = 1;
-    assert_eq!(world.plan().refusals[0].code, Code::FK0927);
+    assert_eq!(world.plan().refusals[0].code, Code::Damage);
 }

@@ -24,7 +24,10 @@ fn with_manifest(found: Object) -> Case {
 
 #[test]
 fn a_redirection_never_replaces_another_service() {
-    assert_eq!(with_manifest(Object::Occupied).refusals(), [Code::FK0930]);
+    assert_eq!(
+        with_manifest(Object::Occupied).refusals(),
+        [Code::ForbiddenRedirect]
+    );
 }
 
 #[test]

@@ -13,11 +13,11 @@ pub(super) fn two_of(org: &str) -> Rule {
 #[test]
 fn a_channel_that_cannot_work_is_refused_only_if_it_is_new() {
     let refusals = |mut case: Case| {
-        let problem = Problem::new(Code::FK0438, "no administrators");
+        let problem = Problem::new(Code::BreaksChannel, "no administrators");
         case.desired.scope.unworkable.insert("one".into(), problem);
         case.refusals()
     };
-    assert_eq!(refusals(Case::of(World::default())), [Code::FK0438]);
+    assert_eq!(refusals(Case::of(World::default())), [Code::BreaksChannel]);
     assert_eq!(refusals(Case::running()), []);
 }
 

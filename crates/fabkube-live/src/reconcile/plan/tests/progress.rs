@@ -101,7 +101,7 @@ fn other_companies_and_obstacles_end_a_run_when_nothing_else_can_happen() {
         ..update().steps.remove(0)
     };
     let with = |steps: &[Step], obstacles: usize| {
-        let obstacles = vec![Problem::new(Code::FK0926, ""); obstacles];
+        let obstacles = vec![Problem::new(Code::ChannelDrift, ""); obstacles];
         end(
             &Plan {
                 steps: steps.to_vec(),

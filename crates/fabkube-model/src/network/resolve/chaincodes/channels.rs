@@ -25,7 +25,7 @@ impl Reading<'_> {
                 self.entry.name.value, name.value
             );
             let help = "remove one of them: a channel has only one definition of a chaincode";
-            let problem = Problem::new(Code::FK0802, message)
+            let problem = Problem::new(Code::DuplicateChaincode, message)
                 .at(&name.place)
                 .at(&other.name.place);
             self.cx.report(problem.help(help));
@@ -60,7 +60,7 @@ impl Reading<'_> {
             );
             let help = "write a signature rule: `OR('Org1MSP.peer', 'Org2MSP.peer')`";
             self.cx
-                .report_at(Code::FK0815, &policy.place, message, help);
+                .report_at(Code::UnsupportedLegacyPolicy, &policy.place, message, help);
         }
         Some(ChaincodeChannel {
             name: name.value.clone(),
@@ -89,7 +89,8 @@ impl Reading<'_> {
             &known,
             "add it to `network.channels` in network.yaml",
         );
-        self.cx.report_at(Code::FK0804, place, message, help);
+        self.cx
+            .report_at(Code::UnknownChaincodeChannel, place, message, help);
     }
 
     /// An org that defines a chaincode in a channel must join the channel and install the
@@ -127,7 +128,8 @@ impl Reading<'_> {
             } else {
                 continue;
             };
-            self.cx.report_at(Code::FK0803, place, message, help);
+            self.cx
+                .report_at(Code::InvalidChaincodeOrg, place, message, help);
         }
     }
 

@@ -24,12 +24,14 @@ pub fn collections(
         if let Err(reason) = check_name(name) {
             let message = format!("invalid collection name `{name}`: {reason}");
             let help = "use letters, digits, `-` and `_`, and do not start with `_`";
-            cx.report_at(Code::FK0811, place, message, help);
+            cx.report_at(Code::InvalidCollection, place, message, help);
         }
         if let Some((_, other)) = known.iter().find(|(other, _)| *other == name.value) {
             let message = format!("duplicate collection `{name}`");
             let help = "remove one of them";
-            let problem = Problem::new(Code::FK0811, message).at(place).at(other);
+            let problem = Problem::new(Code::InvalidCollection, message)
+                .at(place)
+                .at(other);
             cx.report(problem.help(help));
             continue;
         }
@@ -118,7 +120,7 @@ fn peer_counts(cx: &Context<'_>, entry: &CollectionEntry) -> (i64, i64) {
             .map(|count| count.place.clone());
         let help = "`requiredPeerCount` (default 0) must be at least 0 and at most `maxPeerCount` \
                     (default 1)";
-        let problem = Problem::new(Code::FK0811, message).at_all(places);
+        let problem = Problem::new(Code::InvalidCollection, message).at_all(places);
         cx.report(problem.help(help));
     }
     (required, most)
@@ -135,7 +137,7 @@ fn member_policy(
         let message = format!("the collection `{name}` has no `policy`");
         let help = "list the members of the collection: `\"policy\": \"OR('Org1MSP.member', \
                     'Org2MSP.member')\"`";
-        cx.report_at(Code::FK0811, &entry.place, message, help);
+        cx.report_at(Code::InvalidCollection, &entry.place, message, help);
         return None;
     }
     let rule = endorsement::signature(cx, policy, members)?;
@@ -146,7 +148,7 @@ fn member_policy(
             format!("the `policy` of the collection `{name}` can only list members with `OR(…)`");
         let help = "write a rule such as `OR('Org1MSP.member', 'Org2MSP.member')`; if several orgs \
                     must endorse, set `endorsementPolicy`";
-        cx.report_at(Code::FK0811, &policy.place, message, help);
+        cx.report_at(Code::InvalidCollection, &policy.place, message, help);
     }
     Some(rule)
 }
@@ -175,7 +177,7 @@ fn endorsement_of(
         (Some(one), Some(other)) => {
             let message = "a collection has two endorsement policies";
             let help = "keep either `signaturePolicy` or `channelConfigPolicy`";
-            let problem = Problem::new(Code::FK0811, message)
+            let problem = Problem::new(Code::InvalidCollection, message)
                 .at(&one.place)
                 .at(&other.place);
             cx.report(problem.help(help));

@@ -81,13 +81,13 @@ pub fn of_machine(cx: &Context<'_>, own: &DockerSocketSettings) -> Docker {
     if !path.starts_with('/') || path.split('/').any(|part| part == "..") {
         let message = format!("invalid socket path `{path}`");
         let help = "write an absolute path; the usual one is `/var/run/docker.sock`";
-        cx.report_at(Code::FK0217, &path.place, message, help);
+        cx.report_at(Code::UnusableSetting, &path.place, message, help);
     }
     let number = u32::try_from(group.value).unwrap_or_else(|_| {
         let message = format!("invalid group ID `{group}`");
         let help = "write the number that `stat -c %g /var/run/docker.sock` prints on a machine of \
                     the cluster";
-        cx.report_at(Code::FK0217, &group.place, message, help);
+        cx.report_at(Code::UnusableSetting, &group.place, message, help);
         0
     });
     let machine = MachineDocker {

@@ -32,7 +32,7 @@ pub fn signature(cx: &Context<'_>, text: &Spanned<String>, members: &[&str]) -> 
             let message = format!("invalid policy `{text}`: {reason}");
             let help = "write a rule such as `AND('Org1MSP.peer', 'Org2MSP.peer')`, or the path of \
                         a channel policy such as `/Channel/Application/Endorsement`";
-            cx.report_at(Code::FK0805, &text.place, message, help);
+            cx.report_at(Code::InvalidEndorsement, &text.place, message, help);
             return None;
         }
     };
@@ -45,7 +45,7 @@ pub fn signature(cx: &Context<'_>, text: &Spanned<String>, members: &[&str]) -> 
     if !strangers.is_empty() {
         let message = format!("unknown MSP ID in a policy: `{}`", strangers.join("`, `"));
         let help = format!("the MSP IDs of the channel are `{}`", members.join("`, `"));
-        cx.report_at(Code::FK0809, &text.place, message, help);
+        cx.report_at(Code::EndorserOutsideChannel, &text.place, message, help);
     }
     Some(policy)
 }
@@ -81,7 +81,7 @@ fn channel_policy(cx: &Context<'_>, text: &Spanned<String>, channel: &Channel) {
             "the policies in `/Channel/Application/` are `{}`",
             known.join("`, `")
         );
-        cx.report_at(Code::FK0805, &text.place, message, help);
+        cx.report_at(Code::InvalidEndorsement, &text.place, message, help);
     }
 }
 

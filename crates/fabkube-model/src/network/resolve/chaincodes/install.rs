@@ -98,7 +98,7 @@ impl Reading<'_> {
                     )
                 };
                 self.cx
-                    .report_at(Code::FK0812, &wanted.place, message, help);
+                    .report_at(Code::MissingRuntime, &wanted.place, message, help);
                 None
             }
         }
@@ -159,7 +159,8 @@ impl Reading<'_> {
         let refuse = |reason: &str, place: &Place, help: &str| {
             let message =
                 format!("the chaincode `{name}` cannot run with `runtime: k8s`: {reason}");
-            self.cx.report_at(Code::FK0817, place, message, help);
+            self.cx
+                .report_at(Code::K8sBuilderRefuses, place, message, help);
         };
         let label = names::job_label(name, version);
         if let Err(reason) = names::check_label(&label, names::LABEL_LIMIT) {

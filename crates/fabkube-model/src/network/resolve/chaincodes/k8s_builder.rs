@@ -45,13 +45,13 @@ fn check_peers(cx: &Context<'_>, own: &ChaincodeSettings) {
              to an image with statically linked programs",
             versions::DEFAULT
         );
-        cx.report_at(Code::FK0287, &own.runtime.place, message, help);
+        cx.report_at(Code::UnsupportedRuntime, &own.runtime.place, message, help);
     }
     if cx.tls == Tls::Off {
         let message = "`chaincode.runtime: k8s` needs TLS, which is disabled in this network";
         let help = "write `tlsEnabled: true` in network.yaml, or run chaincodes as services: \
                     `chaincode: {runtime: ccaas}`";
-        cx.report_at(Code::FK0287, &own.runtime.place, message, help);
+        cx.report_at(Code::UnsupportedRuntime, &own.runtime.place, message, help);
     }
 }
 
@@ -67,12 +67,12 @@ fn namespace(cx: &Context<'_>, org: &OrgDraft, own: &ChaincodeSettings) -> Strin
     if let Err(reason) = names::check_namespace(&name) {
         let message = format!("invalid namespace `{name}` for chaincodes: {reason}");
         let help = "set another one: `chaincode: {k8s: {namespace: chaincodes}}`";
-        cx.report_at(Code::FK0211, place, message, help);
+        cx.report_at(Code::InvalidKubernetesName, place, message, help);
     }
     if is_system_namespace(&name) {
         let message = format!("chaincodes would run in `{name}`, a system namespace of Kubernetes");
         let help = "set another one: `chaincode: {k8s: {namespace: chaincodes}}`";
-        cx.report_at(Code::FK0211, place, message, help);
+        cx.report_at(Code::InvalidKubernetesName, place, message, help);
     }
     name
 }
@@ -97,6 +97,6 @@ pub fn check_namespaces(cx: &Context<'_>, orgs: &[Org]) {
             org.short_name, builder.namespace, other.short_name
         );
         let help = "remove `chaincode.k8s.namespace`, or set it to another namespace";
-        cx.report_at(Code::FK0818, place, message, help);
+        cx.report_at(Code::ChaincodeBesideKeys, place, message, help);
     }
 }

@@ -139,7 +139,7 @@ impl Reading<'_> {
             let help = "add a channel or an org with peers to the chaincode: `channels: \
                         [mychannel]` or `orgs: [Org1]`";
             self.cx
-                .report_at(Code::FK0814, &self.entry.place, message, help);
+                .report_at(Code::UnusedChaincode, &self.entry.place, message, help);
         }
         let members: Vec<&str> = self.msp_ids(&channels);
         let installs: Vec<Install> = installing
@@ -179,7 +179,7 @@ impl Reading<'_> {
             let message = "`sequence` of a chaincode must be at least 1, but it is 0";
             let help = "remove `sequence`: the default is the next number in each channel";
             self.cx
-                .report_at(Code::FK0801, &sequence.place, message, help);
+                .report_at(Code::InvalidChaincodeName, &sequence.place, message, help);
         }
         Some(sequence.value)
     }
@@ -208,7 +208,8 @@ impl Reading<'_> {
             );
             let help = "remove `image`; or run the chaincode as a service, with `chaincode: \
                         {runtime: ccaas}` in values.yaml (Fabric 2.4.1 or later)";
-            self.cx.report_at(Code::FK0105, &image.place, message, help);
+            self.cx
+                .report_at(Code::IgnoredKey, &image.place, message, help);
         }
     }
 
@@ -241,7 +242,8 @@ impl Reading<'_> {
                         "add the org to `PeerOrgs` in crypto-config.yaml; if it is already there, \
                          another message says why it is ignored",
                     );
-                    self.cx.report_at(Code::FK0803, &name.place, message, help);
+                    self.cx
+                        .report_at(Code::InvalidChaincodeOrg, &name.place, message, help);
                 }
             }
         }

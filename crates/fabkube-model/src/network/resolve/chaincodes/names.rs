@@ -30,7 +30,8 @@ impl Reading<'_> {
             if let Err(reason) = checked {
                 let place = place_or(text, &self.entry.place);
                 let message = format!("invalid chaincode {what} `{text}`: {reason}");
-                self.cx.report_at(Code::FK0801, place, message, *help);
+                self.cx
+                    .report_at(Code::InvalidChaincodeName, place, message, *help);
             }
         }
         checks.iter().all(|(_, _, checked, _)| checked.is_ok())
@@ -45,7 +46,8 @@ impl Reading<'_> {
             let message = format!("invalid plugin name `{}`", name.escape_debug());
             let help =
                 "use letters, digits, `-`, `_` and `.`, here and in `peer.handlers` of core.yaml";
-            self.cx.report_at(Code::FK0801, &name.place, message, help);
+            self.cx
+                .report_at(Code::InvalidChaincodeName, &name.place, message, help);
         }
         name.value.clone()
     }
@@ -75,7 +77,7 @@ impl Reading<'_> {
                  instead of `.`, `_` and `+`",
             )
         };
-        let problem = Problem::new(Code::FK0802, message)
+        let problem = Problem::new(Code::DuplicateChaincode, message)
             .at(&self.entry.place)
             .at(&other.place);
         self.cx.report(problem.help(help));

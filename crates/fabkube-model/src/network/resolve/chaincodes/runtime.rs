@@ -16,18 +16,18 @@ pub fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) {
     let level = "the Pod Security level `privileged`";
     let (code, message) = match host {
         DockerHost::Pod(_) => (
-            Code::FK0288,
+            Code::DockerInPeers,
             format!("peers run chaincodes with a privileged Docker container, which needs {level}"),
         ),
         DockerHost::Org => (
-            Code::FK0288,
+            Code::DockerInPeers,
             format!(
                 "peers run chaincodes with a shared Docker, which needs {level} and accepts \
                  commands from everyone who can connect"
             ),
         ),
         DockerHost::Machine(_) => (
-            Code::FK0819,
+            Code::MayLackDocker,
             format!(
                 "peers run chaincodes with the Docker of their machines, which needs {level}; \
                  machines with only containerd or CRI-O do not work"
@@ -36,7 +36,7 @@ pub fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) {
     };
     let mut problem = if cx.inputs.values.settings.openshift.enabled {
         let message = "peers run chaincodes with Docker, which OpenShift refuses";
-        Problem::new(Code::FK0826, message)
+        Problem::new(Code::DockerOnOpenShift, message)
     } else {
         Problem::new(code, message)
     };
@@ -106,7 +106,7 @@ fn runtime(cx: &Context<'_>, org: &OrgDraft) -> ChaincodeRuntime {
                  {}}}`",
                 versions::DEFAULT
             );
-            cx.report_at(Code::FK0287, &wanted.place, message, help);
+            cx.report_at(Code::UnsupportedRuntime, &wanted.place, message, help);
             ChaincodeRuntime::None
         }
         RuntimeKind::Ccaas => ChaincodeRuntime::Ccaas,

@@ -94,7 +94,7 @@ impl Reading<'_> {
             let help = "write `path: FOLDER` to build it from source, or `image: \
                         registry.example.com/basic:1.0`";
             self.cx
-                .report_at(Code::FK0814, &self.entry.place, message, help);
+                .report_at(Code::UnusedChaincode, &self.entry.place, message, help);
             return None;
         };
         let error = match self.cx.inputs.network.as_ref()?.sources.get(&path.value)? {
@@ -116,7 +116,7 @@ impl Reading<'_> {
         let problem = match error {
             sources::Error::Refused(problem) => problem.clone().at(&path.place),
             _ => Problem::new(
-                Code::FK0806,
+                Code::UnbuildableSources,
                 format!("the chaincode's folder `{path}` {error}"),
             )
             .at(&path.place)
@@ -157,7 +157,7 @@ impl Reading<'_> {
                 entry.name
             );
             let help = format!("remove `{key}`: it only applies to `runtime: ccaas`");
-            self.cx.report_at(Code::FK0105, place, message, help);
+            self.cx.report_at(Code::IgnoredKey, place, message, help);
         }
     }
 }
@@ -343,8 +343,12 @@ impl Servers<'_> {
         let message = format!("invalid name `{name}` for a chaincode server: {reason}");
         let help = "shorten the name or version of the chaincode, or the name of the org: `orgs: \
                     {<Domain>: {name: …}}` in values.yaml";
-        self.cx
-            .report_at(Code::FK0813, &self.chaincode.place, message, help);
+        self.cx.report_at(
+            Code::InvalidServerName,
+            &self.chaincode.place,
+            message,
+            help,
+        );
         false
     }
 }
@@ -360,7 +364,7 @@ fn replicas(cx: &Context<'_>, setting: &Spanned<i64>) -> u32 {
     u32::try_from(setting.value).unwrap_or_else(|_| {
         let message = format!("invalid number of replicas `{setting}`");
         let help = "write a number such as `replicas: 2`; 0 runs no pods";
-        cx.report_at(Code::FK0212, &setting.place, message, help);
+        cx.report_at(Code::InvalidSetting, &setting.place, message, help);
         0
     })
 }

@@ -24,7 +24,7 @@ impl Reader<'_> {
             let help = "list every orderer there, with ID, Host, Port, MSPID, Identity, \
                         ClientTLSCert and ServerTLSCert";
             self.cx
-                .report_at(Code::FK0251, &section.place, message, help);
+                .report_at(Code::NoConsenters, &section.place, message, help);
             return None;
         };
         let mut consenters: Vec<BftConsenter> = Vec::new();
@@ -35,7 +35,7 @@ impl Reader<'_> {
             if let Some(known) = consenters.iter().find(|known| known.id == consenter.id) {
                 let message = format!("two consenters have the ID {}", consenter.id);
                 let help = "give each consenter its own ID";
-                let problem = Problem::new(Code::FK0252, message)
+                let problem = Problem::new(Code::DuplicateConsenter, message)
                     .at(&entry.id.place)
                     .at(&known.consenter.place);
                 self.cx.report(problem.help(help));
@@ -81,7 +81,8 @@ impl Reader<'_> {
         if number.is_err() {
             let message = format!("invalid consenter ID `{id}`");
             let help = "number the consenters 1, 2, 3 and so on";
-            self.cx.report_at(Code::FK0253, &id.place, message, help);
+            self.cx
+                .report_at(Code::IncompleteConsenter, &id.place, message, help);
         }
         let source = if given(identity) {
             self.identity(identity)
@@ -211,7 +212,7 @@ fn written(cx: &Context<'_>, given: &Spanned<SmartBft>) -> BftOptions {
             "remove the whole section to use the defaults, or add {}",
             missing.join(", ")
         );
-        cx.report_at(Code::FK0265, place, message, help);
+        cx.report_at(Code::IncompleteBftOptions, place, message, help);
     }
     check_order(cx, &options, place);
     options
@@ -247,13 +248,13 @@ fn check_order(cx: &Context<'_>, options: &BftOptions, place: &Place) {
             let message = format!("{first} ({shorter}) is longer than {second} ({longer})");
             let help =
                 format!("lower {first} or raise {second}: orderers refuse this configuration");
-            cx.report_at(Code::FK0261, place, message, help);
+            cx.report_at(Code::ConsensusConflict, place, message, help);
         }
     }
     if options.leader_rotation == LeaderRotation::On && options.decisions_per_leader == 0 {
         let message = "LeaderRotation is on, but DecisionsPerLeader is 0";
         let help = "write a positive number such as `DecisionsPerLeader: 3`: orderers refuse 0";
-        cx.report_at(Code::FK0261, place, message, help);
+        cx.report_at(Code::ConsensusConflict, place, message, help);
     }
 }
 
@@ -268,7 +269,7 @@ fn leader_rotation(cx: &Context<'_>, text: Option<&Spanned<String>>) -> LeaderRo
         _ => {
             let message = format!("invalid LeaderRotation `{text}`");
             let help = "write 1 for off or 2 for on";
-            cx.report_at(Code::FK0258, &text.place, message, help);
+            cx.report_at(Code::InvalidNumber, &text.place, message, help);
             LeaderRotation::Unspecified
         }
     }

@@ -27,12 +27,14 @@ impl Reader<'_> {
             Some(_) => {
                 let message = format!("Fabric {version} does not support `OrdererType: {kind}`");
                 let help = self.asked.remedy();
-                self.cx.report_at(Code::FK0250, place, message, help);
+                self.cx
+                    .report_at(Code::UnknownOrdererType, place, message, help);
             }
             None => {
                 let known = "write `etcdraft`, `BFT`, `kafka` or `solo`, exactly in this spelling";
                 let message = format!("unknown OrdererType `{kind}`");
-                self.cx.report_at(Code::FK0250, place, message, known);
+                self.cx
+                    .report_at(Code::UnknownOrdererType, place, message, known);
             }
         }
         match kind {
@@ -84,7 +86,8 @@ impl Reader<'_> {
         );
         let help =
             "if someone else runs the brokers, write `kafka: {create: false}` in values.yaml";
-        self.cx.report_at(Code::FK0248, &first.place, message, help);
+        self.cx
+            .report_at(Code::AmbiguousBrokers, &first.place, message, help);
         vec![Spanned::new(service, first.place.clone())]
     }
 
@@ -107,7 +110,7 @@ impl Reader<'_> {
                            or empty";
             let help = "list every orderer there, with Host, Port, ClientTLSCert and ServerTLSCert";
             self.cx
-                .report_at(Code::FK0251, &section.place, message, help);
+                .report_at(Code::NoConsenters, &section.place, message, help);
             return None;
         };
         let mut consenters: Vec<Consenter> = Vec::new();
@@ -154,7 +157,7 @@ fn raft_options(
             options.election_tick, options.heartbeat_tick
         );
         let help = "set ElectionTick to ten times HeartbeatTick, as Raft recommends";
-        cx.report_at(Code::FK0261, place, message, help);
+        cx.report_at(Code::ConsensusConflict, place, message, help);
     }
     options
 }

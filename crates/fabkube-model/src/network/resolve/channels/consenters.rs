@@ -31,7 +31,7 @@ impl Reader<'_> {
         let Ok(number) = u16::try_from(port.value) else {
             let message = format!("invalid port `{port}`: use a number from 1 to 65535");
             self.cx
-                .report(Problem::new(Code::FK0224, message).at(&port.place));
+                .report(Problem::new(Code::InvalidAddress, message).at(&port.place));
             return None;
         };
         if !self.check_host(host, Role::Orderer, &host.place) {
@@ -88,7 +88,8 @@ impl Reader<'_> {
             let needed: Vec<&str> = usual.iter().chain(more).map(|(key, _)| *key).collect();
             let message = format!("a consenter lacks {}", and(&missing));
             let help = format!("every consenter needs {}", and(&needed));
-            self.cx.report_at(Code::FK0253, &entry.place, message, help);
+            self.cx
+                .report_at(Code::IncompleteConsenter, &entry.place, message, help);
         }
         missing.is_empty()
     }
@@ -105,7 +106,8 @@ impl Reader<'_> {
                     self.common_name(other)
                 );
                 let help = "Host and ServerTLSCert must belong to the same node";
-                self.cx.report_at(Code::FK0254, place, message, help);
+                self.cx
+                    .report_at(Code::MixedConsenter, place, message, help);
             }
             _ => {}
         }
@@ -120,7 +122,8 @@ impl Reader<'_> {
         let name = self.common_name(node);
         let message = format!("`{path}` is not the TLS certificate of `{name}`");
         let help = self.right_path(node, "ServerTLSCert");
-        self.cx.report_at(Code::FK0255, &path.place, message, help);
+        self.cx
+            .report_at(Code::WrongConsenterPath, &path.place, message, help);
         None
     }
 
@@ -150,7 +153,8 @@ impl Reader<'_> {
                     let name = self.common_name(node);
                     let message = format!("this {key} is not the one of `{name}`");
                     let help = self.right_path(node, key);
-                    self.cx.report_at(Code::FK0255, place, message, help);
+                    self.cx
+                        .report_at(Code::WrongConsenterPath, place, message, help);
                 }
                 return;
             }
@@ -160,7 +164,8 @@ impl Reader<'_> {
             let others = self.common_name(other);
             let message = format!("the consenter `{its}` has the {key} of `{others}`");
             let help = format!("{key} and ServerTLSCert must belong to the same node");
-            self.cx.report_at(Code::FK0254, place, message, help);
+            self.cx
+                .report_at(Code::MixedConsenter, place, message, help);
         }
     }
 
@@ -238,7 +243,7 @@ impl Reader<'_> {
             let help = "add this org to `Orderer.Organizations`, or remove the consenter: orderers \
                         accept only consenters of these orgs";
             self.cx
-                .report_at(Code::FK0256, &consenter.place, message, help);
+                .report_at(Code::ConsenterOutsideOrgs, &consenter.place, message, help);
         }
     }
 }
@@ -256,7 +261,7 @@ pub fn check_duplicate<'a>(
     if let Some(known) = duplicate {
         let message = format!("duplicate consenter `{}`", consenter.address.written);
         let help = "each consenter needs its own address and its own certificate";
-        let problem = Problem::new(Code::FK0252, message)
+        let problem = Problem::new(Code::DuplicateConsenter, message)
             .at(&consenter.place)
             .at(&known.place);
         cx.report(problem.help(help));

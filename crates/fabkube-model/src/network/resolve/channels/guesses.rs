@@ -44,7 +44,7 @@ impl Reader<'_> {
         };
         let message = format!("unknown {} `{host}`", role.as_str());
         let help = format!("did you mean `{name}`?");
-        self.cx.report_at(Code::FK0222, place, message, help);
+        self.cx.report_at(Code::UnknownHost, place, message, help);
         true
     }
 
@@ -76,7 +76,8 @@ impl Reader<'_> {
             organization.name.value, dir.value
         );
         let help = format!("did you mean `{above}{meant}`?");
-        self.cx.report_at(Code::FK0408, &dir.place, message, help);
+        self.cx
+            .report_at(Code::MissingMsp, &dir.place, message, help);
         true
     }
 
@@ -105,7 +106,8 @@ impl Reader<'_> {
         );
         let help = "move it to an org under `OrdererOrgs`; in configtx.yaml, the paths to its \
                     certificates must contain `ordererOrganizations`, not `peerOrganizations`";
-        self.cx.report_at(Code::FK0222, &node.place, message, help);
+        self.cx
+            .report_at(Code::UnknownHost, &node.place, message, help);
         true
     }
 
@@ -132,7 +134,7 @@ impl Reader<'_> {
                 "ClientTLSCert is a CA certificate, so the certificate of the node is used instead";
             self.cx.report(Problem {
                 severity: Severity::Warning,
-                ..Problem::new(Code::FK0255, message)
+                ..Problem::new(Code::WrongConsenterPath, message)
                     .at(&client.place)
                     .help(format!("write `ClientTLSCert: {server}`"))
             });
@@ -179,7 +181,8 @@ impl Reader<'_> {
             let message =
                 format!("`{address}` is treated as `{name}`, the only orderer that matches");
             let help = format!("write `{name}:{}`", address.port);
-            self.cx.report_at(Code::FK0225, &text.place, message, help);
+            self.cx
+                .report_at(Code::GuessedOrderer, &text.place, message, help);
             found.push((address, node.id));
         }
         for (address, node) in found {

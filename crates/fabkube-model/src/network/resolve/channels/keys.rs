@@ -13,6 +13,6 @@ pub fn check_key(cx: &Context<'_>, key: &Spanned<String>, what: &str) {
     if key.is_empty() || key.len() > 249 || !has_valid_chars {
         let message = format!("invalid {what} name `{key}`");
         let help = "use at most 249 letters, digits, `.` and `-`: orderers refuse other names";
-        cx.report_at(Code::FK0239, &key.place, message, help);
+        cx.report_at(Code::InvalidConfigName, &key.place, message, help);
     }
 }

@@ -86,7 +86,8 @@ impl Reader<'_> {
                      `{name}`, the next orderer of its org"
                 );
                 let help = format!("write `{name}:{}`", address.port);
-                self.cx.report_at(Code::FK0225, &text.place, message, help);
+                self.cx
+                    .report_at(Code::GuessedOrderer, &text.place, message, help);
                 self.hosts.learn_consenter(address, *node);
             }
         }

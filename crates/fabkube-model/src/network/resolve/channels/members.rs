@@ -56,7 +56,7 @@ impl Reader<'_> {
                         "give each organization its own ID",
                     )
                 };
-                let problem = Problem::new(Code::FK0270, message)
+                let problem = Problem::new(Code::DuplicateOrg, message)
                     .at(&member.place)
                     .at(&known.place);
                 self.cx.report(problem.help(help));
@@ -83,7 +83,7 @@ impl Reader<'_> {
         if !missing.is_empty() {
             let message = format!("an organization lacks {}", and(&missing));
             let help = "every organization needs Name, ID and MSPDir";
-            self.cx.report_at(Code::FK0271, place, message, help);
+            self.cx.report_at(Code::IncompleteOrg, place, message, help);
             return None;
         }
         keys::check_key(self.cx, &org.name, "organization");
@@ -150,7 +150,8 @@ impl Reader<'_> {
             Some(kind) if kind.value != "bccsp" => {
                 let message = format!("unknown MSPType `{kind}`");
                 let help = "write `bccsp` or `idemix`";
-                self.cx.report_at(Code::FK0272, &kind.place, message, help);
+                self.cx
+                    .report_at(Code::UnknownMspType, &kind.place, message, help);
                 None
             }
             _ if self.is_misspelt_dir(org) => None,
@@ -195,7 +196,7 @@ impl Reader<'_> {
                 dir.display()
             );
             self.cx
-                .report_at(Code::FK0238, &member.place, message, help);
+                .report_at(Code::NotAMember, &member.place, message, help);
         }
         !self.cx.errors_since(before).is_empty()
     }
@@ -224,7 +225,7 @@ impl Reader<'_> {
             };
             if let Some(peer) = guess {
                 let message = "unknown anchor peers are treated as peers of their orgs";
-                let problem = Problem::new(Code::FK0275, message)
+                let problem = Problem::new(Code::GuessedAnchorPeer, message)
                     .at(place)
                     .help("write the names of these peers as `Host`");
                 let both = format!("`{written}` as `{}`", peer.common_name);
@@ -262,7 +263,8 @@ impl Reader<'_> {
                 org.name.value
             );
             let help = format!("write `- {{Host: {host}, Port: 7051}}`");
-            self.cx.report_at(Code::FK0274, place, message, help);
+            self.cx
+                .report_at(Code::IncompleteAnchorPeer, place, message, help);
             return None;
         }
         if !self.check_host(&entry.host, Role::Peer, place)
@@ -317,7 +319,7 @@ pub fn check_same_msps(cx: &Context<'_>, config: &ChannelConfig) {
                 member.msp_id
             );
             let help = "give one of the two orgs another ID: otherwise orderers refuse the channel";
-            let problem = Problem::new(Code::FK0276, message)
+            let problem = Problem::new(Code::DuplicateMspId, message)
                 .at(&member.place)
                 .at(&other.place);
             cx.report(problem.help(help));

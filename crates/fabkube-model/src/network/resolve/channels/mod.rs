@@ -63,7 +63,7 @@ pub fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures) -> Ve
                 "configtx.yaml was not found, but the channel `{}` needs a profile from it",
                 entry.name.value
             );
-            cx.report_at(Code::FK0233, &entry.name.place, message, WHERE);
+            cx.report_at(Code::UnknownProfile, &entry.name.place, message, WHERE);
         }
         return Vec::new();
     };
@@ -106,7 +106,7 @@ pub fn organization(
     let Some(configtx) = &cx.inputs.configtx else {
         let message =
             format!("the organization `{wanted}` needs configtx.yaml, which was not found");
-        cx.report(Problem::new(Code::FK0233, message).help(WHERE));
+        cx.report(Problem::new(Code::UnknownProfile, message).help(WHERE));
         return None;
     };
     let asked = Asked::new(&configtx.content, &[], cx.inputs.hosts);
@@ -171,7 +171,8 @@ impl Reader<'_> {
                 "configtxgen of Fabric {version} does not know `{key}` and refuses the file"
             );
             let help = format!("remove it; or {}", self.asked.remedy());
-            self.cx.report_at(Code::FK0280, place, message, help);
+            self.cx
+                .report_at(Code::UnsupportedKey, place, message, help);
         }
     }
 
@@ -256,7 +257,7 @@ impl Reader<'_> {
                     nodes.join("`, `")
                 );
                 let help = "write one of these names";
-                self.cx.report_at(Code::FK0221, place, message, help);
+                self.cx.report_at(Code::AmbiguousHost, place, message, help);
                 None
             }
             // It may be one of the nodes that were left out.
@@ -288,7 +289,8 @@ impl Reader<'_> {
             ),
         };
         let message = format!("no node found for the loopback address `{written}`: {why}");
-        self.cx.report_at(Code::FK0220, place, message, help);
+        self.cx
+            .report_at(Code::LoopbackAddress, place, message, help);
     }
 
     fn report_unknown_host(&self, written: &HostPort, role: Role, place: &Place) {
@@ -302,7 +304,7 @@ impl Reader<'_> {
             ),
         };
         let message = format!("unknown {} `{}`", role.as_str(), written.host);
-        self.cx.report_at(Code::FK0222, place, message, help);
+        self.cx.report_at(Code::UnknownHost, place, message, help);
     }
 
     /// Whether a host without its port is valid: the name of a node, or any DNS name or IP address.
@@ -313,7 +315,7 @@ impl Reader<'_> {
         let checked = addresses::check_host(host);
         if let Err(reason) = &checked {
             let help = "if it contains a port, write the port separately, as `Port`";
-            self.cx.report_at(Code::FK0224, place, reason, help);
+            self.cx.report_at(Code::InvalidAddress, place, reason, help);
         }
         checked.is_ok()
     }

@@ -86,7 +86,8 @@ impl Reader<'_> {
             Ok(address) => Some(self.address(address, Role::Orderer, &text.place)),
             Err(reason) => {
                 let help = "write an address such as `orderer0.example.com:7050`";
-                self.cx.report_at(Code::FK0224, &text.place, reason, help);
+                self.cx
+                    .report_at(Code::InvalidAddress, &text.place, reason, help);
                 None
             }
         }
@@ -115,7 +116,7 @@ impl Reader<'_> {
             let message = "`OrdererEndpoints` need the channel capability `V1_4_2` or later";
             let help = "add `Capabilities: {V2_0: true}` to the channel's profile, or list the \
                         addresses as `Addresses` in the Orderer section";
-            let problem = Problem::new(Code::FK0263, message).at(&endpoint.place);
+            let problem = Problem::new(Code::NeedsCapability, message).at(&endpoint.place);
             self.cx.report(self.with_severity(problem.help(help)));
         }
         let is_v3 = channel.iter().flatten().any(|name| name == "V3_0");
@@ -126,7 +127,7 @@ impl Reader<'_> {
             let message = "the channel has no orderer addresses";
             let help = "add `OrdererEndpoints: [HOST:PORT]` to every ordering org, or `Addresses: \
                         [HOST:PORT]` to the Orderer section";
-            let problem = Problem::new(Code::FK0257, message).at(&section.place);
+            let problem = Problem::new(Code::NoOrdererAddresses, message).at(&section.place);
             self.cx.report(self.with_severity(problem.help(help)));
         }
         if is_v3 {
@@ -136,7 +137,8 @@ impl Reader<'_> {
         {
             let message = "BFT needs the channel capability `V3_0`";
             let help = "add `Capabilities: {V3_0: true}` to the channel's profile";
-            self.cx.report_at(Code::FK0264, &kind.place, message, help);
+            self.cx
+                .report_at(Code::ConflictWithV3, &kind.place, message, help);
         }
     }
 
@@ -146,7 +148,7 @@ impl Reader<'_> {
             let message = "a channel with the capability `V3_0` cannot have `Addresses`";
             let help = "move them to the `OrdererEndpoints` of the ordering orgs";
             self.cx
-                .report_at(Code::FK0264, &address.place, message, help);
+                .report_at(Code::ConflictWithV3, &address.place, message, help);
         }
         for org in &config.orgs {
             if org.foreign.is_some() || !org.orderer_endpoints.is_empty() {
@@ -160,7 +162,8 @@ impl Reader<'_> {
                 org.name
             );
             let help = format!("list its orderers: `OrdererEndpoints: [{host}:7050]`");
-            self.cx.report_at(Code::FK0264, &org.place, message, help);
+            self.cx
+                .report_at(Code::ConflictWithV3, &org.place, message, help);
         }
     }
 }
@@ -172,7 +175,7 @@ pub fn number(cx: &Context<'_>, given: Option<&Spanned<String>>) -> u64 {
     };
     units::integer(text).unwrap_or_else(|| {
         let message = format!("invalid number `{text}`");
-        cx.report(Problem::new(Code::FK0258, message).at(&text.place));
+        cx.report(Problem::new(Code::InvalidNumber, message).at(&text.place));
         0
     })
 }
@@ -182,7 +185,7 @@ pub fn duration(cx: &Context<'_>, key: &str, text: &Spanned<String>, example: &s
     if !units::duration(text).is_ok_and(|time| time > 0) || units::integer(text).is_some() {
         let message = format!("invalid {key} `{text}`");
         let help = format!("write a duration such as {example}");
-        cx.report_at(Code::FK0258, &text.place, message, help);
+        cx.report_at(Code::InvalidNumber, &text.place, message, help);
     }
     text.value.clone()
 }
@@ -196,7 +199,7 @@ pub fn size(cx: &Context<'_>, given: Option<&Spanned<String>>, default: u32) -> 
         Ok(0) => default,
         Ok(bytes) => bytes,
         Err(reason) => {
-            cx.report(Problem::new(Code::FK0258, reason).at(&text.place));
+            cx.report(Problem::new(Code::InvalidNumber, reason).at(&text.place));
             default
         }
     }
@@ -220,7 +223,7 @@ fn batch_size(cx: &Context<'_>, section: &Spanned<configtx::Orderer>) -> BatchSi
         );
         let help = "raise AbsoluteMaxBytes or lower PreferredMaxBytes: orderers refuse this \
                     configuration";
-        cx.report_at(Code::FK0259, place, message, help);
+        cx.report_at(Code::InvalidBatchSize, place, message, help);
     }
     size
 }
@@ -240,7 +243,7 @@ fn check_sizes(cx: &Context<'_>, config: &OrdererConfig, section: &Spanned<confi
              gRPC's limit of {GRPC_BYTES} (100 MiB)"
         );
         let help = "write `AbsoluteMaxBytes: 99 MB` or less";
-        cx.report_at(Code::FK0773, place, message, help);
+        cx.report_at(Code::SizeLimitsDisagree, place, message, help);
     }
     if let Consensus::Bft { options, .. } = &config.consensus
         && ![0, u64::from(bytes)].contains(&options.request_max_bytes)
@@ -251,7 +254,7 @@ fn check_sizes(cx: &Context<'_>, config: &OrdererConfig, section: &Spanned<confi
         );
         let help = "remove `RequestMaxBytes`: orderers refuse transactions if it is smaller, and \
                     the channel if it is larger";
-        cx.report_at(Code::FK0773, place, message, help);
+        cx.report_at(Code::SizeLimitsDisagree, place, message, help);
     }
 }
 
@@ -264,7 +267,7 @@ fn batch_timeout(cx: &Context<'_>, section: &Spanned<configtx::Orderer>) -> Stri
         Ok(0) => DEFAULT,
         Ok(time) if time < 0 => {
             let message = format!("the BatchTimeout `{text}` is negative");
-            cx.report(Problem::new(Code::FK0258, message).at(&text.place));
+            cx.report(Problem::new(Code::InvalidNumber, message).at(&text.place));
             DEFAULT
         }
         Ok(time) => {
@@ -275,12 +278,12 @@ fn batch_timeout(cx: &Context<'_>, section: &Spanned<configtx::Orderer>) -> Stri
                     units::go_duration(time)
                 );
                 let help = format!("write `{text}s` for seconds");
-                cx.report_at(Code::FK0260, &text.place, message, help);
+                cx.report_at(Code::DurationWithoutUnit, &text.place, message, help);
             }
             time
         }
         Err(reason) => {
-            cx.report(Problem::new(Code::FK0258, reason).at(&text.place));
+            cx.report(Problem::new(Code::InvalidNumber, reason).at(&text.place));
             DEFAULT
         }
     };

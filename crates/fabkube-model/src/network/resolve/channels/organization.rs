@@ -45,7 +45,7 @@ impl Reader<'_> {
             let message = format!("configtx.yaml has no organization `{wanted}`");
             let help = names_or("its organizations are", &names, "it has no organizations");
             self.cx
-                .report(Problem::new(Code::FK0601, message).help(help));
+                .report(Problem::new(Code::UnknownName, message).help(help));
             return None;
         };
         for (_, profile) in configtx
@@ -108,7 +108,7 @@ fn unknown_profile(name: &str, configtx: &ConfigTx) -> Problem {
         .map(|(name, _)| name.value.as_str())
         .collect();
     Problem::new(
-        Code::FK0233,
+        Code::UnknownProfile,
         format!("configtx.yaml has no profile `{name}`"),
     )
     .at(&Place::option(&format!("--profile {name}")))

@@ -121,7 +121,7 @@ impl Reader<'_> {
                     let message = format!("invalid policy `{name}` of {whose}: {reason}");
                     let help = format!("write, for example, {}", group.usual(&name.value));
                     self.cx.report_at(
-                        Code::FK0240,
+                        Code::InvalidPolicy,
                         place_or(&spec.rule, &name.place),
                         message,
                         help,
@@ -141,7 +141,8 @@ impl Reader<'_> {
             let message = format!("{whose} lacks the {noun} `{}`", missing.join("`, `"));
             let usual: Vec<String> = missing.iter().map(|name| group.usual(name)).collect();
             let help = format!("add to its `Policies`: {}", usual.join(", "));
-            self.cx.report_at(Code::FK0241, place, message, help);
+            self.cx
+                .report_at(Code::MissingPolicies, place, message, help);
         }
         policies
     }

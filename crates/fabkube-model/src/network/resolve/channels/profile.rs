@@ -135,7 +135,7 @@ impl Reader<'_> {
              {sections}"
         );
         let help = format!("add to the profile: {}", remedies.join(" and "));
-        let problem = Problem::new(Code::FK0234, message)
+        let problem = Problem::new(Code::UnusableProfile, message)
             .at(&profile.place)
             .at(place);
         self.cx.report(problem.help(help));
@@ -149,7 +149,7 @@ impl Reader<'_> {
         let profile = wanted.profile;
         let refuse = |what: &str, place: &Place| {
             let message = format!("orderers of Fabric {version} do not support {what}");
-            let problem = Problem::new(Code::FK0281, message).at(place);
+            let problem = Problem::new(Code::RemovedInFabric3, message).at(place);
             self.cx
                 .report(self.with_severity(problem.help(self.asked.remedy())));
         };
@@ -206,7 +206,7 @@ impl Reader<'_> {
                         \"OR('<ID>.peer')\"}` to the `Policies` of each org (`<ID>` is the MSP ID \
                         of the org)";
             self.cx
-                .report_at(Code::FK0242, &application.place, message, help);
+                .report_at(Code::NoEndorsementPolicy, &application.place, message, help);
         }
         let acls = application.acls.iter().flat_map(|acls| acls.iter());
         // fabric `common/capabilities/application.go`: ACLs.
@@ -215,7 +215,7 @@ impl Reader<'_> {
             let message = "`ACLs` need the application capability `V1_2` or later";
             let help =
                 "add `Capabilities: {V2_0: true}` to the Application section, or remove the ACLs";
-            let problem = Problem::new(Code::FK0263, message).at(&resource.place);
+            let problem = Problem::new(Code::NeedsCapability, message).at(&resource.place);
             self.cx.report(self.with_severity(problem.help(help)));
         }
         ApplicationConfig {
@@ -249,7 +249,8 @@ impl Reader<'_> {
                 Some(_) => self.asked.remedy(),
                 None => format!("write `{known}` instead: nodes refuse unknown capabilities"),
             };
-            self.cx.report_at(Code::FK0235, &name.place, message, help);
+            self.cx
+                .report_at(Code::UnsupportedCapability, &name.place, message, help);
         }
         Some(
             given
@@ -268,7 +269,7 @@ impl Reader<'_> {
         {
             let message = "the channel has capabilities, but its Orderer section has none: \
                            orderers refuse this";
-            let problem = Problem::new(Code::FK0236, message).at(place);
+            let problem = Problem::new(Code::NoOrdererCapabilities, message).at(place);
             self.cx.report(self.with_severity(
                 problem.help("add `Capabilities: {V2_0: true}` to the Orderer section"),
             ));
@@ -308,7 +309,8 @@ impl Reader<'_> {
                 );
                 let help = "add the org to `Application.Organizations` of the profile, or remove \
                             it here: only members can join";
-                self.cx.report_at(Code::FK0238, &name.place, message, help);
+                self.cx
+                    .report_at(Code::NotAMember, &name.place, message, help);
             } else if !members.contains(&org) {
                 members.push(org);
             }
@@ -328,7 +330,8 @@ impl Reader<'_> {
                 left.join("`, `")
             );
             let help = "to let them join, add them to `orgs`";
-            self.cx.report_at(Code::FK0415, &first.place, message, help);
+            self.cx
+                .report_at(Code::PeersDoNotJoin, &first.place, message, help);
         }
         members
     }
@@ -346,7 +349,8 @@ impl Reader<'_> {
                 "add the org to `PeerOrgs` in crypto-config.yaml; if it is already there, another \
                  message says why it is ignored",
             );
-            self.cx.report_at(Code::FK0237, &name.place, message, help);
+            self.cx
+                .report_at(Code::UnknownChannelOrg, &name.place, message, help);
         }
         found.map(|org| org.id)
     }

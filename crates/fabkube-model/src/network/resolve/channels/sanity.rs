@@ -47,7 +47,7 @@ impl Reader<'_> {
                 continue;
             }
             let message = "orgs without an anchor peer, whose peers other orgs cannot find";
-            let problem = Problem::new(Code::FK0244, message)
+            let problem = Problem::new(Code::NoAnchorPeer, message)
                 .at(&org.place)
                 .help(format!(
                     "add one to each, for example `AnchorPeers: [{{Host: HOST, Port: 7051}}]` \
@@ -88,7 +88,7 @@ impl Reader<'_> {
                 }
                 _ => continue,
             };
-            let problem = Problem::new(Code::FK0256, message).at(&consenter.place);
+            let problem = Problem::new(Code::ConsenterOutsideOrgs, message).at(&consenter.place);
             self.cx
                 .report(self.with_severity(problem.help(format!("use the MSPID `{right}`"))));
         }
@@ -135,7 +135,7 @@ fn warn_of_unknown_msps(
                     "the MSP IDs of the channel are `{}`",
                     known.iter().copied().collect::<Vec<_>>().join("`, `")
                 );
-                cx.report_at(Code::FK0243, place, message, help);
+                cx.report_at(Code::PolicyNamesOutsider, place, message, help);
             }
         }
     };
@@ -288,7 +288,7 @@ impl Parent<'_> {
                     }
                 )
             };
-            cx.report_at(Code::FK0245, at, message, help);
+            cx.report_at(Code::MissingSubPolicies, at, message, help);
         }
     }
 }
@@ -315,5 +315,5 @@ fn note_counts(cx: &Context<'_>, orderer: &OrdererConfig, place: &Place) {
         _ => return,
     };
     let help = "for Raft, use an odd number of consenters; for BFT, use 4, 7 or 10";
-    cx.report_at(Code::FK0266, place, message, help);
+    cx.report_at(Code::NeedlessConsenters, place, message, help);
 }

@@ -39,7 +39,8 @@ impl Reader<'_> {
         };
         let help =
             format!("if you mean this {role}, write `{name}`, which works in every namespace");
-        self.cx.report_at(Code::FK0269, place, message, help);
+        self.cx
+            .report_at(Code::WrongServiceNamespace, place, message, help);
     }
 
     /// An unknown host in the Domain of one of our orgs is more likely a typing error than an
@@ -57,7 +58,8 @@ impl Reader<'_> {
                 org.domain
             );
             let help = "add the node to crypto-config.yaml, or correct the host";
-            self.cx.report_at(Code::FK0223, place, message, help);
+            self.cx
+                .report_at(Code::UnknownHostInDomain, place, message, help);
         }
     }
 
@@ -77,6 +79,7 @@ impl Reader<'_> {
         );
         let help = "if you cannot reach this address, ask the organization to expose the node, \
                     and import its new file before you create the channel";
-        self.cx.report_at(Code::FK0911, place, message, help);
+        self.cx
+            .report_at(Code::UnreachableForPartners, place, message, help);
     }
 }

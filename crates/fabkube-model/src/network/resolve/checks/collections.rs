@@ -16,7 +16,7 @@ pub fn check(cx: &Context<'_>, network: &Network) {
                 );
                 let help = "write `memberOnlyRead: true`; if the chaincode controls access \
                             itself, write `memberOnlyRead: false`";
-                cx.report_at(Code::FK0831, &collection.place, message, help);
+                cx.report_at(Code::NoMemberOnlyRead, &collection.place, message, help);
             }
         }
     }

@@ -58,7 +58,7 @@ fn shut_out(cx: &Context<'_>, network: &Network, channel: &Channel) -> Option<Pr
     );
     let help = format!("add `{source}` to `networkPolicies.clients` (`fabkube explain security`)");
     Some(
-        Problem::new(Code::FK0918, message)
+        Problem::new(Code::PartnerShutOut, message)
             .at(&first.place)
             .help(help),
     )
@@ -128,7 +128,7 @@ fn halts_alone(channel: &Channel) -> Option<Problem> {
     let help =
         "spread the consenters over at least four companies, so that each has less than a third";
     Some(
-        Problem::new(Code::FK0919, message)
+        Problem::new(Code::CompanyCanHaltBft, message)
             .at(&channel.place)
             .help(help),
     )

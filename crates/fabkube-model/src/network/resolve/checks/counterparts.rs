@@ -40,7 +40,7 @@ pub fn check(cx: &Context<'_>, network: &Network) {
 }
 
 fn warn(cx: &Context<'_>, places: Vec<Place>, message: &str, help: &str) {
-    let problem = Problem::new(Code::FK0774, message).at_all(places);
+    let problem = Problem::new(Code::ContradictorySetting, message).at_all(places);
     cx.report(problem.help(help));
 }
 
@@ -221,7 +221,8 @@ fn check_implicit_collection(cx: &Context<'_>, org: &Org, own: &Overrides) {
              implicit collection fail",
             count(others, "other peer")
         );
-        let problem = Problem::new(Code::FK0774, message).at_all(own.places(&[REQUIRED_PEERS]));
+        let problem =
+            Problem::new(Code::ContradictorySetting, message).at_all(own.places(&[REQUIRED_PEERS]));
         let help = format!("write `requiredPeerCount: {others}`, or add peers");
         cx.report_listed(problem.help(help), &format!("`{}`", org.msp_id));
     }
@@ -278,7 +279,7 @@ fn check_chaincode(cx: &Context<'_>, chaincode: &Chaincode, content: &Content, p
                  have"
             );
             let help = write(Role::Peer, &library, "PATH");
-            cx.report_at(Code::FK0774, &chaincode.place, message, help);
+            cx.report_at(Code::ContradictorySetting, &chaincode.place, message, help);
         }
     }
     if content.indexes().is_some() && matches!(peer.state_database, Some(StateDatabase::LevelDb)) {
@@ -288,7 +289,7 @@ fn check_chaincode(cx: &Context<'_>, chaincode: &Chaincode, content: &Content, p
         );
         let help = "if these peers have never run, write `stateDatabase: couchdb` for them; if \
                     you need no rich queries, remove the chaincode's `path`";
-        let problem = Problem::new(Code::FK0774, message).at(&chaincode.place);
+        let problem = Problem::new(Code::ContradictorySetting, message).at(&chaincode.place);
         cx.report_listed(problem.help(help), &format!("`{}`", peer.name));
     }
 }

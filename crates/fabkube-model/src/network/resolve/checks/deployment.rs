@@ -19,7 +19,7 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
             "Fabric {} is too old: fabkube runs nodes of Fabric {oldest} and later",
             cx.version
         );
-        let mut problem = Problem::new(Code::FK0289, message);
+        let mut problem = Problem::new(Code::FabricTooOld, message);
         if given(&wanted) {
             problem = problem.at(&wanted.place);
         }
@@ -35,7 +35,7 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
                     that network (`fabkube explain growth`), or exchange files if another company \
                     runs it (`fabkube explain parties`); for a new channel, add a profile with \
                     both sections";
-        cx.report(Problem::new(Code::FK0117, message).help(help));
+        cx.report(Problem::new(Code::NoChannel, message).help(help));
     }
     cli::warn_of_tools(cx, orgs);
     ordering::check(cx, orgs, channels);
@@ -47,10 +47,10 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
     if let Some(tls) = tls_setting(cx.inputs).filter(|tls| !tls.value) {
         let message = "TLS is disabled: anyone between clients, peers and orderers can read and \
                        change their messages";
-        let mut problem = Problem::new(Code::FK0283, message).at(&tls.place);
+        let mut problem = Problem::new(Code::NoTls, message).at(&tls.place);
         let mutual = &cx.inputs.values.settings.mutual_tls;
         if mutual.value {
-            problem = Problem::new(Code::FK0283, "`mutualTls` needs TLS, which is disabled")
+            problem = Problem::new(Code::NoTls, "`mutualTls` needs TLS, which is disabled")
                 .at(&mutual.place)
                 .at(&tls.place);
             problem.severity = Severity::Error;

@@ -24,7 +24,7 @@ pub fn check_one_node_each(cx: &Context<'_>, orgs: &[Org]) {
                      set `addressing: service` in values.yaml, which lets nodes share a host with \
                      different ports"
                 );
-                let problem = Problem::new(Code::FK0716, message)
+                let problem = Problem::new(Code::DuplicateHost, message)
                     .at(&node.place)
                     .at(&other.place);
                 cx.report(problem.help(help));
@@ -58,7 +58,7 @@ pub fn check_aliases(cx: &Context<'_>, orgs: &[Org]) {
                 "remove this host from `hostAliases`: it already resolves to its Service `{}`",
                 node.name
             );
-            cx.report_at(Code::FK0710, &alias.place, message, help);
+            cx.report_at(Code::AliasForOwnNode, &alias.place, message, help);
         }
     }
 }

@@ -40,7 +40,7 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
             );
             let help = "use `OrdererType: etcdraft`; or write `network: {genesisProfile: NAME}` \
                         in network.yaml, with the name of a profile that has `Consortiums`";
-            cx.report_at(Code::FK0285, &channel.place, message, help);
+            cx.report_at(Code::NeedsSystemChannel, &channel.place, message, help);
         } else if kind == "solo" {
             check_solo(cx, &orderers, channel);
         }
@@ -70,7 +70,7 @@ fn check_endpoints(cx: &Context<'_>, channel: &Channel) {
         );
         let help = "in configtx.yaml, remove it from `OrdererEndpoints` and `Addresses`, or add it \
                     to the consenters";
-        cx.report_at(Code::FK1025, &channel.place, message, help);
+        cx.report_at(Code::AddressNotAConsenter, &channel.place, message, help);
     }
 }
 
@@ -90,7 +90,7 @@ fn check_consortiums(cx: &Context<'_>, system: &Channel, channels: &[Channel]) {
                  `Consortium`",
                 system.profile
             );
-            cx.report_at(Code::FK1026, &channel.place, message, help);
+            cx.report_at(Code::UnknownConsortium, &channel.place, message, help);
         }
     }
 }
@@ -110,7 +110,7 @@ fn check_system_consenters(cx: &Context<'_>, system: &Channel, orderers: &[&Org]
                 "remove them from crypto-config.yaml, or add them to `Consenters` of the profile `{}`",
                 system.profile
             );
-            let problem = Problem::new(Code::FK1027, message)
+            let problem = Problem::new(Code::NotASystemConsenter, message)
                 .at(&node.place)
                 .help(help);
             cx.report_listed(problem, &format!("`{}`", node.common_name));
@@ -137,7 +137,7 @@ fn check_system_channel(cx: &Context<'_>, first: &Org, channels: &[Channel]) {
                  profile that has `Consortiums`; or use Fabric {needs_none}, which needs no \
                  system channel: `fabric: {{version: {needs_none}}}`"
             );
-            cx.report_at(Code::FK0284, &first.place, message, help);
+            cx.report_at(Code::NotOneSystemChannel, &first.place, message, help);
         }
         [one, another, ..] => {
             let message = format!(
@@ -146,7 +146,7 @@ fn check_system_channel(cx: &Context<'_>, first: &Org, channels: &[Channel]) {
             );
             let help = "remove one of them: a channel is a system channel if its profile has \
                         `Consortiums`";
-            let problem = Problem::new(Code::FK0284, message)
+            let problem = Problem::new(Code::NotOneSystemChannel, message)
                 .at(&another.place)
                 .at(&one.place);
             cx.report(problem.help(help));
@@ -166,7 +166,7 @@ fn check_solo(cx: &Context<'_>, orderers: &[&Org], channel: &Channel) {
     );
     let help = "keep one orderer in crypto-config.yaml; to use all of them, write `OrdererType: \
                 etcdraft` and list them in `EtcdRaft.Consenters`";
-    let problem = Problem::new(Code::FK0286, message)
+    let problem = Problem::new(Code::SeveralSoloOrderers, message)
         .at(&second.place)
         .at(&channel.place);
     cx.report(problem.help(help));

@@ -22,7 +22,7 @@ pub fn check_settings(cx: &Context<'_>, orgs: &[Org]) {
                 &known,
                 "crypto-config.yaml has no orgs",
             );
-            cx.report_at(Code::FK0215, &domain.place, message, help);
+            cx.report_at(Code::UnknownOrgOrNode, &domain.place, message, help);
             continue;
         }
         check_kind_of_org(cx, &domain.value, &of_domain, settings);
@@ -41,7 +41,7 @@ pub fn check_settings(cx: &Context<'_>, orgs: &[Org]) {
                     &known,
                     "the org has no nodes",
                 );
-                cx.report_at(Code::FK0215, &hostname.place, message, help);
+                cx.report_at(Code::UnknownOrgOrNode, &hostname.place, message, help);
             }
         }
     }
@@ -72,7 +72,7 @@ fn check_kind_of_org(cx: &Context<'_>, domain: &str, orgs: &[&Org], settings: &O
         for (key, place) in found.iter().flatten() {
             let message = format!("`{key}` has no effect for `{domain}`, which has no {nodes}");
             let help = format!("remove it, or move it to {whose}");
-            cx.report_at(Code::FK0297, place, message, help);
+            cx.report_at(Code::InapplicableSetting, place, message, help);
         }
     }
 }
@@ -101,7 +101,7 @@ pub fn check_msp_ids(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
                 org.domain, org.msp_id, member.msp_id
             );
             let help = "use the same ID throughout configtx.yaml: nodes can have only one";
-            let problem = Problem::new(Code::FK0277, message)
+            let problem = Problem::new(Code::MspWithTwoIds, message)
                 .at(&member.place)
                 .at(&org.place);
             cx.report(problem.help(help));

@@ -83,8 +83,8 @@ impl Largest<'_> {
                                such transaction stops its peer";
                 let help = "make sure that your CouchDB has `max_document_size = 4294967296` in \
                             the section `[couchdb]`";
-                let problem =
-                    Problem::new(Code::FK0775, message).at(&couchdb().external.address.place);
+                let problem = Problem::new(Code::ExternalCouchDbLimit, message)
+                    .at(&couchdb().external.address.place);
                 self.cx
                     .report_listed(problem.help(help), &format!("`{}`", node.name));
             }
@@ -112,7 +112,8 @@ impl Largest<'_> {
                  (`AbsoluteMaxBytes`)"
             );
             let help = "remove this setting, or lower `AbsoluteMaxBytes` in configtx.yaml";
-            self.cx.report_at(Code::FK0773, place, message, help);
+            self.cx
+                .report_at(Code::SizeLimitsDisagree, place, message, help);
         }
     }
 }
@@ -133,6 +134,6 @@ fn check_joining(cx: &Context<'_>, network: &Network, node: &Node) {
             "`{KEY}` is {text}, but orderers join channels with blocks of up to about {block} KB"
         );
         let help = "remove this setting";
-        cx.report_at(Code::FK0773, &text.place, message, help);
+        cx.report_at(Code::SizeLimitsDisagree, &text.place, message, help);
     }
 }

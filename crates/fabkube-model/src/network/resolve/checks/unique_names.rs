@@ -54,7 +54,9 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], namespaces: &[Namespace]) {
                 let help = "change the Hostname of the node; if the two are in different orgs, you \
                             can instead rename one org in values.yaml: `orgs: {<Domain>: {name: \
                             …}}`";
-                let problem = Problem::new(Code::FK0214, message).at(place).at(other);
+                let problem = Problem::new(Code::NameCollision, message)
+                    .at(place)
+                    .at(other);
                 clashes.push(problem.help(help));
             }
         }
@@ -68,7 +70,7 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], namespaces: &[Namespace]) {
                     format!("both an external node and {whose} have the name `{name}.{namespace}`");
                 let help =
                     "give one of the two networks another namespace: `namespaces: {name: …}`";
-                cx.report_at(Code::FK0916, place, message, help);
+                cx.report_at(Code::UnreachableExternalNode, place, message, help);
             }
         }
     }
@@ -151,7 +153,7 @@ fn same_name(org: &Org, other: &Org) -> Problem {
             org.domain, org.name
         )
     };
-    Problem::new(Code::FK0214, message)
+    Problem::new(Code::NameCollision, message)
         .at(&org.place)
         .at(&other.place)
         .help(help)

@@ -41,6 +41,6 @@ fn check_key(cx: &Context<'_>, key: &Spanned<String>, what: &str, own: &[&str]) 
         let message = format!("the {what} `{key}` is reserved by fabkube");
         let name = key.rsplit('/').next().unwrap_or_default();
         let help = format!("use your own domain, as in `example.com/{name}`");
-        cx.report_at(Code::FK0293, &key.place, message, help);
+        cx.report_at(Code::ReservedName, &key.place, message, help);
     }
 }

@@ -170,7 +170,11 @@ pub fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
              namespace {} {label}={level}`",
             namespace.name
         );
-        cx.report(Problem::new(Code::FK0296, message).at_all(place).help(help));
+        cx.report(
+            Problem::new(Code::PodSecurityLevel, message)
+                .at_all(place)
+                .help(help),
+        );
     }
 }
 

@@ -61,7 +61,7 @@ pub fn number(cx: &Context<'_>, given: &Spanned<i64>, what: &str) -> usize {
     }
     let message = format!("invalid number of {what}: {given}");
     let help = "write a number from 1 to 99";
-    cx.report_at(Code::FK0205, &given.place, message, help);
+    cx.report_at(Code::UnlikelyCount, &given.place, message, help);
     super::USUAL
 }
 
@@ -89,20 +89,20 @@ pub fn properties(
         let Some(text) = value.single() else {
             let message = format!("`{component}.config.{key}` must have a single value");
             let help = "write `key: value`, as in a properties file";
-            cx.report_at(Code::FK0103, &value.place, message, help);
+            cx.report_at(Code::WrongType, &value.place, message, help);
             continue;
         };
         if reserved.contains(&key.as_str()) || base.contains_key(&key.value) {
             let message = format!("`{key}` cannot be set in `{component}.config`");
             let help = "remove it: fabkube chooses this value so that channels lose no messages";
-            cx.report_at(Code::FK0290, &key.place, message, help);
+            cx.report_at(Code::ManagedSetting, &key.place, message, help);
         } else if is_secret(&key.value) && !text.starts_with("${") {
             let message = format!(
                 "`{key}` in `{component}.config` is a secret, but would be stored in a ConfigMap"
             );
             let help = "remove it; if brokers need passwords, run them yourself and write `kafka: \
                         {create: false}`";
-            cx.report_at(Code::FK0290, &key.place, message, help);
+            cx.report_at(Code::ManagedSetting, &key.place, message, help);
         } else {
             base.insert(key.value.clone(), text);
         }

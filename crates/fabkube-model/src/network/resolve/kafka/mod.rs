@@ -116,7 +116,7 @@ fn brokers_of_channels<'a>(
                 channel.name
             );
             let help = "write `Kafka: {Brokers: [kafka:9092]}` in the Orderer section";
-            cx.report_at(Code::FK0247, &channel.place, message, help);
+            cx.report_at(Code::InvalidBrokers, &channel.place, message, help);
         }
         named.extend(brokers);
         largest = largest.max(orderer.batch_size.absolute_max_bytes);
@@ -141,7 +141,7 @@ fn replicas(cx: &Context<'_>, asked: &Asked, given: &Spanned<i64>) -> usize {
     if number < least {
         let message = format!("`kafka.replicas` is {number}, but channels name {least} brokers");
         let help = "remove `kafka.replicas`: the default is the number of brokers in the channels";
-        let problem = Problem::new(Code::FK0247, message)
+        let problem = Problem::new(Code::InvalidBrokers, message)
             .at(&given.place)
             .at(&asked.place);
         cx.report(problem.help(help));
@@ -159,7 +159,7 @@ fn warn_of_few(cx: &Context<'_>, replicas: usize, place: &Place) {
         let message =
             format!("{brokers} the messages of all channels, but Fabric recommends three copies");
         let help = "use four brokers: with three, no channel can be created while one is down";
-        cx.report_at(Code::FK0249, place, message, help);
+        cx.report_at(Code::TooFewBrokers, place, message, help);
     }
 }
 

@@ -60,7 +60,7 @@ fn replicas(cx: &Context<'_>, setting: &Spanned<i64>) -> usize {
             _ => format!("with {replicas} ZooKeeper servers, only {survives} can fail"),
         };
         let help = "use 3 servers, which tolerate one failure, or 5, which tolerate two";
-        cx.report_at(Code::FK0249, &setting.place, message, help);
+        cx.report_at(Code::TooFewBrokers, &setting.place, message, help);
     }
     replicas
 }
@@ -72,7 +72,7 @@ fn check_name(cx: &Context<'_>, asked: &Asked, name: &str, limit: usize) {
             asked.name
         );
         let help = "give the brokers a shorter name";
-        cx.report_at(Code::FK0247, &asked.place, message, help);
+        cx.report_at(Code::InvalidBrokers, &asked.place, message, help);
     }
 }
 

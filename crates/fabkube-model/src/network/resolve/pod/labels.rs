@@ -40,14 +40,14 @@ fn check_label(cx: &Context<'_>, key: &Spanned<String>, value: &Spanned<String>)
     if !value.is_empty() && !is_word(value) {
         let message = format!("Kubernetes refuses the value of the label `{key}`");
         let help = format!("{FORM}; only annotations can hold any text");
-        cx.report_at(Code::FK1021, &value.place, message, help);
+        cx.report_at(Code::InvalidMetadata, &value.place, message, help);
     }
 }
 
 fn report_key(cx: &Context<'_>, key: &Spanned<String>, what: &str) {
     let message = format!("Kubernetes refuses the {what} `{key}`");
     let help = format!("{FORM}; a domain can come first, as in `example.com/team`");
-    cx.report_at(Code::FK1021, &key.place, message, help);
+    cx.report_at(Code::InvalidMetadata, &key.place, message, help);
 }
 
 /// `IsQualifiedName` in apimachinery's `pkg/util/validation`.

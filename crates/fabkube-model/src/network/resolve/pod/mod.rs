@@ -205,7 +205,7 @@ fn check_name(cx: &Context<'_>, name: &Spanned<String>, what: &str, base: &[&str
             "use another {what}; fabkube reserves `{}`",
             base.join("`, `")
         );
-        cx.report_at(Code::FK0293, &name.place, message, help);
+        cx.report_at(Code::ReservedName, &name.place, message, help);
     }
 }
 
@@ -233,7 +233,7 @@ pub fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], base: &[EnvVar]) -> 
         let remedy = own::remedy(name, base).or(open);
         if let Some(remedy) = remedy {
             let message = format!("the variable `{name}` cannot be set here");
-            cx.report_at(Code::FK0290, &name.place, message, remedy);
+            cx.report_at(Code::ManagedSetting, &name.place, message, remedy);
         }
         if let Some(from) = value_from {
             structures::check(cx, "EnvVarSource", from);

@@ -48,7 +48,7 @@ fn report(cx: &Context<'_>, found: &Found, what: &str, at: &Place, help: &str) -
             level.as_str(),
             found.reasons()
         );
-        cx.report_at(Code::FK0296, at, message, help);
+        cx.report_at(Code::PodSecurityLevel, at, message, help);
     }
     level
 }

@@ -31,9 +31,12 @@ pub fn check_unique(
     let mut seen = BTreeMap::new();
     for name in names {
         if let Some(earlier) = seen.insert(name.value.clone(), name.place.clone()) {
-            let problem = Problem::new(Code::FK1065, format!("duplicate {what} `{name}`"))
-                .at(&name.place)
-                .at(&earlier);
+            let problem = Problem::new(
+                Code::DuplicateNameInPod,
+                format!("duplicate {what} `{name}`"),
+            )
+            .at(&name.place)
+            .at(&earlier);
             cx.report(problem.help("remove or change one of the two"));
         }
     }

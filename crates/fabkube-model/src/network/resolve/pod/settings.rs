@@ -18,7 +18,7 @@ pub fn needed(cx: &Context<'_>, setting: &Spanned<String>, path: &str) -> String
     if !given(setting) {
         let message = format!("`{path}` cannot be empty");
         let help = "remove it to use the default";
-        cx.report_at(Code::FK0217, &setting.place, message, help);
+        cx.report_at(Code::UnusableSetting, &setting.place, message, help);
     }
     setting.value.clone()
 }
@@ -29,7 +29,7 @@ pub fn check_name(cx: &Context<'_>, name: &Spanned<String>, what: &str, help: &s
         && let Err(reason) = names::check_subdomain(name)
     {
         let message = format!("invalid name `{name}` for {what}: {reason}");
-        cx.report_at(Code::FK0211, &name.place, message, help);
+        cx.report_at(Code::InvalidKubernetesName, &name.place, message, help);
     }
 }
 
@@ -42,7 +42,7 @@ pub fn choice<T: Variants>(
     if setting.get().is_none() {
         let message = format!("unknown {what} `{setting}`");
         let help = format!("write one of `{}`", T::NAMES.join("`, `"));
-        cx.report_at(Code::FK0212, &setting.place, message, help);
+        cx.report_at(Code::InvalidSetting, &setting.place, message, help);
     }
     setting.get()
 }
@@ -68,7 +68,7 @@ pub fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) -> Imag
             image.repository
         );
         let help = format!("write `image: {{registry: {within}, repository: {path}}}`");
-        cx.report_at(Code::FK0227, &image.repository.place, message, help);
+        cx.report_at(Code::InvalidImage, &image.repository.place, message, help);
     }
 
     let repository = needed(cx, &image.repository, "image.repository");
@@ -112,7 +112,7 @@ pub fn named_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
             "add a tag, such as `{text}:1.0`, or a digest: otherwise the image can change at any \
              time"
         );
-        cx.report_at(Code::FK0227, &text.place, message, help);
+        cx.report_at(Code::InvalidImage, &text.place, message, help);
     }
     if let Some((before, _)) = text.rsplit_once('/') {
         check_registry(cx, before, &text.place);
@@ -154,7 +154,7 @@ pub fn check_registry(cx: &Context<'_>, registry: &str, place: &Place) {
         );
         let help = "write only the host, such as `mirror.example.com:5000`; for a user and a \
                     password, create a Secret and add its name to `image.pullSecrets`";
-        cx.report_at(Code::FK0227, place, message, help);
+        cx.report_at(Code::InvalidImage, place, message, help);
     }
 }
 
@@ -176,7 +176,7 @@ pub fn check_release(cx: &Context<'_>, image: &ImageSettings) {
             "remove the tag, and write `fabric: {{version: \"{text}\"}}` instead, which applies \
              to images, settings and blocks"
         );
-        cx.report_at(Code::FK0770, &image.tag.place, message, help);
+        cx.report_at(Code::ImageVersionDiffers, &image.tag.place, message, help);
     }
 }
 
@@ -194,7 +194,7 @@ pub fn check_machines(cx: &Context<'_>, selector: &Ordered<Spanned<String>>, ima
             "use Fabric {} or later, or remove `kubernetes.io/arch: arm64`",
             versions::OLDEST_ON_ARM
         );
-        cx.report_at(Code::FK0771, &arm.place, message, help);
+        cx.report_at(Code::NoArmImages, &arm.place, message, help);
     }
 }
 
@@ -211,12 +211,12 @@ pub fn storage(cx: &Context<'_>, settings: &StorageSettings) -> Storage {
         Some(bytes) if bytes >= 1.0 => {
             let message = format!("invalid volume size `{size}`: {bytes} bytes is too small");
             let help = "write a larger size, such as `10Gi`";
-            cx.report_at(Code::FK0216, &size.place, message, help);
+            cx.report_at(Code::InvalidQuantity, &size.place, message, help);
         }
         _ => {
             let message = format!("invalid volume size `{size}`");
             let help = "write a Kubernetes quantity: `10Gi`";
-            cx.report_at(Code::FK0216, &size.place, message, help);
+            cx.report_at(Code::InvalidQuantity, &size.place, message, help);
         }
     }
     let help = "`kubectl get storageclasses` lists the valid names";
@@ -249,7 +249,7 @@ pub fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resources {
                  Kubernetes refuses the pod"
             );
             let help = format!("raise `limits.{name}`, or lower `requests.{name}`");
-            let problem = Problem::new(Code::FK0774, message)
+            let problem = Problem::new(Code::ContradictorySetting, message)
                 .at(&request.place)
                 .at(&limit.place);
             cx.report(problem.help(help));

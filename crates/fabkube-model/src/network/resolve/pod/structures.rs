@@ -22,7 +22,7 @@ pub fn check(cx: &Context<'_>, structure: &str, entries: &FreeMap) {
         } else if let Some(meant) = near(key, &names) {
             let message = format!("unknown field `{key}` in `{structure}`");
             let help = format!("did you mean `{meant}`?");
-            cx.report_at(Code::FK0104, &key.place, message, help);
+            cx.report_at(Code::UnknownKey, &key.place, message, help);
         }
     }
 }
@@ -74,7 +74,7 @@ fn report_type(cx: &Context<'_>, key: &str, kind: &str, value: &Spanned<Free>) {
         }
     };
     let message = format!("invalid value in `{key}`: expected {expected}");
-    cx.report_at(Code::FK0103, &value.place, message, help);
+    cx.report_at(Code::WrongType, &value.place, message, help);
 }
 
 struct Field {

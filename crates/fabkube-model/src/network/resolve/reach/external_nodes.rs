@@ -30,7 +30,7 @@ impl ExternalNodes {
                 Err(reason) => {
                     let message = format!("invalid namespace `{name}`: {reason}");
                     let help = "use the name that `fabkube import` prints";
-                    cx.report_at(Code::FK0211, &name.place, message, help);
+                    cx.report_at(Code::InvalidKubernetesName, &name.place, message, help);
                 }
             }
         }
@@ -48,7 +48,7 @@ impl ExternalNodes {
                     format!("pods cannot reach `{address}` of `{org}` at `{at}`: {reason}");
                 let help = "ask the other company to set `expose` with a `host` that your DNS \
                             resolves, and import its new file (`fabkube explain parties`)";
-                cx.report_at(Code::FK0916, &lock::place(), message, help);
+                cx.report_at(Code::UnreachableExternalNode, &lock::place(), message, help);
             }
         }
         found.check_namespaces(cx, orgs);
@@ -74,7 +74,7 @@ impl ExternalNodes {
                      [{namespace}]` to `namespaces` in values.yaml; otherwise, ask that company \
                      to set a `host` in `expose`"
                 );
-                cx.report_at(Code::FK0930, &lock::place(), message, help);
+                cx.report_at(Code::ForbiddenRedirect, &lock::place(), message, help);
             }
         }
     }

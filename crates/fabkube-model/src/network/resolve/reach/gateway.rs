@@ -28,7 +28,7 @@ pub fn session_affinity(cx: &Context<'_>, org: &OrgDraft) -> Option<SessionAffin
     let Ok(timeout_seconds @ 1..=LONGEST) = u32::try_from(timeout.value) else {
         let message = format!("invalid session affinity timeout `{timeout}`");
         let help = format!("write a number of seconds from 1 to {LONGEST}");
-        cx.report_at(Code::FK0216, &timeout.place, message, help);
+        cx.report_at(Code::InvalidQuantity, &timeout.place, message, help);
         return None;
     };
     (kind == Some(SessionAffinityKind::ClientIp)).then_some(SessionAffinity { timeout_seconds })

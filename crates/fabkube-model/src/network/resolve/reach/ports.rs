@@ -112,7 +112,7 @@ fn discovery_port(cx: &Context<'_>, org: &OrgDraft, node: &NodeDraft) -> Option<
     }
     let message = format!("invalid `discoveryPort` `{setting}`");
     let help = "write a number from 1 to 65535, and only for peers";
-    cx.report_at(Code::FK0216, &setting.place, message, help);
+    cx.report_at(Code::InvalidQuantity, &setting.place, message, help);
     None
 }
 

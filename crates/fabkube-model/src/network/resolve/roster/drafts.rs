@@ -104,7 +104,7 @@ impl OrgDraft {
             let help = format!(
                 "give the org a shorter name in values.yaml: `orgs: {{{domain}: {{name: org1}}}}`"
             );
-            cx.report_at(Code::FK0204, self.place_of_name(cx), message, help);
+            cx.report_at(Code::InvalidOrgName, self.place_of_name(cx), message, help);
         }
     }
 

@@ -47,7 +47,8 @@ impl Expansion<'_> {
                 format!("invalid Kubernetes name `{name}` for the org `{short_name}`: {reason}");
             let help =
                 format!("set another name in values.yaml: `orgs: {{{domain}: {{name: org1}}}}`");
-            self.cx.report_at(Code::FK0204, place, message, help);
+            self.cx
+                .report_at(Code::InvalidOrgName, place, message, help);
         }
         name
     }

@@ -59,7 +59,7 @@ impl Expansion<'_> {
                 org.role().as_str(),
                 org.nodes.len()
             );
-            self.cx.report_at(Code::FK0206, place, message, help);
+            self.cx.report_at(Code::UnnamedNode, place, message, help);
             return;
         }
         let Some(common_name) = self.common_name(&spec.common_name, &hostname) else {
@@ -111,7 +111,8 @@ impl Expansion<'_> {
                         "invalid SANS entry `{filled}`: certificates allow only ASCII characters"
                     );
                     let help = "write the name in Punycode (`xn--…`)";
-                    self.cx.report_at(Code::FK0207, &san.place, message, help);
+                    self.cx
+                        .report_at(Code::InvalidCommonName, &san.place, message, help);
                 }
                 Err(reason) => bad_template(self.cx, reason, &san.place),
             }
@@ -139,7 +140,8 @@ impl Expansion<'_> {
             };
             let message =
                 format!("invalid Kubernetes name `{name}` for the node `{common_name}`: {reason}");
-            self.cx.report_at(Code::FK0208, &node.place, message, help);
+            self.cx
+                .report_at(Code::InvalidNodeName, &node.place, message, help);
         }
     }
 
@@ -170,7 +172,7 @@ impl Expansion<'_> {
                 "remove the duplicates, or change their Hostname or CommonName",
             )
         };
-        let mut problem = Problem::new(Code::FK0209, message)
+        let mut problem = Problem::new(Code::DuplicateNode, message)
             .at(&node.place)
             .at(&known.place)
             .help(help);

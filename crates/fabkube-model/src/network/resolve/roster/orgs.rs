@@ -24,13 +24,13 @@ pub enum Known {
 
 /// Problems that leave out an org or a node.
 const LEFT_OUT: &[Code] = &[
-    Code::FK0201,
-    Code::FK0202,
-    Code::FK0203,
-    Code::FK0205,
-    Code::FK0206,
-    Code::FK0207,
-    Code::FK0210,
+    Code::NoOrgs,
+    Code::DuplicateDomain,
+    Code::MissingDomain,
+    Code::UnlikelyCount,
+    Code::UnnamedNode,
+    Code::InvalidCommonName,
+    Code::InvalidNameTemplate,
 ];
 
 /// More than any real network has. A larger number is a typo and would take minutes to generate.
@@ -63,7 +63,7 @@ pub fn expand(cx: &Context<'_>, placement: &Placement<'_>) -> (Vec<OrgDraft>, Kn
                 Some(known) => {
                     let message = format!("two orgs have the Domain `{}`", org.domain);
                     let help = "change the Domain of one of them, or merge them into one org";
-                    let problem = Problem::new(Code::FK0202, message)
+                    let problem = Problem::new(Code::DuplicateDomain, message)
                         .at(&org.place)
                         .at(&known.place);
                     cx.report(problem.help(help));
@@ -75,7 +75,7 @@ pub fn expand(cx: &Context<'_>, placement: &Placement<'_>) -> (Vec<OrgDraft>, Kn
     if orgs.is_empty() && cx.errors_since(before).is_empty() {
         let message = "crypto-config.yaml has no organizations";
         let help = "add at least one org in `PeerOrgs` or `OrdererOrgs` (keys are case-sensitive)";
-        cx.report_at(Code::FK0201, &cx.inputs.crypto_config_place, message, help);
+        cx.report_at(Code::NoOrgs, &cx.inputs.crypto_config_place, message, help);
     }
     let errors = cx.errors_since(before);
     let left_out = errors.iter().any(|code| LEFT_OUT.contains(code));
@@ -105,7 +105,7 @@ impl Expansion<'_> {
                  with it"
             );
             self.cx
-                .report_at(Code::FK0203, &self.spec.place, message, help);
+                .report_at(Code::MissingDomain, &self.spec.place, message, help);
             return None;
         }
         for (key, name, example) in [
@@ -203,7 +203,8 @@ impl Expansion<'_> {
         if count.value > MOST_NODES {
             let message = format!("`{key}` is {count}, but fabkube allows at most {MOST_NODES}");
             let help = format!("write {MOST_NODES} or less");
-            self.cx.report_at(Code::FK0205, &count.place, message, help);
+            self.cx
+                .report_at(Code::UnlikelyCount, &count.place, message, help);
             return 0;
         }
         count.value.max(0)
@@ -235,7 +236,7 @@ impl Expansion<'_> {
                 let message = format!("unknown PublicKeyAlgorithm `{other}`");
                 let help = "write `ecdsa` or `ed25519`";
                 self.cx
-                    .report_at(Code::FK0212, &wanted.place, message, help);
+                    .report_at(Code::InvalidSetting, &wanted.place, message, help);
             }
             other => {
                 let FabricVersion { major, minor, .. } = self.cx.version;
@@ -254,11 +255,11 @@ impl Expansion<'_> {
 /// Reports a setting that cryptogen silently ignores.
 pub(super) fn ignored(cx: &Context<'_>, what: &str, why: &str, place: &Place) {
     let message = format!("{what} has no effect");
-    cx.report_at(Code::FK0105, place, message, why);
+    cx.report_at(Code::IgnoredKey, place, message, why);
 }
 
 pub(super) fn bad_template(cx: &Context<'_>, Fault { reason, help }: Fault, place: &Place) {
-    cx.report_at(Code::FK0210, place, reason, help);
+    cx.report_at(Code::InvalidNameTemplate, place, reason, help);
 }
 
 /// Checks a name that is used for a folder and in certificates: it must be ASCII and stay inside
@@ -279,7 +280,7 @@ pub(super) fn check_file_name(
             format!("invalid {what} `{name}`: it is used as a folder name and in certificates");
         let help = "use letters, digits, `.`, `-` and `_`, and do not begin with a dot; write \
                     names with other letters in Punycode (`xn--…`)";
-        cx.report_at(Code::FK0207, place, message, help);
+        cx.report_at(Code::InvalidCommonName, place, message, help);
     }
     fine.then_some(())
 }

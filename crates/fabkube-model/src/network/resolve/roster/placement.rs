@@ -53,7 +53,7 @@ impl<'a> Placement<'a> {
                 let message = "`namespaces.name` has no effect: each org has its own namespace";
                 let help = "set the namespace of each org in `namespaces.of`; an org that is not \
                             listed there gets a namespace with its own name";
-                cx.report_at(Code::FK0105, &name.place, message, help);
+                cx.report_at(Code::IgnoredKey, &name.place, message, help);
             }
             if let Some(option) = &option {
                 report_namespace_option(cx, option, mode);
@@ -69,7 +69,7 @@ impl<'a> Placement<'a> {
         {
             let message = "`namespaces.of` has no effect: all orgs are in one namespace";
             let help = "for one namespace per org, add `mode: per-org` to `namespaces`";
-            cx.report_at(Code::FK0105, &first.place, message, help);
+            cx.report_at(Code::IgnoredKey, &first.place, message, help);
         }
         let name = option.as_ref().unwrap_or(name);
         check(cx, name);
@@ -115,7 +115,7 @@ impl<'a> Placement<'a> {
                     "crypto-config.yaml has no organizations",
                 ),
             };
-            cx.report_at(Code::FK0215, &key.place, message, help);
+            cx.report_at(Code::UnknownOrgOrNode, &key.place, message, help);
         }
         for org in orgs {
             let mut entries = entries(of, &org.short_name, &org.domain);
@@ -132,7 +132,7 @@ impl<'a> Placement<'a> {
                 );
                 let help =
                     format!("remove one of them: `{key}` and `{other_key}` are the same org");
-                let problem = Problem::new(Code::FK0219, message)
+                let problem = Problem::new(Code::OrgInTwoNamespaces, message)
                     .at(&other_key.place)
                     .at(&key.place);
                 cx.report(problem.help(help));
@@ -162,7 +162,7 @@ fn in_system_namespace(org: &OrgDraft) -> Problem {
         "choose another namespace: `namespaces: {{of: {{{short_name}: NAME}}}}`; to use \
          `{namespace}` anyway, write it as NAME"
     );
-    Problem::new(Code::FK0268, message)
+    Problem::new(Code::SystemNamespace, message)
         .at(&org.place)
         .help(help)
 }
@@ -180,7 +180,7 @@ fn report_namespace_option(
         "remove `-n` and set the namespaces in `namespaces.of`; for one common namespace, use \
          `--set namespaces.mode=single -n {option}`"
     );
-    let problem = Problem::new(Code::FK0218, message)
+    let problem = Problem::new(Code::NamespaceOptionPerOrg, message)
         .at(&option.place)
         .at(&mode.place);
     cx.report(problem.help(help));
@@ -190,7 +190,7 @@ fn check(cx: &Context<'_>, name: &Spanned<String>) {
     if let Err(reason) = names::check_namespace(name) {
         let message = format!("invalid namespace `{name}`: {reason}");
         let help = "use lower-case letters, digits and `-`; begin and end with a letter or a digit";
-        cx.report_at(Code::FK0211, &name.place, message, help);
+        cx.report_at(Code::InvalidKubernetesName, &name.place, message, help);
     }
 }
 

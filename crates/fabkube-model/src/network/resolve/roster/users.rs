@@ -55,7 +55,8 @@ impl Expansion<'_> {
             if let Some(known) = duplicate {
                 let message = format!("the user `{}` already exists", known.common_name);
                 let help = "choose another name";
-                self.cx.report_at(Code::FK0209, &name.place, message, help);
+                self.cx
+                    .report_at(Code::DuplicateNode, &name.place, message, help);
             }
             all.push(new);
         }
@@ -81,7 +82,7 @@ impl Expansion<'_> {
             let help = "set `EnableNodeOUs: true` in crypto-config.yaml (`fabkube explain keys`), \
                         or remove `role`";
             self.cx
-                .report_at(Code::FK0335, &settings.role.place, message, help);
+                .report_at(Code::RefusedIdentity, &settings.role.place, message, help);
         }
         let namespace = &settings.secret_namespace;
         let checked = names::check_label(namespace, names::LABEL_LIMIT)
@@ -94,7 +95,7 @@ impl Expansion<'_> {
             let help =
                 "use only letters, digits and `-` in the names of the user and the namespace";
             self.cx
-                .report_at(Code::FK0211, &namespace.place, message, help);
+                .report_at(Code::InvalidKubernetesName, &namespace.place, message, help);
         }
         let attributes = settings.attributes.iter();
         NamedUser {

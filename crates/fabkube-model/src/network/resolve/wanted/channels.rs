@@ -176,7 +176,7 @@ fn wanted<'a>(
                 if let Some(known) = channels.iter().find(|known| known.name == name.value) {
                     let message = format!("duplicate channel `{name}`");
                     let help = "remove one of them";
-                    let problem = Problem::new(Code::FK0231, message)
+                    let problem = Problem::new(Code::DuplicateChannel, message)
                         .at(&name.place)
                         .at(&known.place);
                     problems.push(problem.help(help));
@@ -286,7 +286,7 @@ fn from_profiles<'a>(
 pub fn bad_name(name: &str, reason: &str, place: &Place) -> Problem {
     let slug = name.to_ascii_lowercase().replace(['_', ' '], "-");
     let problem = Problem::new(
-        Code::FK0230,
+        Code::InvalidChannelName,
         format!("invalid channel name `{name}`: {reason}"),
     )
     .at(place);
@@ -311,7 +311,7 @@ pub fn unknown_profile(
         .map(|(name, _)| name.value.as_str())
         .collect();
     Problem::new(
-        Code::FK0233,
+        Code::UnknownProfile,
         format!(
             "the channel `{channel}` uses the profile `{profile}`, which configtx.yaml does not \
              define"

@@ -49,7 +49,7 @@ pub fn named_version(wanted: &Spanned<String>, problems: &mut Problems) -> Optio
                 let help = format!(
                     "if {version} exists, you can ignore this: fabkube treats it like {newest}"
                 );
-                let problem = Problem::new(Code::FK0226, message).at(&wanted.place);
+                let problem = Problem::new(Code::UnknownPatchRelease, message).at(&wanted.place);
                 problems.push(problem.help(help));
             }
             Some(version)
@@ -60,7 +60,7 @@ pub fn named_version(wanted: &Spanned<String>, problems: &mut Problems) -> Optio
                 "write a release such as `{}`, or a release line: `{lines}`",
                 versions::DEFAULT
             );
-            let problem = Problem::new(Code::FK0213, reason).at(&wanted.place);
+            let problem = Problem::new(Code::UnknownFabricVersion, reason).at(&wanted.place);
             problems.push(problem.help(help));
             None
         }

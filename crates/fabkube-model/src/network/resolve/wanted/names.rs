@@ -57,7 +57,7 @@ impl Names<'_> {
             let mut others = names.clone();
             others[i].push_str("-2");
             let help = format!("set the names in network.yaml: `{}`", self.network(&others));
-            Problem::new(Code::FK0232, message).help(help)
+            Problem::new(Code::AmbiguousChannelNames, message).help(help)
         } else if is_lost {
             let message = format!(
                 "several profiles could belong to the existing channel `{DEFAULT_CHANNEL}`"
@@ -68,13 +68,13 @@ impl Names<'_> {
                 "choose the profile in network.yaml, for example `{}`",
                 self.network(&others)
             );
-            Problem::new(Code::FK0232, message).help(help)
+            Problem::new(Code::AmbiguousChannelNames, message).help(help)
         } else {
             let help = format!(
                 "to use another name, add this to network.yaml and change `name`: `{}`",
                 self.network(&names)
             );
-            Problem::new(Code::FK0300, self.chosen()).help(help)
+            Problem::new(Code::GuessedChannelName, self.chosen()).help(help)
         };
         let places = self.unnamed.iter().map(|name| name.place.clone());
         problem.at_all(places)

@@ -74,7 +74,7 @@ pub fn system_channel<'a>(
         "to use `solo`, keep only one orderer in crypto-config.yaml and write `network: \
          {{genesisProfile: {first}}}` in network.yaml"
     );
-    let problem = Problem::new(Code::FK0300, message)
+    let problem = Problem::new(Code::GuessedChannelName, message)
         .at(&profile.place)
         .at(&first.place);
     problems.push(problem.help(help));

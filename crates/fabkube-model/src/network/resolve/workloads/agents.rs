@@ -54,7 +54,7 @@ pub fn settings(cx: &Context<'_>) -> Settings {
             let message = format!("invalid ID `{entry}` in `operator.allow`");
             let help = "remove it; if the operator needs consent, `fabkube status` shows the ID, \
                         such as `downgrade-5874c997aba6`";
-            cx.report_at(Code::FK0928, &entry.place, message, help);
+            cx.report_at(Code::NoConsent, &entry.place, message, help);
         }
     }
 
@@ -111,18 +111,18 @@ fn backups(cx: &Context<'_>, given: &BackupSettings) -> Backups {
     if matches!(store, Store::Folder { .. }) {
         let message = "scheduled backups cannot be written to a folder on your machine";
         let help = "set `backup.claim`, `backup.s3` or `backup.azure` (`fabkube explain backup`)";
-        cx.report_at(Code::FK0763, &schedule.place, message, help);
+        cx.report_at(Code::InvalidBackupSettings, &schedule.place, message, help);
     }
     if !schedule.starts_with('@') && !is_cron(schedule) {
         let message = format!("invalid schedule `{schedule}`");
         let help =
             "write minute, hour, day, month and weekday: `0 3 * * *` is every night at three";
-        cx.report_at(Code::FK0763, &schedule.place, message, help);
+        cx.report_at(Code::InvalidBackupSettings, &schedule.place, message, help);
     }
     if keep.value < 1 {
         let message = format!("invalid number of backups to keep: `{keep}`");
         let help = "write a number of at least 1";
-        cx.report_at(Code::FK0763, &keep.place, message, help);
+        cx.report_at(Code::InvalidBackupSettings, &keep.place, message, help);
     }
     let schedule = Schedule {
         cron: schedule.value.clone(),
@@ -166,7 +166,7 @@ fn store(cx: &Context<'_>, given: &BackupSettings) -> Store {
         if input::given(setting) && !input::given(url) {
             let message = "this store for backups has no `url`";
             let help = "add `url`, or remove this setting";
-            cx.report_at(Code::FK0763, &setting.place, message, help);
+            cx.report_at(Code::InvalidBackupSettings, &setting.place, message, help);
         }
     }
 
@@ -195,7 +195,7 @@ fn store(cx: &Context<'_>, given: &BackupSettings) -> Store {
     if stores.len() > 1 {
         let message = "`backup` names several stores, but backups go to only one";
         let places = stores.iter().map(|(setting, _)| setting.place.clone());
-        let problem = Problem::new(Code::FK0763, message).at_all(places);
+        let problem = Problem::new(Code::InvalidBackupSettings, message).at_all(places);
         cx.report(problem.help("keep one of `folder`, `claim`, `s3` and `azure`"));
     }
     stores.pop().map_or(of_folder, |(_, store)| store)
@@ -213,12 +213,12 @@ fn store_url(cx: &Context<'_>, url: &Spanned<String>) -> String {
         let message = format!("invalid URL `{shown}`");
         let help = "write `https://HOST/BUCKET` or `https://HOST/CONTAINER` without `?` and `@`; \
                     credentials belong in the `secret`";
-        cx.report_at(Code::FK0224, &url.place, message, help);
+        cx.report_at(Code::InvalidAddress, &url.place, message, help);
     }
     if url.starts_with("http://") {
         let message = "the store for backups has no TLS";
         let help = "write `https://`; otherwise, others on the way can delete your backups";
-        cx.report_at(Code::FK0768, &url.place, message, help);
+        cx.report_at(Code::BackupStoreWithoutTls, &url.place, message, help);
     }
     url.trim_end_matches('/').to_owned()
 }

@@ -58,7 +58,7 @@ pub fn warn_of_tools(cx: &Context<'_>, orgs: &[Org]) {
     );
     let help = "to get both, use your own image with Fabric's programs: `cli: {image: {repository: \
                 …, tag: …}}`";
-    cx.report_at(Code::FK0723, &without.enabled.place, message, help);
+    cx.report_at(Code::CliLacksTools, &without.enabled.place, message, help);
 }
 
 fn image(cx: &Context<'_>, own: &CliSettings) -> Image {

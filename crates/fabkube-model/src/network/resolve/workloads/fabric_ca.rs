@@ -158,7 +158,7 @@ fn user(cx: &Context<'_>, user: &Spanned<String>) -> String {
         let message =
             format!("invalid character `{sign}` in `ca.user`, the first user of the Fabric CA");
         let help = "use letters, digits, `-`, `_` and `.`";
-        cx.report_at(Code::FK0212, &user.place, message, help);
+        cx.report_at(Code::InvalidSetting, &user.place, message, help);
     }
     settings::needed(cx, user, "ca.user")
 }
@@ -172,7 +172,9 @@ fn check_key(cx: &Context<'_>, org: &OrgDraft, place: &Place) {
         );
         let help = "in crypto-config.yaml, remove `PublicKeyAlgorithm` from `CA`: nodes and users \
                     can still have Ed25519 keys";
-        let problem = Problem::new(Code::FK0721, message).at(place).at(&org.place);
+        let problem = Problem::new(Code::UnsupportedByFabricCa, message)
+            .at(place)
+            .at(&org.place);
         cx.report(problem.help(help));
     }
 }
@@ -187,7 +189,7 @@ fn check_config(cx: &Context<'_>, config: &FreeMap) {
                 Some(name) => format!("did you mean `{name}`?"),
                 None => format!("known keys: `{}`", SECTIONS.join("`, `")),
             };
-            cx.report_at(Code::FK0722, &key.place, message, help);
+            cx.report_at(Code::UnknownFabricCaKey, &key.place, message, help);
         }
         refuse_own(cx, &section, &key.place);
         let Free::Map(inner) = &value.value else {
@@ -203,6 +205,6 @@ fn check_config(cx: &Context<'_>, config: &FreeMap) {
 fn refuse_own(cx: &Context<'_>, path: &str, place: &Place) {
     if let Some((_, remedy)) = OWN.iter().find(|(own, _)| *own == path) {
         let message = format!("`{path}` of fabric-ca-server-config.yaml cannot be set here");
-        cx.report_at(Code::FK0290, place, message, *remedy);
+        cx.report_at(Code::ManagedSetting, place, message, *remedy);
     }
 }

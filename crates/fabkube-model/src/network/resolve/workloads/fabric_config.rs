@@ -81,7 +81,8 @@ impl Checker<'_> {
         let remedy = own::remedy(&variable, &self.env).or_else(|| own::from_secret(&variable));
         if let Some(remedy) = remedy {
             let message = format!("`{}` of {} cannot be set here", path.join("."), self.file());
-            self.cx.report_at(Code::FK0290, place, message, remedy);
+            self.cx
+                .report_at(Code::ManagedSetting, place, message, remedy);
             return;
         }
         match (self.keys.as_ref().map(|keys| keys.fit(path)), value) {
@@ -98,7 +99,7 @@ impl Checker<'_> {
                     "write a map with keys such as `{}`",
                     self.settable(path).join("`, `")
                 );
-                self.cx.report_at(Code::FK0103, place, message, help);
+                self.cx.report_at(Code::WrongType, place, message, help);
             }
         }
     }
@@ -146,9 +147,9 @@ impl Checker<'_> {
             format!("the keys here are `{}`", theirs.join("`, `"))
         };
         let problem = match self.role {
-            Role::Peer => Problem::new(Code::FK0291, message),
+            Role::Peer => Problem::new(Code::UnknownCoreKey, message),
             Role::Orderer => Problem::new(
-                Code::FK0292,
+                Code::UnknownOrdererKey,
                 format!("{message}, so orderers would not start"),
             ),
         };

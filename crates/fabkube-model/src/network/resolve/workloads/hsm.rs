@@ -27,7 +27,7 @@ pub fn env(cx: &Context<'_>, hsm: &HsmSettings, role: Role) -> Vec<EnvVar> {
         let help = "write `hsm: {library: /usr/lib/softhsm/libsofthsm2.so, label: fabric, \
                     pinSecret: hsm}`";
         let message = format!("`hsm` needs `{key}`, which is empty");
-        cx.report_at(Code::FK0217, &first.place, message, help);
+        cx.report_at(Code::UnusableSetting, &first.place, message, help);
     }
     let help = "write the name of a Secret with the key `pin`";
     settings::check_name(cx, pin_secret, "a Secret", help);

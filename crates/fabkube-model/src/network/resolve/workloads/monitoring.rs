@@ -47,7 +47,7 @@ fn check(cx: &Context<'_>) {
                 "{what} would have no data: Prometheus scrapes no nodes without a ServiceMonitor"
             );
             let help = "write `monitoring: {serviceMonitor: {enabled: true}}`";
-            cx.report_at(Code::FK0741, &enabled.place, message, help);
+            cx.report_at(Code::AlertsWithoutMetrics, &enabled.place, message, help);
         }
     }
     let tls = &cx.inputs.values.settings.operations.tls;
@@ -55,13 +55,18 @@ fn check(cx: &Context<'_>) {
         let message = "Prometheus would get the TLS keys of your administrators";
         let help = "give it its own certificate with `operations.tls.clientSecret` (`fabkube \
                     explain monitoring`)";
-        cx.report_at(Code::FK0746, &service_monitor.enabled.place, message, help);
+        cx.report_at(
+            Code::PrometheusGetsKeys,
+            &service_monitor.enabled.place,
+            message,
+            help,
+        );
     }
     let days = &prometheus_rule.certificate_days;
     if days.value < 1 {
         let message = format!("invalid number of days for certificate alerts: `{days}`");
         let help = "write a number of at least 1, such as `30`";
-        cx.report_at(Code::FK0212, &days.place, message, help);
+        cx.report_at(Code::InvalidSetting, &days.place, message, help);
     }
 }
 
@@ -227,7 +232,7 @@ pub fn check_provider(
         );
         let help = "write `metrics: {provider: prometheus}`, or `monitoring: {serviceMonitor: \
                     {enabled: false}}`";
-        cx.report_at(Code::FK0740, &provider.place, message, help);
+        cx.report_at(Code::NoMetrics, &provider.place, message, help);
     }
 }
 
@@ -274,7 +279,7 @@ fn namespace(cx: &Context<'_>, setting: &Spanned<String>) -> Option<String> {
     if let Err(reason) = names::check_namespace(setting) {
         let message = format!("invalid namespace `{setting}`: {reason}");
         let help = "write the namespace where Grafana looks for dashboards; it must exist";
-        cx.report_at(Code::FK0211, &setting.place, message, help);
+        cx.report_at(Code::InvalidKubernetesName, &setting.place, message, help);
     }
     Some(setting.value.clone())
 }

@@ -207,7 +207,7 @@ impl NodeBuilder<'_> {
                 "`terminationGracePeriodSeconds` is set for an orderer, but only works for peers";
             let help = "remove it, or move it to a peer";
             self.cx
-                .report_at(Code::FK0297, &seconds.place, message, help);
+                .report_at(Code::InapplicableSetting, &seconds.place, message, help);
             return None;
         }
         let valid = u64::try_from(seconds.value).ok();
@@ -215,7 +215,7 @@ impl NodeBuilder<'_> {
             let message = format!("invalid `terminationGracePeriodSeconds`: `{seconds}`");
             let help = "write a whole number of seconds, 0 or more";
             self.cx
-                .report_at(Code::FK0216, &seconds.place, message, help);
+                .report_at(Code::InvalidQuantity, &seconds.place, message, help);
         }
         valid
     }
@@ -329,7 +329,8 @@ impl NodeBuilder<'_> {
             for (key, place) in written.into_iter().chain(couchdb) {
                 let message = format!("`{key}` is set for an orderer, which has no state database");
                 let help = "remove it, or move it to a peer";
-                self.cx.report_at(Code::FK0297, place, message, help);
+                self.cx
+                    .report_at(Code::InapplicableSetting, place, message, help);
             }
             return None;
         }

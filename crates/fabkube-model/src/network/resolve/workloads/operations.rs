@@ -34,7 +34,7 @@ pub fn check(cx: &Context<'_>) {
         let message =
             "`operations.tls.clientSecret` has no effect: the operations port uses plain HTTP";
         let help = "write `operations: {tls: {enabled: true}}`, or remove `clientSecret`";
-        cx.report_at(Code::FK0105, &secret.place, message, help);
+        cx.report_at(Code::IgnoredKey, &secret.place, message, help);
     }
 }
 
@@ -63,9 +63,9 @@ fn check_statsd(
                 \"statsd:8125\"}}`";
     if !given(address) {
         let message = "`provider: statsd` needs `metrics.statsd.address`, which is empty";
-        cx.report_at(Code::FK0217, &provider.place, message, help);
+        cx.report_at(Code::UnusableSetting, &provider.place, message, help);
     } else if let Err(reason) = address.parse::<HostPort>() {
-        cx.report_at(Code::FK0224, &address.place, reason, help);
+        cx.report_at(Code::InvalidAddress, &address.place, reason, help);
     }
 }
 
@@ -136,7 +136,7 @@ pub fn check_log_format(cx: &Context<'_>, format: &Spanned<String>) {
     {
         let message = format!("invalid log format `{format}`");
         let help = "write `json`, `logfmt`, or a pattern with `%{message}`";
-        cx.report_at(Code::FK0212, &format.place, message, help);
+        cx.report_at(Code::InvalidSetting, &format.place, message, help);
     }
 }
 
@@ -154,6 +154,6 @@ pub fn check_password(cx: &Context<'_>, spec: &Spanned<String>, database: &State
             "write `{}:{logger}=info` to keep the password out of the log",
             spec.replace(&format!(":{logger}=debug"), "")
         );
-        cx.report_at(Code::FK0745, &spec.place, message, help);
+        cx.report_at(Code::PasswordInLog, &spec.place, message, help);
     }
 }

@@ -28,7 +28,7 @@ pub fn state_database(
         );
         let help = "if the peer has never run, write `stateDatabase: external` for it; otherwise \
                     remove the address";
-        cx.report_at(Code::FK0105, &address.place, message, help);
+        cx.report_at(Code::IgnoredKey, &address.place, message, help);
     }
     match kind {
         DatabaseKind::LevelDb => StateDatabase::LevelDb,
@@ -71,7 +71,7 @@ fn ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
         let Free::Map(keys) = &keys.value else {
             let message = format!("`couchdb.config.{section}` must be a map of keys and values");
             let help = "write `config: {couchdb: {max_dbs_open: 1000}}`";
-            cx.report_at(Code::FK0103, &section.place, message, help);
+            cx.report_at(Code::WrongType, &section.place, message, help);
             continue;
         };
         if section.value == "chttpd" {
@@ -89,7 +89,7 @@ fn ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
             } else if !matches!(value.value, Free::Null) {
                 let message = format!("`couchdb.config.{section}.{key}` must be a single value");
                 let help = "write it as in CouchDB's ini files, in quotes";
-                cx.report_at(Code::FK0103, &key.place, message, help);
+                cx.report_at(Code::WrongType, &key.place, message, help);
             }
         }
     }
@@ -118,7 +118,7 @@ fn check_listener(cx: &Context<'_>, chttpd: &FreeMap) {
                  `127.0.0.1:{port}`, without a password"
             );
             let help = "remove this setting";
-            cx.report_at(Code::FK0774, &key.place, message, help);
+            cx.report_at(Code::ContradictorySetting, &key.place, message, help);
         }
     }
 }
@@ -139,7 +139,7 @@ fn check_ini_text(cx: &Context<'_>, key: &Spanned<String>, text: &str, special: 
         key.escape_debug()
     );
     let help = format!("remove {wrong}, which its ini files cannot escape");
-    cx.report_at(Code::FK0103, &key.place, message, help);
+    cx.report_at(Code::WrongType, &key.place, message, help);
 }
 
 /// The variables of CouchDB's container.
@@ -185,7 +185,7 @@ fn user(cx: &Context<'_>, given: &Spanned<String>) -> String {
             given.escape_debug()
         );
         let help = "use letters, digits, `-`, `_` and `.`";
-        cx.report_at(Code::FK0212, &given.place, message, help);
+        cx.report_at(Code::InvalidSetting, &given.place, message, help);
     }
     settings::needed(cx, given, "couchdb.user")
 }
@@ -205,7 +205,7 @@ fn external(
             let message = format!(
                 "`stateDatabase: external` needs `couchdb.external.{what}`, which is empty"
             );
-            cx.report_at(Code::FK0217, &choice.place, message, help);
+            cx.report_at(Code::UnusableSetting, &choice.place, message, help);
         }
     }
     if given(address)
@@ -225,7 +225,7 @@ fn external(
         } else {
             "write the address of CouchDB: `couchdb.example.com:5984`"
         };
-        cx.report_at(Code::FK0224, &address.place, reason, help);
+        cx.report_at(Code::InvalidAddress, &address.place, reason, help);
     }
     let help = "write the name of a Secret that exists in the peer's namespace";
     settings::check_name(cx, secret, "a Secret", help);
@@ -296,7 +296,7 @@ impl Taken {
             );
             let help = "give each peer its own: `orgs: {<Domain>: {nodes: {<Hostname>: {couchdb: \
                         {external: {address: …}}}}}}`";
-            cx.report_at(Code::FK0295, &address.place, message, help);
+            cx.report_at(Code::SharedCouchDb, &address.place, message, help);
         }
     }
 }

@@ -45,7 +45,7 @@ pub fn warn(cx: &Context<'_>) {
     {
         let message = "`networkPolicies` has no effect because it is not enabled";
         let help = "add `enabled: true` to `networkPolicies`, or remove this setting";
-        cx.report_at(Code::FK0105, &source.place, message, help);
+        cx.report_at(Code::IgnoredKey, &source.place, message, help);
     }
 }
 

@@ -113,7 +113,7 @@ fn local_brokers<'b>(
             Ok(None) => elsewhere.push(broker),
             Err((reason, help)) => {
                 wrong = true;
-                cx.report_at(Code::FK0247, &broker.place, reason, help);
+                cx.report_at(Code::InvalidBrokers, &broker.place, reason, help);
             }
         }
     }
@@ -126,7 +126,7 @@ fn local_brokers<'b>(
         let message = format!("`{first}` is a broker that fabkube runs, but `{other}` is external");
         let help = "list only pods of one StatefulSet; if someone else runs all brokers, write \
                     `kafka: {create: false}` in values.yaml";
-        let problem = Problem::new(Code::FK0247, message)
+        let problem = Problem::new(Code::InvalidBrokers, message)
             .at(&other.place)
             .at(&first.place);
         cx.report(problem.help(help));
@@ -135,7 +135,7 @@ fn local_brokers<'b>(
         if let Some((difference, help)) = difference(first_meaning, other_meaning) {
             wrong = true;
             let message = format!("the brokers `{first}` and `{other}` {difference}");
-            let problem = Problem::new(Code::FK0247, message)
+            let problem = Problem::new(Code::InvalidBrokers, message)
                 .at(&other.place)
                 .at(&first.place);
             cx.report(problem.help(help));
@@ -313,7 +313,7 @@ fn counted(cx: &Context<'_>, set: &str, here: &[(&Spanned<String>, Here)]) -> Op
         let help = format!(
             "add the pod `{set}-{missing}`: a StatefulSet numbers its pods from 0 without a gap"
         );
-        cx.report_at(Code::FK0247, &broker.place, message, help);
+        cx.report_at(Code::InvalidBrokers, &broker.place, message, help);
     }
     None
 }
@@ -329,7 +329,7 @@ fn note_elsewhere(cx: &Context<'_>, brokers: &[&Spanned<String>]) {
         );
         let help = "if someone else runs these brokers, ignore this note; to let fabkube run \
                     Kafka, write `Kafka: {Brokers: [kafka:9092]}`";
-        cx.report_at(Code::FK0248, &first.place, message, help);
+        cx.report_at(Code::AmbiguousBrokers, &first.place, message, help);
     }
 }
 
@@ -353,6 +353,6 @@ fn note_unknown_namespace(
         );
         let help =
             "if someone else runs the brokers, write `kafka: {create: false}` in values.yaml";
-        cx.report_at(Code::FK0248, &first.place, message, help);
+        cx.report_at(Code::AmbiguousBrokers, &first.place, message, help);
     }
 }

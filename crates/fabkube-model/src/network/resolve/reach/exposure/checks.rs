@@ -16,7 +16,7 @@ pub fn port(cx: &Context<'_>, setting: &Spanned<i64>) -> Option<u16> {
     if port.is_err() {
         let message = format!("invalid port `{setting}`: use a number from 1 to 65535");
         let help = "to let fabkube choose, write 0 or remove it";
-        cx.report_at(Code::FK0224, &setting.place, message, help);
+        cx.report_at(Code::InvalidAddress, &setting.place, message, help);
     }
     port.ok().filter(|port| *port > 0)
 }
@@ -104,7 +104,7 @@ pub fn source_ranges(cx: &Context<'_>, list: &[Spanned<String>]) -> Vec<String> 
         if parts.is_none_or(|(ip, bits)| bits > if ip.is_ipv4() { 32 } else { 128 }) {
             let message = format!("invalid address range `{range}`");
             let help = "write a CIDR such as `192.0.2.0/24`";
-            cx.report_at(Code::FK0224, &range.place, message, help);
+            cx.report_at(Code::InvalidAddress, &range.place, message, help);
         }
     }
     list.iter().map(|range| range.value.clone()).collect()
@@ -121,7 +121,7 @@ pub fn parent(cx: &Context<'_>, settings: &RouteParentSettings, place: &Place) -
         let message = "`type: tlsRoute` needs a Gateway";
         let help = "write `gateway: {name: …}` next to `type`; `kubectl get gateways -A` lists the \
                     Gateways";
-        cx.report_at(Code::FK0707, place, message, help);
+        cx.report_at(Code::RouteWithoutGateway, place, message, help);
     }
     RouteParent {
         name: name(cx, gateway, "Gateway", names::check_subdomain(gateway)).unwrap_or_default(),
@@ -152,7 +152,7 @@ fn name(
     if let Err(reason) = checked {
         let message = format!("invalid {what} name `{setting}`: {reason}");
         let help = format!("write the name that the {what} has in the cluster");
-        cx.report_at(Code::FK0211, &setting.place, message, help);
+        cx.report_at(Code::InvalidKubernetesName, &setting.place, message, help);
     }
     Some(setting.value.clone())
 }

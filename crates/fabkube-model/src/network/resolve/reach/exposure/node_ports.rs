@@ -115,7 +115,7 @@ fn take<'a>(
             )
         }
     };
-    let problem = Problem::new(Code::FK0701, message)
+    let problem = Problem::new(Code::DuplicateEndpoint, message)
         .at(&other.place)
         .at(&wanted.place);
     cx.report(problem.help(help));
@@ -125,7 +125,7 @@ fn exhausted(wanted: &WantedPort, range: &Place) -> Problem {
     let message = format!("no free port in `nodePorts.range` for `{}`", wanted.name);
     let help = "extend the range; or remove nodes that no longer exist from `nodePorts` in \
                 fabkube.lock";
-    Problem::new(Code::FK0702, message)
+    Problem::new(Code::InvalidNodePorts, message)
         .at(&wanted.place)
         .at(range)
         .help(help)
@@ -133,7 +133,7 @@ fn exhausted(wanted: &WantedPort, range: &Place) -> Problem {
 
 fn unusual(port: u16, place: &Place) -> Problem {
     let problem = Problem::new(
-        Code::FK0702,
+        Code::InvalidNodePorts,
         format!("the node port {port} is outside Kubernetes' default range"),
     );
     let problem = Problem {
@@ -155,7 +155,7 @@ fn read_range(cx: &Context<'_>, range: &Spanned<String>) -> RangeInclusive<u16> 
         _ => {
             let message = format!("invalid port range `{range}`");
             let help = "write the first and the last port: `30000-32767`";
-            cx.report_at(Code::FK0702, &range.place, message, help);
+            cx.report_at(Code::InvalidNodePorts, &range.place, message, help);
             #[expect(clippy::reversed_empty_ranges, reason = "nothing is in it")]
             (1..=0)
         }
@@ -264,7 +264,7 @@ mod tests {
         );
         assert_eq!(
             allotted(&[("c", Some(30001)), ("b", None)], "30000-30009", &lock),
-            Err(vec![Code::FK0701])
+            Err(vec![Code::DuplicateEndpoint])
         );
         assert_eq!(
             allotted(
@@ -272,14 +272,14 @@ mod tests {
                 "30000-30009",
                 &lock
             ),
-            Err(vec![Code::FK0701])
+            Err(vec![Code::DuplicateEndpoint])
         );
         let merged = ["a", "b"]
             .map(|name| (name.to_owned(), [("grpc".to_owned(), 30000)].into()))
             .into();
         assert_eq!(
             allotted(&[("a", None), ("b", None)], "30000-30009", &merged),
-            Err(vec![Code::FK0701])
+            Err(vec![Code::DuplicateEndpoint])
         );
     }
 
@@ -289,7 +289,7 @@ mod tests {
             assert!(
                 allotted(&[("a", None)], range, &NodePorts::new())
                     .unwrap_err()
-                    .contains(&Code::FK0702),
+                    .contains(&Code::InvalidNodePorts),
                 "{range}"
             );
         }
@@ -299,7 +299,7 @@ mod tests {
                 "30000-30000",
                 &NodePorts::new()
             ),
-            Err(vec![Code::FK0702])
+            Err(vec![Code::InvalidNodePorts])
         );
         assert!(allotted(&[("a", Some(8080))], "30000-30000", &NodePorts::new()).is_ok());
     }

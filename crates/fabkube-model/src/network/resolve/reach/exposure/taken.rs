@@ -118,7 +118,7 @@ fn check_names(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
         );
         let help = "set a `host` that no other node has: nodes with the same host in their \
                     certificates could impersonate each other";
-        let problem = Problem::new(Code::FK0709, message)
+        let problem = Problem::new(Code::ExternalHostTaken, message)
             .at(&exposure.place)
             .at(other.place);
         cx.report(problem.help(help));
@@ -204,7 +204,7 @@ fn report_two(cx: &Context<'_>, one: &Exposure, other: &Exposure, address: &str)
     let help = "set a different `host` for each node \
                 (`orgs.<Domain>.nodes.<Hostname>.expose.host`), or set `domain` instead, which \
                 gives each node its own host";
-    let problem = Problem::new(Code::FK0701, message)
+    let problem = Problem::new(Code::DuplicateEndpoint, message)
         .at(&other.place)
         .at(&one.place);
     cx.report(problem.help(help));

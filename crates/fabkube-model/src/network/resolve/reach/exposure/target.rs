@@ -140,7 +140,7 @@ impl Target {
             );
             let help = "use `type: loadBalancer`; or write `loadBalancerSourceRanges: []` next to \
                         `type`, and limit access with `networkPolicies.clients` or a firewall";
-            let problem = Problem::new(Code::FK0705, message)
+            let problem = Problem::new(Code::RangesWithoutBalancer, message)
                 .at(&range.place)
                 .at(&kind.place);
             cx.report(problem.help(help));
@@ -155,7 +155,7 @@ impl Target {
             );
             let help =
                 "write `tlsEnabled: true` in network.yaml; or use `nodePort` or `loadBalancer`";
-            cx.report_at(Code::FK0706, &kind.place, message, help);
+            cx.report_at(Code::RouteWithoutTls, &kind.place, message, help);
         }
         let mut annotations = pod::labels::checked_annotations(cx, &settings.annotations);
         if let ExposedBy::Ingress { .. } = by {
@@ -220,7 +220,7 @@ impl Target {
                 self.service
             );
             let help = "give the org a shorter name in values.yaml: `orgs.<Domain>.name`";
-            cx.report_at(Code::FK0204, &self.place, message, help);
+            cx.report_at(Code::InvalidOrgName, &self.place, message, help);
         }
         name
     }
@@ -270,7 +270,7 @@ impl Target {
             if by_name == ByName::Yes {
                 let message = format!("`type: {kind}` needs a `host`");
                 let help = "set `host` or `domain` next to `type`";
-                cx.report_at(Code::FK0704, &kind.place, message, help);
+                cx.report_at(Code::InvalidExternalHost, &kind.place, message, help);
             } else {
                 let message = "`expose` has no `host`: certificates and channels will contain no \
                                external address";
@@ -278,13 +278,13 @@ impl Target {
                               possible before you create channels. If other companies use fabkube \
                               too, you can add `--node-ip IP` or `--services FILE` to `fabkube \
                               export` instead (`fabkube explain parties`)";
-                cx.report_at(Code::FK0703, &kind.place, message, advice);
+                cx.report_at(Code::NoExternalHost, &kind.place, message, advice);
             }
             return None;
         };
         if let Err((reason, help)) = checks::host(&host, by_name) {
             let message = format!("invalid external host `{host}`: {reason}");
-            cx.report_at(Code::FK0704, &host.place, message, help);
+            cx.report_at(Code::InvalidExternalHost, &host.place, message, help);
             return None;
         }
         Some(host)
