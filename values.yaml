@@ -542,9 +542,8 @@ fabkube:
 
 # A Job in each namespace that sets up channels and chaincodes, and restarts changed nodes (`fabkube explain deploy`).
 jobs:
-  # Whether `render` prints the Jobs, and the administrators' keys for them. The operator replaces them. Empty: true, but a project
-  # that an older fabkube has rendered must choose.
-  enabled:
+  # Whether `render` prints the Jobs, and the administrators' keys for them. The operator replaces them.
+  enabled: true
 
 # A pod in each namespace that keeps the network equal to the rendered files (`fabkube explain operator`).
 operator:

@@ -9,9 +9,8 @@ use fabkube_generate::desired::Desired;
 use fabkube_live::deploy::{self, Options};
 use fabkube_live::reconcile::observed::{self, Compared, Ledger, Object, Pod};
 use fabkube_live::reconcile::{Observed, plan};
-use fabkube_model::diag::{Problems, Silent};
+use fabkube_model::diag::Problems;
 use fabkube_model::project::Project;
-use fabkube_model::store::Generate;
 use fabric_proto::configtx::Config;
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -49,11 +48,8 @@ fn desired(orgs: u32) -> Desired {
     assert!(init.output().unwrap().status.success());
 
     let problems = &mut Problems::new();
-    let options = Options::new(Project::in_dir(dir.path()), Generate::Missing);
-    let network = deploy::network(&options.project, problems).unwrap();
-    deploy::prepare(network, options, &Silent, problems)
-        .unwrap()
-        .desired
+    let options = Options::new(Project::in_dir(dir.path()));
+    deploy::prepare(options, problems).unwrap().desired
 }
 
 fn outdated(desired: &Desired) -> Observed {

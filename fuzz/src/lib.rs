@@ -1,9 +1,8 @@
 //! What the targets share.
 
 use fabkube_live::deploy::{self, AppliedBy, Options, Prepared};
-use fabkube_model::diag::{Problems, Silent};
+use fabkube_model::diag::Problems;
 use fabkube_model::project::Project;
-use fabkube_model::store::Generate;
 use std::path::Path;
 
 /// The network of `samples`, with the keys and the block of its fixture.
@@ -21,11 +20,10 @@ pub fn project() -> Project {
 thread_local! {
     /// The same network, as `fabkube apply` has it.
     pub static SAMPLE: Prepared = {
-        let mut options = Options::new(project(), Generate::InMemory);
+        let mut options = Options::new(project());
         options.applied_by = AppliedBy::Others;
         let mut problems = Problems::new();
-        deploy::network(&options.project, &mut problems)
-            .and_then(|network| deploy::prepare(network, options, &Silent, &mut problems))
+        deploy::prepare(options, &mut problems)
             .unwrap_or_else(|_| panic!("{problems:?}"))
     };
 }

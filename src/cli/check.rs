@@ -4,7 +4,7 @@ use super::formats::{self, Format};
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use super::{print, report};
-use fabkube_generate::pipeline::{self, Checked};
+use fabkube_generate::pipeline;
 use fabkube_model::diag::{Problem, Problems, Stop};
 use fabkube_model::project::Project;
 
@@ -39,14 +39,9 @@ impl Args {
             let mut own = args.problems();
             let result = self.check(&project, &mut own);
             match own.absorb(result) {
-                Ok(checked) => {
+                Ok(objects) => {
                     summary.extend(project.environment.iter().map(|name| format!("{name}: ")));
-                    summary += &format!(
-                        "no problems; {} objects would be rendered\n",
-                        checked.objects
-                    );
-                    // The program ends soon, and freeing a large network takes time.
-                    std::mem::forget(checked);
+                    summary += &format!("no problems; {objects} objects would be rendered\n");
                 }
                 Err(Stop::Reported) => ended = ended.and(Err(Stop::Reported)),
                 Err(stop) => ended = Err(stop),
@@ -67,11 +62,9 @@ impl Args {
         ended.map(|()| summary)
     }
 
-    fn check(&self, project: &Project, problems: &mut Problems) -> Result<Checked, Stop> {
+    fn check(&self, project: &Project, problems: &mut Problems) -> Result<usize, Stop> {
         let templates = self.templates.load(project, problems)?;
-        let checked = pipeline::check(project, &templates, problems)?;
-        problems.stop_on_errors()?;
-        Ok(checked)
+        pipeline::check(project, &templates, problems)
     }
 }
 

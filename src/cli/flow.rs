@@ -6,7 +6,7 @@ use super::{duration, report};
 use clap::Subcommand;
 use fabkube_generate::output;
 use fabkube_generate::pipeline;
-use fabkube_generate::render::Object;
+use fabkube_generate::render::Manifest;
 use fabkube_model::network::agent::Flow;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -79,7 +79,7 @@ impl Command {
     }
 }
 
-fn log(object: &Object) -> Option<String> {
+fn log(object: &Manifest) -> Option<String> {
     let namespace = object.namespace.as_deref()?;
     let name = &object.name;
     (object.kind == "Workflow").then(|| format!("`argo -n {namespace} logs -f {name}`"))

@@ -4,12 +4,11 @@ use super::print;
 use super::project_args::ProjectArgs;
 use fabkube_generate::graph::{self, Graph};
 use fabkube_generate::pipeline;
-use fabkube_model::network::Stage;
 
 /// Prints the picture of the network.
 pub fn run(project: &ProjectArgs) -> anyhow::Result<()> {
-    let graph = Graph::new(&project.reported(|problems| {
-        pipeline::network(&project.project(None), Stage::Deployment, problems)
-    })?);
+    let graph = Graph::new(
+        &project.reported(|problems| pipeline::network(&project.project(None), problems))?,
+    );
     print(graph::svg(&graph))
 }

@@ -3,13 +3,11 @@
 use super::print;
 use super::project_args::ProjectArgs;
 use clap::ValueEnum;
-use fabkube_generate::pipeline::{self, KeyedNetwork, RunOptions};
+use fabkube_generate::pipeline;
 use fabkube_generate::profile::Profile;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
-use fabkube_model::network::Stage;
 use fabkube_model::network::{Network, Org, OrgKind};
 use fabkube_model::project::Project;
-use fabkube_model::store::Generate;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -45,9 +43,8 @@ impl Args {
 
     /// Generates no keys: a profile with new root certificates would not match the running network.
     fn profile(&self, project: &Project, problems: &mut Problems) -> Result<Profile, Stop> {
-        let options = RunOptions::new(project, Generate::Never);
-        let network = pipeline::network(project, Stage::Deployment, problems)?;
-        let KeyedNetwork { network, material } = pipeline::keys(options, network, problems)?;
+        let network = pipeline::network(project, problems)?;
+        let material = pipeline::deployed_material(project, &network, problems)?;
         let org = self.org(&network, problems)?;
         if self.outside {
             return Profile::outside(&network, org, material.public(), problems);

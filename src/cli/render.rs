@@ -5,17 +5,15 @@ use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use super::{deploy, print, report, terminal};
 use clap::ValueEnum;
-use fabkube_generate::crypto::Names;
+use fabkube_generate::crypto::PrivateKeys;
 use fabkube_generate::output;
-use fabkube_generate::pipeline::{self, Founding, Generated, RunOptions};
-use fabkube_generate::render::{self, Object, Secrets, Templates};
+use fabkube_generate::pipeline::{self, Generated, Mode, Options, Saved, Stores};
+use fabkube_generate::render::{self, Manifest, Secrets};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::Dir;
-use fabkube_model::lock::{LockFile, LockPolicy};
-use fabkube_model::network::agent::Jobs;
-use fabkube_model::network::{Network, Stage, Workload};
-use fabkube_model::project::{Project, Purpose};
-use fabkube_model::store::{Generate, Keys, Policy};
+use fabkube_model::lock::LockPolicy;
+use fabkube_model::network::{Network, Workload};
+use fabkube_model::project::Project;
 use glob::Pattern;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -46,9 +44,6 @@ pub struct Args {
     /// or you have changed it by hand
     #[arg(long)]
     accept_immutable: bool,
-    /// The earlier way to say `jobs.enabled: true`
-    #[arg(long, hide = true)]
-    populate: bool,
     #[command(flatten)]
     templates: TemplateArgs,
 }
@@ -88,15 +83,7 @@ impl Args {
             self.secrets != SecretsArg::Store || self.output_dir.is_none(),
             "`--secrets store` prints to stdout: remove `--output-dir`"
         );
-        let mut selected = project.project(None);
-        if self.new_network {
-            selected.lock_policy = LockPolicy::Replace;
-        }
-        if selected.has_overrides() || !self.show_only.is_empty() {
-            selected.purpose = Purpose::Preview;
-        } else if !self.new_network && self.policy().generate.writes() {
-            selected.lock_policy = LockPolicy::Merge;
-        }
+        let selected = project.project(None);
         let folder = self.output_dir.as_deref().map(output::open).transpose()?;
         let again = project.repeated();
         let rendered = project
@@ -106,12 +93,7 @@ impl Args {
             return Ok(terminal::exact().write_all(rendered.entries.as_bytes())?);
         }
         match self.output_dir.as_deref().zip(folder.as_ref()) {
-            Some((dir, folder)) if self.check => {
-                let compared = self.compare(&rendered.objects, dir, folder);
-                // After the diff, which can be long.
-                self.warn_of_git(project, &rendered.objects, folder)?;
-                compared
-            }
+            Some((dir, folder)) if self.check => self.compare(&rendered.objects, dir, folder),
             Some((dir, folder)) if !self.show_only.is_empty() => {
                 output::write_only(&rendered.objects, folder)?;
                 report::line(format!(
@@ -121,10 +103,7 @@ impl Args {
                 report::next(&["render without `-s` before you deploy this folder".to_owned()]);
                 Ok(())
             }
-            Some((dir, folder)) => {
-                self.write(&rendered, dir, folder)?;
-                self.warn_of_git(project, &rendered.objects, folder)
-            }
+            Some((dir, folder)) => self.write(&rendered, dir, folder),
             None => {
                 output::stream(&rendered.objects, &mut terminal::exact())?;
                 report::next(&rendered.next);
@@ -134,7 +113,7 @@ impl Args {
     }
 
     /// Prints how the folder at `dir` differs from the objects, and fails if it does.
-    fn compare(&self, objects: &[Object], dir: &Path, folder: &Dir) -> anyhow::Result<()> {
+    fn compare(&self, objects: &[Manifest], dir: &Path, folder: &Dir) -> anyhow::Result<()> {
         let differences = if self.show_only.is_empty() {
             output::compare(objects, folder, self.secrets.into())?
         } else {
@@ -188,20 +167,8 @@ impl Args {
         Ok(())
     }
 
-    fn warn_of_git(
-        &self,
-        project: &ProjectArgs,
-        objects: &[Object],
-        folder: &Dir,
-    ) -> anyhow::Result<()> {
-        if self.secrets != SecretsArg::Redact {
-            return Ok(());
-        }
-        project.reported(|problems| output::git::warn_of_ignored(objects, folder, problems))
-    }
-
     /// Keeps only the objects that `-s` matches.
-    fn choose(&self, objects: &mut Vec<Object>, problems: &mut Problems) -> Result<(), Stop> {
+    fn choose(&self, objects: &mut Vec<Manifest>, problems: &mut Problems) -> Result<(), Stop> {
         if self.show_only.is_empty() {
             return Ok(());
         }
@@ -225,82 +192,77 @@ impl Args {
         Ok(())
     }
 
-    fn policy(&self) -> Policy {
-        // `--check` writes nothing.
-        let generate = if self.frozen || self.check {
-            Generate::Never
-        } else {
-            Generate::Missing
-        };
-        let keys = match Secrets::from(self.secrets).keys() {
-            Keys::NotNeeded if !generate.writes() => Keys::Unopened,
-            keys => keys,
-        };
-        Policy { generate, keys }
+    /// Whether the manifests are only looked at, so that the lock file must not learn their nodes.
+    fn is_preview(&self, project: &Project) -> bool {
+        project.has_overrides() || !self.show_only.is_empty()
     }
 
-    /// Reads the project, and generates what it lacks.
-    fn generate(
+    fn options<'a>(&self, project: &'a Project, progress: &'a Bar) -> Options<'a> {
+        let mode = if self.frozen || self.check {
+            Mode::Frozen
+        } else if self.new_network {
+            Mode::Generate(LockPolicy::Replace)
+        } else if self.is_preview(project) {
+            Mode::Generate(LockPolicy::Use)
+        } else {
+            Mode::Generate(LockPolicy::Merge)
+        };
+        let private_keys = match Secrets::from(self.secrets).private_keys() {
+            PrivateKeys::Optional if mode == Mode::Frozen => PrivateKeys::Unopened,
+            keys => keys,
+        };
+        Options {
+            private_keys,
+            progress,
+            ..Options::new(project, mode)
+        }
+    }
+
+    /// Refuses or accepts changes that kubectl would apply by half.
+    fn check_immutable(
         &self,
         project: &Project,
-        templates: &Templates,
+        generated: &mut Generated,
         problems: &mut Problems,
-    ) -> Result<Generated, Stop> {
-        let mut network = pipeline::network(project, Stage::Deployment, problems)?;
-        if self.populate && network.agents.operator.is_none() {
-            network.agents.jobs = Jobs::On;
+    ) {
+        let Generated {
+            network, stores, ..
+        } = generated;
+        if self.accept_immutable {
+            for change in network.immutable_changes(&stores.old_lock) {
+                change.accept(&mut stores.new_lock);
+            }
+        } else if !self.is_preview(project) {
+            network.check_immutable(&stores.old_lock, problems);
+        } else if self.secrets != SecretsArg::Redact {
+            let mut found = Problems::new();
+            network.check_immutable(&stores.old_lock, &mut found);
+            let help = "to only read the manifests, add `--secrets redact`; to deploy this change, \
+                        move it to values.yaml, and see `fabkube explain FK0905`";
+            problems.extend(found.iter().map(|problem| problem.clone().help(help)));
         }
-        let is_preview = project.purpose == Purpose::Preview;
-        let is_only_read = is_preview && self.secrets == SecretsArg::Redact;
-        if !self.accept_immutable && !is_only_read {
-            pipeline::refuse_immutable(project, &network, problems)?;
-        }
-        let secrets = Secrets::from(self.secrets);
-        if templates.users().next().is_some()
-            || !self.show_only.is_empty()
-            || secrets == Secrets::External
-        {
-            // The user's templates can fail, a pattern can match nothing, and ExternalSecrets need
-            // a store. Try everything in memory before keys are generated.
-            let mut objects =
-                pipeline::rehearse(project, network.clone(), secrets, templates, problems)?;
-            self.choose(&mut objects, problems)?;
-        } else if self.policy().generate.writes() && pipeline::may_be_refused(&network, problems) {
-            pipeline::rehearse(
-                project,
-                network.clone(),
-                Secrets::Redact,
-                templates,
-                problems,
-            )?;
-        }
+    }
 
-        let options = RunOptions {
-            project,
-            policy: self.policy(),
-            names: Names::Checked,
-            founding: Founding::Own,
-            progress: &Bar::new(),
-        };
-        let mut generated = pipeline::generate(options, network, problems)?;
-        let accepted = generated.network.immutable_changes(&generated.previous);
-        if !is_preview && !accepted.is_empty() && options.policy.generate.writes() {
-            pipeline::accept_immutable(project, &accepted, problems)?;
-            generated.lock = LockFile::Renewed;
+    /// Saves and reports what is new.
+    fn save(
+        &self,
+        project: &Project,
+        mut stores: Stores,
+        problems: &mut Problems,
+    ) -> Result<Saved, Stop> {
+        if self.is_preview(project) {
+            stores.treat_as_preview();
         }
-        pipeline::check_jobs(&generated.network, problems);
-        pipeline::judge(project, &generated, problems)?;
-        report::keys(&project.crypto_store(), generated.material.made());
-        report::made(Path::new(""), generated.artifacts.made());
-        report::made(Path::new(""), &generated.ports);
-        if is_preview && generated.lock == LockFile::Renewed {
+        let saved = stores.save(problems)?;
+        report::additions(project, &saved.additions);
+        if self.is_preview(project) && saved.has_new_lock {
             report::line(format!(
                 "note: what this preview has generated is kept, and new certificates and blocks \
                  contain its addresses; settings for the cluster belong in `{}`",
                 project.own("values.yaml").display()
             ));
         }
-        Ok(generated)
+        Ok(saved)
     }
 
     /// The manifests and the next steps. `again` has the options that select this project.
@@ -311,40 +273,52 @@ impl Args {
         again: &str,
         problems: &mut Problems,
     ) -> Result<Rendered, Stop> {
-        // Templates first, to find a broken one before keys are generated.
         let templates = self.templates.load(project, problems)?;
-        let mut generated = self.generate(project, &templates, problems)?;
-        report::set_context(generated.network.kube_context.as_deref());
-        let next = self.next_steps(project, &generated, again);
+        let progress = Bar::new();
+        let options = self.options(project, &progress);
+        let network = options.network(problems)?;
+        report::set_context(network.kube_context.as_deref());
+        let mut build = pipeline::build(options, network, &templates, problems)?;
+        self.check_immutable(project, &mut build.generated, problems);
 
         let secrets = Secrets::from(self.secrets);
-        let mut objects = pipeline::manifests(&mut generated, &templates, secrets, problems)?;
-        if let Some(dir) = folder
-            && !self.check
-        {
+        let (
+            Generated {
+                network, stores, ..
+            },
+            mut objects,
+        ) = build.into_manifests(secrets, problems)?;
+        let destination = if self.check { None } else { folder };
+        if let Some(dir) = destination {
             output::check_purpose(&objects, dir, secrets)?;
         }
         self.choose(&mut objects, problems)?;
-        if secrets == Secrets::Redact {
-            render::redact(&mut objects);
-        }
-        if let Some(dir) = folder
-            && !self.check
-            && self.secrets != SecretsArg::Redact
+        if let Some(dir) = destination
+            && secrets != Secrets::Redact
         {
-            problems.stop_on_errors()?;
             output::git::hide_secrets(&objects, dir)?;
+        }
+
+        let mut next: Vec<_> = network
+            .shared_namespace_advice(&stores.old_lock)
+            .into_iter()
+            .collect();
+        let saved = self.save(project, stores, problems)?;
+        next.extend(self.next_steps(project, &network, &saved, again));
+        // Pipelines have their own next steps.
+        if self.frozen {
+            next.clear();
         }
 
         let mut entries = String::new();
         if self.secrets == SecretsArg::Store {
             for secret in &objects {
-                entries += &render::entry(secret, &generated.network.external_secrets);
+                entries += &render::entry(secret, &network.external_secrets);
             }
         }
         // The program ends soon, and freeing a large network takes time. The keys are still
         // dropped, and so wiped.
-        std::mem::forget(generated.network);
+        std::mem::forget(network);
         Ok(Rendered {
             objects,
             entries,
@@ -352,19 +326,20 @@ impl Args {
         })
     }
 
-    fn next_steps(&self, project: &Project, generated: &Generated, again: &str) -> Vec<String> {
-        let network = &generated.network;
+    fn next_steps(
+        &self,
+        project: &Project,
+        network: &Network,
+        saved: &Saved,
+        again: &str,
+    ) -> Vec<String> {
         let mut next = Vec::new();
-        // Pipelines have their own next steps.
-        if self.frozen {
-            return next;
-        }
         if network.kube_context.is_some() && self.show_only.is_empty() && self.output_dir.is_none()
         {
             next.push("apply this to the project's cluster: `kubectl apply -f -`".to_owned());
         }
-        next.extend(network.shared_namespace_advice(&generated.previous));
-        if generated.lock == LockFile::Renewed {
+
+        if saved.has_new_lock {
             next.push(format!(
                 "commit `{}` and the new files; git ignores private keys (`fabkube explain sealing`)",
                 project.lock_file().display()
@@ -406,20 +381,20 @@ fn step_after_deploying(network: &Network, again: &str) -> Option<String> {
              deployment/{name}`{others}"
         ));
     }
-    (network.agents.jobs == Jobs::Off).then(|| {
+    (!network.agents.has_jobs).then(|| {
         let apply = deploy::command(again);
         format!("the manifests have no Jobs, so channels, chaincodes and restarts need {apply}")
     })
 }
 
 struct Rendered {
-    objects: Vec<Object>,
+    objects: Vec<Manifest>,
     /// For `--secrets store`.
     entries: String,
     next: Vec<String>,
 }
 
-fn matches(pattern: &Pattern, object: &Object) -> bool {
+fn matches(pattern: &Pattern, object: &Manifest) -> bool {
     pattern.matches(&object.template)
         || pattern.matches(&format!("{}/{}", object.kind, object.name))
 }

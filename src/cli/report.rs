@@ -3,7 +3,9 @@
 use super::project_args::option;
 use super::terminal::{self, Text, one_line};
 use anstyle::AnsiColor;
+use fabkube_generate::pipeline::Additions;
 use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop, count};
+use fabkube_model::project::Project;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -193,13 +195,16 @@ pub fn made(dir: &Path, things: &[String]) {
     }
 }
 
-/// Prints one line about new keys. `folders` are below `dir`.
-pub fn keys(dir: &Path, folders: &[String]) {
-    match folders {
+/// Prints new blocks and node ports, and one line about new keys.
+pub fn additions(project: &Project, additions: &Additions) {
+    let dir = project.crypto_store();
+    match &additions.keys[..] {
         [] => {}
         [one] => line(format!("generated keys in `{}`", dir.join(one).display())),
         _ => line(format!("generated keys in `{}`", dir.display())),
     }
+    made(Path::new(""), &additions.blocks);
+    made(Path::new(""), &additions.ports);
 }
 
 /// Prints the next steps.

@@ -1,19 +1,17 @@
 //! `fabkube show`: an overview of the network, or all variables of the templates.
 
-use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::terminal::{self, Text};
 use super::{print, report};
 use clap::ValueEnum;
-use fabkube_generate::pipeline::{self, RunOptions};
+use fabkube_generate::pipeline::{self, Options};
 use fabkube_generate::render::{self, Shown};
 use fabkube_model::diag::{Problems, Stop, count, first};
 use fabkube_model::network::{
     Addressing, Beginning, Channel, Consensus, ExposedBy, Exposure, HostPort, Kafka, Namespace,
-    Network, Node, Org, OrgKind, Role, Stage, Tls,
+    Network, Node, Org, OrgKind, Role, Tls,
 };
 use fabkube_model::project::Project;
-use fabkube_model::store::{Generate, Keys};
 use fabkube_model::yaml;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
@@ -43,7 +41,7 @@ impl Args {
         let text = project.reported(|problems| {
             let project = project.project(None);
             Ok(match self.output {
-                Format::Tree => tree(&pipeline::network(&project, Stage::Deployment, problems)?),
+                Format::Tree => tree(&pipeline::network(&project, problems)?),
                 Format::Yaml => yaml::to_text(
                     &yaml::value_of(&variables(&project, problems)?).map_err(Stop::Internal)?,
                 ),
@@ -59,18 +57,17 @@ impl Args {
 
 /// All scopes with their variables, by template folder and name.
 fn variables(project: &Project, problems: &mut Problems) -> Result<Value, Stop> {
-    let mut options = RunOptions {
-        progress: &Bar::new(),
-        ..RunOptions::new(project, Generate::InMemory)
+    let options = Options {
+        creates_shared_channels: true,
+        ..Options::for_review(project)
     };
-    options.policy.keys = Keys::Unopened;
-    let network = pipeline::network(project, Stage::Deployment, problems)?;
+    let network = pipeline::network(project, problems)?;
     let generated = pipeline::generate(options, network, problems)?;
-    generated.warn_of_pending_changes(problems);
-    if !generated.ports.is_empty() {
+    let ports = &generated.stores.additions.ports;
+    if !ports.is_empty() {
         report::line(format!(
             "note: `render` has not allocated these node ports yet and may choose others: {}",
-            first(NAMED, generated.ports.iter())
+            first(NAMED, ports.iter())
         ));
     }
     let view = render::View::new(&generated.network, &generated.material, Shown::Placeholders);

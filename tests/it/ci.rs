@@ -62,28 +62,8 @@ fn the_readmes_check_passes_in_a_clone_with_git() {
     let check = format!("{REDACT} --check");
     assert_contains!(read(&root().join("README.md")), &format!("fabkube {check}"));
     let project = repository();
-    assert_lacks!(project.stderr(REDACT), "FK1023");
+    project.ok(REDACT);
     assert_lacks!(commit(&project), "priv_sk");
-    clone(&project).ok(&check);
-}
-
-#[test]
-#[ignore = "needs git"]
-fn the_old_gitignore_is_reported_with_git() {
-    let check = format!("{REDACT} --check");
-    let help = "remove the line `*.secret.yaml`";
-    let project = repository();
-    project.append(".gitignore", "*.secret.yaml\nscratch/\n");
-    assert_contains!(project.stderr(REDACT), help);
-    assert_lacks!(
-        project.stderr("render --output-dir scratch --secrets redact"),
-        help
-    );
-    commit(&project);
-    assert_contains!(clone(&project).refusal(&check), help);
-
-    project.replace(".gitignore", "*.secret.yaml\n", "");
-    commit(&project);
     clone(&project).ok(&check);
 }
 

@@ -3,7 +3,7 @@
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use fabkube_generate::render::Object;
+use fabkube_generate::render::Manifest;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,7 +19,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    pub fn new(objects: &[Object], domain: &str, rewrites: &[String]) -> Self {
+    pub fn new(objects: &[Manifest], domain: &str, rewrites: &[String]) -> Self {
         let objects = objects
             .iter()
             .map(|object| serde_json::to_value(object.value()).unwrap())

@@ -32,14 +32,13 @@ const ELSEWHERE: &[(Code, &str)] = &[
         "needs a template from another version",
     ),
     (Code::TrackedSecrets, "needs a git repository"),
-    (Code::IgnoredRedactions, "needs a git repository"),
     (Code::OtherManifests, "needs an earlier run"),
     (Code::KeysNotIgnored, "needs a git repository"),
     (
         Code::ProjectLocked,
         "needs a concurrent run that lasts two minutes",
     ),
-    (Code::PortsChanged, "needs a concurrent run"),
+    (Code::ChangedMeanwhile, "needs a concurrent run"),
     (Code::PartialOrdererRestore, "needs a cluster"),
     (Code::ProposalDoesNotFit, "needs a running network"),
     (Code::UndoesRevocation, "needs two projects"),
@@ -131,8 +130,6 @@ const EXCEPTIONS: &[(&str, &[Code])] = &[
     ("check", &[Code::NeedsEnvironment]),
     // It compares with the cluster instead of the lock file, and needs the sources of chaincodes.
     ("plan", &[Code::ImmutableChange, Code::UnbuildableSources]),
-    // It deploys no Jobs.
-    ("plan", &[Code::JobsUndecided]),
 ];
 
 #[test]

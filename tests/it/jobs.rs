@@ -56,35 +56,6 @@ fn a_new_project_has_jobs_unless_it_turns_them_off() {
 }
 
 #[test]
-fn an_older_project_must_choose() {
-    let project = Project::sample_with_stores();
-    project.replace("fabkube.lock", "jobsByDefault: true\n", "");
-    // These new nodes would get keys.
-    project.replace("crypto-config.yaml", "Count: 2", "Count: 3");
-    let before = project.state();
-    for command in [
-        "render",
-        "render --secrets only",
-        "render --output-dir out --secrets omit",
-    ] {
-        let ran = project.fabkube(command).wrong();
-        assert_contains!(ran.stderr, "FK1001");
-        assert_eq!(ran.stdout, "");
-    }
-    assert_eq!(project.state(), before);
-
-    for (option, expected) in [
-        ("--set=jobs.enabled=false", [0, 0]),
-        ("--set=jobs.enabled=true", [1, 6]),
-        ("--populate", [1, 6]),
-    ] {
-        assert_eq!(jobs_and_keys(&rendered(&project, &[option])), expected);
-        assert_contains!(project.refusal("render"), "FK1001");
-    }
-    assert_lacks!(project.stdout("help render"), "populate");
-}
-
-#[test]
 fn an_old_first_block_is_noted_until_it_is_replaced() {
     let project = Project::sample_with_stores();
     project.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s");

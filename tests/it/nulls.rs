@@ -31,7 +31,7 @@ fn resolved(sample: &str, values: &str, more: &str) -> Resolved {
     let mut project = fabkube_model::project::Project::in_dir(folder.path());
     project.values = vec![folder.path().join("more.yaml")];
     let mut problems = Problems::new();
-    let network = pipeline::network(&project, Stage::Deployment, &mut problems).ok();
+    let network = pipeline::network(&project, &mut problems).ok();
     for problem in problems
         .iter()
         .filter(|problem| problem.severity == Severity::Error)

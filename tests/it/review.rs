@@ -3,12 +3,10 @@
 use crate::support::{Project, read, root};
 use fabkube_generate::channel::Wanted;
 use fabkube_generate::crypto::Wallet;
-use fabkube_generate::pipeline::{self, Generated, RunOptions};
-use fabkube_generate::render::{self, Object, Secrets, Templates};
+use fabkube_generate::pipeline::{self, Build, Mode, Options};
+use fabkube_generate::render::{self, Manifest, Secrets, Templates};
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::agent::Jobs;
 use fabkube_model::network::{JoinBy, Stage};
-use fabkube_model::store::Generate;
 use serde_yaml::Value;
 
 const RENDER: &str = "render --output-dir manifests --secrets redact";
@@ -113,32 +111,27 @@ fn a_folder_to_deploy_from_has_no_digest_of_the_whole() {
     }
 }
 
-fn generate(project: &Project) -> Result<Generated, Stop> {
+fn generate(project: &Project) -> Result<Build, Stop> {
     let project = fabkube_model::project::Project::in_dir(project.path());
     let problems = &mut Problems::new();
-    let network = pipeline::network(&project, Stage::Deployment, problems)?;
-    let mut options = RunOptions::new(&project, Generate::InMemory);
-    options.policy.keys = Secrets::Include.keys();
-    pipeline::generate(options, network, problems)
+    let network = pipeline::network(&project, problems)?;
+    let options = Options::new(&project, Mode::Plan);
+    pipeline::build_despite_faults(options, network, &Templates::built_in(), problems)
 }
 
 /// Everything of the files from which a plan can get a step: the objects, and the bundle.
-fn input_of_plan(generated: &Generated) -> Result<String, Stop> {
+fn input_of_plan(build: &Build) -> Result<String, Stop> {
     let problems = &mut Problems::new();
-    let objects = pipeline::objects(
-        generated,
-        &Templates::built_in(),
-        Secrets::Include,
-        problems,
-    )?;
-    let wallets: Vec<_> = generated
+    let objects = build.manifests_without_jobs(Secrets::Include, problems)?;
+    let wallets: Vec<_> = build
+        .generated
         .material
         .public()
         .orgs
         .iter()
         .map(Wallet::public)
         .collect();
-    let mut bundle = pipeline::bundle(generated, &wallets, problems)?;
+    let mut bundle = build.bundle(&wallets, problems)?;
     // These only say how a step is taken, or what a run may delete.
     bundle.desired.other_namespaces.clear();
     for node in &mut bundle.desired.nodes {
@@ -149,24 +142,18 @@ fn input_of_plan(generated: &Generated) -> Result<String, Stop> {
         .values()
         .map(Wanted::digests)
         .collect();
-    let objects: String = objects.iter().map(Object::text).collect();
+    let objects: String = objects.iter().map(Manifest::text).collect();
     Ok(format!("{objects}{settings:?}{}", bundle.into_text()))
 }
 
 /// The redacted manifests without and with Jobs.
-fn folders(mut generated: Generated) -> [String; 2] {
-    [Jobs::Off, Jobs::On].map(|jobs| {
-        generated.network.agents.jobs = jobs;
-        let mut objects = pipeline::manifests(
-            &mut generated,
-            &Templates::built_in(),
-            Secrets::Redact,
-            &mut Problems::new(),
-        )
+fn folders(build: Build) -> [String; 2] {
+    let problems = &mut Problems::new();
+    let without = build
+        .manifests_without_jobs(Secrets::Redact, problems)
         .unwrap();
-        render::redact(&mut objects);
-        objects.iter().map(Object::text).collect()
-    })
+    let (_, with) = build.into_manifests(Secrets::Redact, problems).unwrap();
+    [without, with].map(|manifests| manifests.iter().map(Manifest::text).collect())
 }
 
 /// Other values for a field. The first that fabkube accepts is used.

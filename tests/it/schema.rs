@@ -188,7 +188,6 @@ fn problems(values: &str) -> Vec<Code> {
     let mut problems = Problems::new();
     let _ = pipeline::network(
         &fabkube_model::project::Project::in_dir(folder.path()),
-        Stage::Deployment,
         &mut problems,
     );
     problems.iter().map(|problem| problem.code).collect()

@@ -1,7 +1,6 @@
 //! The paths of a project, and the command-line options that replace or extend its files. It reads
 //! no file.
 
-use crate::lock::{LockPolicy, Replacements};
 use crate::yaml::SetKind;
 use std::path::{Path, PathBuf};
 
@@ -15,8 +14,6 @@ pub struct Project {
     pub dir: PathBuf,
     /// `-e`: one of [`crate::input::environments::names`].
     pub environment: Option<String>,
-    /// Whether the lock file learns the nodes of this run.
-    pub purpose: Purpose,
     /// `--crypto-config`, repeatable.
     pub crypto_config: Vec<PathBuf>,
     /// `--configtx`.
@@ -40,19 +37,6 @@ pub struct Project {
     pub channel: Option<ChannelChoice>,
     /// `--as-written`.
     pub hosts: Hosts,
-    /// `--new-network`.
-    pub lock_policy: LockPolicy,
-    /// The stages of CAs that are being replaced, instead of those in the lock file.
-    pub replacing: Option<Replacements>,
-}
-
-/// What manifests are for.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Purpose {
-    #[default]
-    Deployment,
-    /// The lock file records only new keys, blocks and node ports.
-    Preview,
 }
 
 /// The form of addresses in channels.

@@ -6,7 +6,7 @@ use fabkube_fuzz::{SAMPLE, project};
 use fabkube_generate::party::{self, LocalState, PartyFile};
 use fabkube_model::diag::Problems;
 use fabkube_model::lock::Lock;
-use fabkube_model::store::{Generate, Store};
+use fabkube_model::store::Store;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let file = PartyFile {
@@ -17,9 +17,9 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
         let local = LocalState {
             network: &sample.generated.network,
             lock: &Lock::default(),
-            keys: &Store::open(&project().crypto_store(), Generate::Never)
+            keys: &Store::open(&project().crypto_store())
                 .expect("a folder without links"),
-            blocks: &Store::open(&project().artifacts_store(), Generate::Never)
+            blocks: &Store::open(&project().artifacts_store())
                 .expect("a folder without links"),
             trusted: &[],
         };

@@ -7,7 +7,7 @@ use fabkube_generate::chaincode::image::{Builder, Failure};
 use fabkube_generate::pipeline;
 use fabkube_model::diag::Stop;
 use fabkube_model::input::kubeconfig;
-use fabkube_model::network::{ChaincodeServer, Stage};
+use fabkube_model::network::ChaincodeServer;
 use std::collections::BTreeMap;
 
 #[derive(Debug, clap::Args)]
@@ -18,9 +18,8 @@ pub struct Args {
 
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        let network = project.quietly(|problems| {
-            pipeline::network(&project.running_project(), Stage::Deployment, problems)
-        })?;
+        let network =
+            project.quietly(|problems| pipeline::network(&project.running_project(), problems))?;
         let selected = self.cluster.select(&network);
         let are_pushed = network
             .built_servers()

@@ -5,12 +5,10 @@ use crate::cli::output::check_output;
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use fabkube_generate::pipeline::{self, Founding, RunOptions};
+use fabkube_generate::pipeline::{self, Options, Saved};
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::Stage;
 use fabkube_model::project::Project;
-use fabkube_model::store::Generate;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
 pub struct Genesis {
@@ -36,9 +34,9 @@ impl Genesis {
     pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let mut selected = project.project(self.choice.choice());
         selected.hosts = super::hosts(self.as_written);
-        let blocks = project.reported(|problems| self.blocks(&selected, problems))?;
-        report::made(Path::new(""), &blocks);
-        if blocks.is_empty() {
+        let saved = project.reported(|problems| self.generate(&selected, problems))?;
+        report::additions(&selected, &saved.additions);
+        if saved.additions.blocks.is_empty() {
             report::line(
                 "all channels have their genesis blocks already; if no node has joined a channel, \
                  `--replace` generates a new one",
@@ -53,37 +51,22 @@ impl Genesis {
         Ok(())
     }
 
-    /// Returns the new files.
-    fn blocks(&self, project: &Project, problems: &mut Problems) -> Result<Vec<String>, Stop> {
-        if let Some(file) = &self.output {
-            check_output(file, "a block", problems)?;
-        }
-        let network = pipeline::network(project, Stage::Channels, problems)?;
-        let options = RunOptions {
-            names: super::names(project.hosts),
-            founding: if self.found {
-                Founding::All
-            } else {
-                Founding::Own
-            },
-            progress: &Bar::new(),
-            ..RunOptions::new(project, Generate::Missing)
+    fn generate(&self, project: &Project, problems: &mut Problems) -> Result<Saved, Stop> {
+        let progress = Bar::new();
+        let options = Options {
+            creates_shared_channels: self.found,
+            ..Options::generating(project, &progress)
         };
-        let target = match (&self.output, self.replace) {
-            (Some(file), _) => file.clone(),
-            (None, true) => return Ok(vec![pipeline::replace_block(options, network, problems)?]),
-            (None, false) => {
-                let generated = pipeline::generate(options, network, problems)?;
-                generated.warn_of_pending_changes(problems);
-                report::keys(&project.crypto_store(), generated.material.made());
-                pipeline::try_channels(&generated, problems)?;
-                problems.stop_on_errors()?;
-                return Ok(generated.artifacts.made().to_vec());
+        match &self.output {
+            None if self.replace => pipeline::replace_block(options, problems),
+            None => pipeline::generate_blocks(options, problems),
+            Some(file) => {
+                check_output(file, "a block", problems)?;
+                let block = pipeline::new_block(options, problems)?;
+                let mut saved = block.stores.save(problems)?;
+                saved.additions.blocks = super::written(file, &block.bytes)?;
+                Ok(saved)
             }
-        };
-        let keys = pipeline::channel_keys(options, network, problems)?;
-        report::keys(&project.crypto_store(), keys.material.made());
-        let block = pipeline::fresh_block(&keys, project.hosts, problems)?;
-        super::written(&target, &block)
+        }
     }
 }

@@ -13,7 +13,6 @@ use super::live;
 use super::project_args::ProjectArgs;
 use clap::Subcommand;
 use fabkube_generate::channel::Hosts;
-use fabkube_generate::crypto::Names;
 use fabkube_model::diag::Stop;
 use fabkube_model::fs::{self, Mode};
 use std::path::Path;
@@ -84,15 +83,6 @@ fn hosts(as_written: bool) -> Hosts {
         Hosts::AsWritten
     } else {
         Hosts::Deployed
-    }
-}
-
-/// Whether to check that certificates contain the hosts. The hosts in configtx.yaml are not
-/// checked.
-fn names(hosts: Hosts) -> Names {
-    match hosts {
-        Hosts::AsWritten => Names::Unchecked,
-        Hosts::Deployed => Names::Checked,
     }
 }
 

@@ -8,7 +8,7 @@ use fabkube_generate::pipeline::{self, Signers};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Mode};
 use fabkube_model::project::ChannelChoice;
-use fabkube_model::store::{Generate, Store};
+use fabkube_model::store::Store;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -111,7 +111,7 @@ impl Sign {
     fn signers(&self, project: &ProjectArgs, problems: &mut Problems) -> Result<Signers, Stop> {
         match (&self.msp_dir, &self.msp_id) {
             (Some(dir), Some(id)) => {
-                let store = Store::with_keys(dir, Generate::Never)?;
+                let store = Store::with_keys(dir)?;
                 crypto::warn_of_unignored(&store, problems);
                 Ok(Signers {
                     identities: SigningIdentity::read(store.dir(), id, problems)?,

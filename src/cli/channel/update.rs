@@ -6,12 +6,10 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use clap::ValueEnum;
 use fabkube_generate::channel::{self, ConsensusState, Current, Form};
-use fabkube_generate::pipeline::{self, RunOptions};
+use fabkube_generate::pipeline::{self, ChannelUpdates, Options};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs::{self, Mode};
-use fabkube_model::network::Stage;
 use fabkube_model::project::ChannelChoice;
-use fabkube_model::store::Generate;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -131,26 +129,15 @@ impl Update {
     ) -> Result<Vec<channel::Update>, Stop> {
         let mut project = project.project(Some(self.choice(current)));
         project.hosts = super::hosts(self.as_written);
-        let network = pipeline::network(&project, Stage::Channels, problems)?;
-        let of_files = problems.clone();
-        let updates = |generate, problems: &mut Problems| {
-            let options = RunOptions {
-                names: super::names(project.hosts),
-                progress: &Bar::new(),
-                ..RunOptions::new(&project, generate)
-            };
-            pipeline::channel_updates(options, network.clone(), current, form, problems)
-        };
-        // Try it in memory first, so that no keys are generated for an impossible update.
-        let tried = updates(Generate::InMemory, problems)?;
-        if tried.material.made().is_empty() {
-            return Ok(tried.updates);
+        let progress = Bar::new();
+        let options = Options::generating(&project, &progress);
+        let ChannelUpdates { updates, stores } =
+            pipeline::channel_updates(options, current, form, problems)?;
+        if !stores.additions.is_empty() {
+            self.check_output(problems, updates.len())?;
+            report::additions(&project, &stores.save(problems)?.additions);
         }
-        self.check_output(problems, tried.updates.len())?;
-        *problems = of_files;
-        let done = updates(Generate::Missing, problems)?;
-        report::keys(&project.crypto_store(), done.material.made());
-        Ok(done.updates)
+        Ok(updates)
     }
 
     /// Never overwrites an update, because others may have signed it.

@@ -5,7 +5,6 @@ use crate::cli::{print, report};
 use fabkube_generate::cluster_config::{self, Hosts, Outside};
 use fabkube_generate::pipeline;
 use fabkube_model::diag::first;
-use fabkube_model::network::Stage;
 use std::collections::BTreeSet;
 
 #[derive(Debug, clap::Args)]
@@ -17,9 +16,8 @@ pub struct Coredns {
 
 impl Coredns {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        let network = project.reported(|problems| {
-            pipeline::network(&project.project(None), Stage::Deployment, problems)
-        })?;
+        let network =
+            project.reported(|problems| pipeline::network(&project.project(None), problems))?;
         let outside = if self.outside {
             Outside::Led
         } else {

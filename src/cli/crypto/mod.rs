@@ -10,12 +10,9 @@ use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::report;
 use clap::Subcommand;
-use fabkube_generate::crypto::Names;
-use fabkube_generate::pipeline::{self, KeyedNetwork, RunOptions};
+use fabkube_generate::pipeline::{self, Mode, Options};
 use fabkube_model::diag::count;
 use fabkube_model::lock::LockPolicy;
-use fabkube_model::network::Stage;
-use fabkube_model::store::Generate;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
@@ -85,31 +82,22 @@ impl Command {
 
 impl GenerateArgs {
     fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
-        let mut project = args.project(None);
+        let project = args.project(None);
+        let progress = Bar::new();
+        let mut options = Options::generating(&project, &progress);
         if self.new_network {
-            project.lock_policy = LockPolicy::Replace;
+            options.mode = Mode::Generate(LockPolicy::Replace);
         }
-        let options = RunOptions {
-            names: Names::Unchecked,
-            progress: &Bar::new(),
-            ..RunOptions::new(&project, Generate::Missing)
-        };
-        let KeyedNetwork { network, material } = args.reported(|problems| {
-            let network = pipeline::network(&project, Stage::Keys, problems)?;
-            let keyed = pipeline::keys(options, network, problems)?;
-            pipeline::note_unnamed(&project, &keyed.network, problems)?;
-            Ok(keyed)
-        })?;
+        let (orgs, saved) = args.reported(|problems| pipeline::generate_keys(options, problems))?;
         let dir = project.crypto_store();
-        report::made(&dir, material.made());
+        report::made(&dir, &saved.additions.keys);
         // Each organization has two CAs.
-        let all: usize = network
-            .orgs
+        let all: usize = orgs
             .iter()
             .map(|org| org.nodes.len() + org.users.len() + 2)
             .sum();
-        let made = material.made().len();
-        let orgs = network.orgs.len();
+        let made = saved.additions.keys.len();
+        let orgs = orgs.len();
         report::line(format!(
             "`{}` is complete for {}, {} nodes and users: generated {made}, kept {} (including \
              CAs)",

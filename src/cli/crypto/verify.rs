@@ -2,9 +2,9 @@
 
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
+use fabkube_generate::crypto::PrivateKeys;
 use fabkube_generate::pipeline;
 use fabkube_model::diag::count;
-use fabkube_model::store::Keys;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -17,9 +17,9 @@ pub struct Args {
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let keys = if self.without_keys {
-            Keys::NotNeeded
+            PrivateKeys::Optional
         } else {
-            Keys::WhereAnyAre
+            PrivateKeys::AllOrNone
         };
         let checked = project.reported(|problems| {
             let checked = pipeline::verify(&project.project(None), keys, problems)?;

@@ -127,7 +127,8 @@ impl Command {
             }
         };
 
-        let prepared = args.quietly(|problems| scope.read(args.project(None), problems))?;
+        let prepared =
+            args.quietly(|problems| scope.prepare_despite_faults(args.project(None), problems))?;
         let network = &prepared.generated.network;
         args.reported(|problems| {
             network.warn_of_external_databases(problems);

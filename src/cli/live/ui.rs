@@ -153,7 +153,7 @@ impl Monitor for Session<'_> {
             let project = self.args.project(None);
             let Ok(prepared) = self
                 .args
-                .quietly(|problems| Scope::default().read(project, problems))
+                .quietly(|problems| Scope::default().prepare_despite_faults(project, problems))
             else {
                 return Ok(Err(undeployable));
             };

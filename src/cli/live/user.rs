@@ -5,7 +5,6 @@ use super::apply::{proposals, text};
 use super::transfer::Bytes;
 use super::{backup, live_args};
 use crate::cli::chaincode::build;
-use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{print, report};
@@ -16,10 +15,9 @@ use fabkube_live::reconcile::Plan;
 use fabkube_live::reconcile::action::Step;
 use fabkube_live::reconcile::progress::Consent;
 use fabkube_live::reconcile::status::Commands;
-use fabkube_model::diag::{Code, Problem, Progress, Stop, count};
+use fabkube_model::diag::{Code, Problem, Stop, count};
 use fabkube_model::network::ChaincodeServer;
 use std::io::{self, IsTerminal};
-use std::path::Path;
 use std::time::Duration;
 use tokio::task::spawn_blocking;
 
@@ -125,10 +123,9 @@ impl User for Terminal<'_> {
                 problems.extend(found.iter().cloned());
                 report::problems(&problems);
             }
-            Message::Generated(project, generated) => {
-                report::keys(&project.crypto_store(), generated.material.made());
-                report::made(Path::new(""), generated.artifacts.made());
-                if !generated.material.made().is_empty() {
+            Message::Generated(project, additions) => {
+                report::additions(project, additions);
+                if !additions.keys.is_empty() {
                     report::line(format!(
                         "note: the new keys are not sealed yet, so git cannot restore them: run \
                          `fabkube crypto seal --to ~/.ssh/id_ed25519.pub`, and commit its files \
@@ -217,10 +214,6 @@ impl User for Terminal<'_> {
     fn loop_progress(&self) -> impl Fn(Event<'_>) {
         let printer = Printer::new();
         move |event| printer.show(event)
-    }
-
-    fn key_progress(&self) -> impl Progress {
-        Bar::new()
     }
 
     fn copy_progress(&self) -> impl live::backup::Progress {

@@ -4,12 +4,10 @@ use crate::cluster::Cluster;
 use crate::generated;
 use crate::support::{Project, unlines};
 use fabkube_generate::cluster_config::{Hosts, Outside, rewrites};
-use fabkube_generate::crypto::Names;
-use fabkube_generate::pipeline::{self, Founding, Generated, RunOptions};
-use fabkube_generate::render::{Object, Secrets, Templates};
+use fabkube_generate::pipeline::{self, Build, Mode, Options};
+use fabkube_generate::render::{Manifest, Secrets, Templates};
 use fabkube_model::diag::{Problems, Silent};
 use fabkube_model::network::Stage;
-use fabkube_model::store::{Generate, Keys, Policy};
 use rayon::prelude::*;
 
 /// The number of random networks.
@@ -37,8 +35,8 @@ pub struct Case {
     /// Secrets that the user provides.
     pub brought: Vec<&'static str>,
     pub folder: Project,
-    pub made: Generated,
-    pub objects: Vec<Object>,
+    pub made: Build,
+    pub objects: Vec<Manifest>,
     pub cluster: Cluster,
 }
 
@@ -109,13 +107,17 @@ pub fn case(
     brought: Vec<&'static str>,
     files: impl Fn() -> String,
 ) -> Case {
-    let made = make(&folder, Generate::Missing, Keys::Needed, &|| {
-        format!("{name}\n{}", files())
-    });
+    let context = || format!("{name}\n{}", files());
+    let first = make(&folder, Mode::Plan, &context);
+    first.generated.stores.save(&mut Problems::new()).unwrap();
+    let made = make(&folder, Mode::Frozen, &context);
     let objects = objects(&made, Secrets::Include);
     // External host names resolve to the same nodes.
-    let rewrites = rewrites(&made.network, &Hosts::new(&made.network, Outside::Led));
-    let cluster = Cluster::new(&objects, &made.network.cluster_domain, &rewrites);
+    let rewrites = rewrites(
+        &made.generated.network,
+        &Hosts::new(&made.generated.network, Outside::Led),
+    );
+    let cluster = Cluster::new(&objects, &made.generated.network.cluster_domain, &rewrites);
     Case {
         name,
         external,
@@ -127,25 +129,19 @@ pub fn case(
     }
 }
 
-/// Generates keys and blocks for a project, as `render` does. `context` is added to failure
+/// Builds a project, as `render` does. `context` is added to failure
 /// messages.
-pub fn make(
-    folder: &Project,
-    generate: Generate,
-    keys: Keys,
-    context: &dyn Fn() -> String,
-) -> Generated {
+pub fn make(folder: &Project, mode: Mode, context: &dyn Fn() -> String) -> Build {
     let mut problems = Problems::new();
-    let policy = Policy { generate, keys };
-    let options = RunOptions {
-        project: &in_folder(folder),
-        policy,
-        names: Names::Checked,
-        founding: Founding::Own,
-        progress: &Silent,
-    };
-    let made = pipeline::network(options.project, Stage::Deployment, &mut problems)
-        .and_then(|network| pipeline::generate(options, network, &mut problems));
+    let project = in_folder(folder);
+    let made = pipeline::network(&project, &mut problems).and_then(|network| {
+        pipeline::build_despite_faults(
+            Options::new(&project, mode),
+            network,
+            &Templates::built_in(),
+            &mut problems,
+        )
+    });
     made.unwrap_or_else(|stop| {
         let problems = unlines(problems.iter().map(ToString::to_string));
         panic!("{stop}: {problems}{}", context())
@@ -153,8 +149,9 @@ pub fn make(
 }
 
 /// Renders the network's objects.
-pub fn objects(made: &Generated, secrets: Secrets) -> Vec<Object> {
-    pipeline::objects(made, &Templates::built_in(), secrets, &mut Problems::new()).unwrap()
+pub fn objects(made: &Build, secrets: Secrets) -> Vec<Manifest> {
+    made.manifests_without_jobs(secrets, &mut Problems::new())
+        .unwrap()
 }
 
 /// The folder as the library's `Project`.

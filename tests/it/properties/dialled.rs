@@ -16,8 +16,8 @@ pub fn every_address_has_a_listener(case: &Case) {
 
 fn addresses_in_blocks(case: &Case) {
     let Case { name, cluster, .. } = case;
-    assert!(!case.made.artifacts.blocks.is_empty());
-    for block in &case.made.artifacts.blocks {
+    assert!(!case.made.generated.artifacts.blocks.is_empty());
+    for block in &case.made.generated.artifacts.blocks {
         let addresses = crate::block::addresses(&block.bytes);
         assert!(!addresses.is_empty());
         for dialled in addresses
@@ -41,7 +41,7 @@ fn addresses_in_blocks(case: &Case) {
 
 fn addresses_in_cli_pods(case: &Case) {
     let Case { name, cluster, .. } = case;
-    let orgs = &case.made.network.orgs;
+    let orgs = &case.made.generated.network.orgs;
     for cli in orgs.iter().filter_map(|org| org.cli.as_ref()) {
         let exported = |line: &str| {
             let (name, value) = line["export ".len()..].split_once('=').unwrap();
@@ -89,7 +89,7 @@ fn addresses_in_cli_pods(case: &Case) {
 
 fn addresses_of_nodes(case: &Case) {
     let Case { name, cluster, .. } = case;
-    let orgs = &case.made.network.orgs;
+    let orgs = &case.made.generated.network.orgs;
     for ca in orgs.iter().filter_map(|org| org.fabric_ca.as_ref()) {
         cluster
             .answering(&ca.address)
@@ -142,7 +142,7 @@ fn addresses_of_nodes(case: &Case) {
 /// share an address.
 pub fn external_hosts_are_in_certificates(case: &Case) {
     let Case { name, cluster, .. } = case;
-    let network = &case.made.network;
+    let network = &case.made.generated.network;
     let mut known = BTreeSet::new();
     let mut ports = BTreeSet::new();
     let nodes = network

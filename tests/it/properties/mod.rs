@@ -103,14 +103,13 @@ fn corrupt_input_never_causes_a_panic_or_internal_error() {
         std::fs::write(folder.path().join(name), &bytes).unwrap();
         let mut problems = Problems::new();
         let project = in_folder(&folder);
-        let stopped = match pipeline::network(&project, Stage::Deployment, &mut problems) {
+        let stopped = match pipeline::network(&project, &mut problems) {
             // Occasionally run the whole pipeline.
             Ok(network) if seed % 20 == 0 => {
                 let templates = Templates::built_in();
-                pipeline::rehearse(
-                    &project,
+                pipeline::build(
+                    pipeline::Options::for_review(&project),
                     network,
-                    Secrets::Redact,
                     &templates,
                     &mut problems,
                 )

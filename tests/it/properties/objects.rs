@@ -58,7 +58,7 @@ pub fn names_are_unique_and_within_limits(
 /// many orderers as consensus tolerates.
 pub fn namespaces_and_orderer_budgets_are_consistent(case: &Case) {
     let Case { name, cluster, .. } = case;
-    let network = &case.made.network;
+    let network = &case.made.generated.network;
     let text = |value: &Value| value.as_str().unwrap().to_owned();
     let mut made_ones: BTreeSet<String> = cluster
         .of_kind("Namespace")

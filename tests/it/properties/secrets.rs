@@ -1,9 +1,8 @@
 //! Private keys and passwords appear only in Secrets, are not duplicated, and are never printed.
 
 use super::case::{Case, make, objects};
-use fabkube_generate::pipeline::Generated;
-use fabkube_generate::render::{Object, Secrets};
-use fabkube_model::store::{Generate, Keys};
+use fabkube_generate::pipeline::{Build, Mode};
+use fabkube_generate::render::{Manifest, Secrets};
 use std::collections::BTreeSet;
 
 /// Text that every PEM private key contains.
@@ -60,7 +59,7 @@ pub fn stay_in_secrets(case: &Case) {
         .objects
         .iter()
         .filter(|object| !object.is_secret())
-        .map(Object::text)
+        .map(Manifest::text)
         .collect();
     lacks(
         case,
@@ -151,13 +150,13 @@ pub fn modes_agree(case: &Case) {
         objects: included,
         ..
     } = case;
-    let text = |objects: &[Object]| {
+    let text = |objects: &[Manifest]| {
         objects
             .iter()
             .map(|object| object.text().to_owned())
             .collect::<Vec<String>>()
     };
-    let of_mode = |made: &Generated, secrets: Secrets| text(&objects(made, secrets));
+    let of_mode = |made: &Build, secrets: Secrets| text(&objects(made, secrets));
     let omitted = of_mode(made, Secrets::Omit);
     let only = of_mode(made, Secrets::Only);
     let both: BTreeSet<&String> = omitted.iter().chain(&only).collect();
@@ -172,9 +171,7 @@ pub fn modes_agree(case: &Case) {
         &redacted.concat(),
     );
     folder.remove_private_keys(".");
-    let without = make(folder, Generate::Never, Keys::NotNeeded, &|| {
-        format!("{name}, without keys")
-    });
+    let without = make(folder, Mode::Frozen, &|| format!("{name}, without keys"));
     assert_eq!(
         of_mode(&without, Secrets::Redact),
         redacted,

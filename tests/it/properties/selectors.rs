@@ -65,7 +65,7 @@ fn meant(network: &Network) -> BTreeMap<Name, BTreeSet<Name>> {
 
 pub fn services_select_only_their_pods(case: &Case) {
     let Case { name, cluster, .. } = case;
-    let network = &case.made.network;
+    let network = &case.made.generated.network;
     let mut meant = meant(network);
     for service in cluster.of_kind("Service") {
         let (namespace, service_name) = name_of(service);
@@ -133,7 +133,7 @@ fn check_anti_affinity(name: &str, cluster: &Cluster, set: &Value) {
 /// A pod with two budgets cannot be evicted, and a budget that mixes node types protects neither.
 pub fn budgets_cover_one_node_type_and_do_not_overlap(case: &Case) {
     let Case { name, cluster, .. } = case;
-    let network = &case.made.network;
+    let network = &case.made.generated.network;
     let mut groups: BTreeSet<BTreeSet<Name>> = BTreeSet::new();
     for org in &network.orgs {
         groups.insert(
@@ -173,7 +173,7 @@ pub fn budgets_cover_one_node_type_and_do_not_overlap(case: &Case) {
 /// Services without metrics.
 pub fn policies_and_monitors_select_their_targets(case: &Case) {
     let Case { name, cluster, .. } = case;
-    let network = &case.made.network;
+    let network = &case.made.generated.network;
     for policy in cluster.of_kind("NetworkPolicy") {
         let found = cluster.selected(policy, &policy["spec"]["podSelector"]["matchLabels"]);
         let components: BTreeSet<&str> = found

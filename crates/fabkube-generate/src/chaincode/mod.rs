@@ -6,8 +6,6 @@ mod ids;
 pub mod image;
 mod package;
 mod source;
-mod sources;
 
 pub use ids::{PackageIds, ids, preflight};
 pub use package::{Package, pack};
-pub use sources::check_sources;

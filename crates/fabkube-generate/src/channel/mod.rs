@@ -42,4 +42,4 @@ pub use update::settings::{Comparison, Part, Setting, SettingHazard, SettingKey,
 pub use update::signing::Signable;
 pub use update::start::Start;
 pub use update::steps::ConsenterChange;
-pub use update::wanted::{Foreign, Wanted, wanted, without_foreign};
+pub use update::wanted::{Faults, LocalParts, Wanted, local_parts, wanted};

@@ -12,7 +12,7 @@ use fabkube_model::diag::{Code, Problems};
 use fabkube_model::network::{
     ApplicationConfig, Consensus, Consenter, FabricVersion, Network, OrdererConfig, Org, Role,
 };
-use fabkube_model::store::{Generate, Store};
+use fabkube_model::store::Store;
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::smartbft::Consenter as KnownConsenter;
 use std::path::{Path, PathBuf};
@@ -86,11 +86,8 @@ fn org_public(org: &Org, dir: &Path) -> OrgPublic {
             },
         }
     };
-    let msp = MspFolder::read_unchecked(
-        &Store::open(dir, Generate::Never).unwrap(),
-        &org.dir().join("msp"),
-    )
-    .unwrap();
+    let msp =
+        MspFolder::read_unchecked(&Store::open(dir).unwrap(), &org.dir().join("msp")).unwrap();
     OrgPublic {
         revocations: Revocations::default(),
         revoked_nodes: Vec::new(),

@@ -7,20 +7,20 @@ use super::key::{Fit, PrivateKey};
 use super::msp::files_with_keys;
 use super::sealed::certificates_near;
 use super::{Certificate, former, layout, unused};
-use fabkube_model::diag::{Problems, Silent, Stop};
+use fabkube_model::diag::{Silent, Stop};
 use fabkube_model::fs::{self, SecretBytes};
 use fabkube_model::network::OrgKind;
-use fabkube_model::store::{Generate, Store};
+use fabkube_model::store::Store;
 use rayon::prelude::*;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// Opens a store with its private keys, each beside its certificate. The caller must not have
 /// claimed it yet.
-pub fn open_keys(dir: &Path, generate: Generate) -> Result<Store, Stop> {
-    let store = Store::with_keys(dir, generate)?;
+pub fn open_keys(dir: &Path) -> Result<Store, Stop> {
+    let store = Store::with_keys(dir)?;
     if !moves(&store).is_empty() && store.dir().try_writing().is_ok() {
-        arrange(&Store::with_keys(dir, Generate::Missing)?)?;
+        arrange(&Store::with_keys(dir)?)?;
     }
     Ok(store)
 }
@@ -34,9 +34,7 @@ struct Move {
 }
 
 fn arrange(store: &Store) -> Result<(), Stop> {
-    let mut problems = Problems::new();
-    let claim = store.claim(&mut problems, &Silent);
-    let _claim = claim.map_err(|stop| problems.iter().next().cloned().map_or(stop, Stop::from))?;
+    let _claim = store.claim(&Silent)?;
     // Another run may have changed the store meanwhile.
     let moves = moves(store);
     for Move { key, to, .. } in &moves {

@@ -12,12 +12,13 @@ use super::msp::private_keys;
 use super::plan::Member;
 use super::sealed::digest;
 use super::{Request, Secret, layout, unused};
+use crate::crypto::PrivateKeys;
 use age::secrecy::ExposeSecret;
 use age::x25519;
 use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::SecretBytes;
 use fabkube_model::network::{Network, Org};
-use fabkube_model::store::{Generate, Keys, Store};
+use fabkube_model::store::Store;
 use hkdf::Hkdf;
 use ring::hmac;
 use sha2::Sha256;
@@ -342,44 +343,38 @@ pub(super) fn secret(
     made: &mut Vec<String>,
 ) -> Result<Option<BackupSecret>, Stop> {
     let Request { network, store, .. } = *request;
-    let policy = request.policy;
+    let keys = request.private_keys;
     let secret = |recipient: String, hmac_key| BackupSecret {
         hmac_key: Secret::new(&recipient, "backup index", hmac_key),
         recipient,
     };
-    if policy.keys == Keys::Unopened
-        || policy.keys != Keys::Needed && !store.has(layout::BACKUP_KEY.as_ref())?
+    if keys == PrivateKeys::Unopened
+        || keys != PrivateKeys::Required && !store.has(layout::BACKUP_KEY.as_ref())?
     {
         let public = PublicFile::read(store)?;
-        if public.is_none()
-            && policy.keys == Keys::Unopened
-            && policy.generate == Generate::InMemory
-        {
-            let throwaway = x25519::Identity::generate().to_public();
-            return Ok(Some(secret(throwaway.to_string(), None)));
+        if public.is_none() && keys == PrivateKeys::Unopened && !request.is_frozen {
+            // No administrator could confirm a new key, and a review saves nothing.
+            let unsaved = x25519::Identity::generate().to_public();
+            return Ok(Some(secret(unsaved.to_string(), None)));
         }
-        let can_generate = policy.generate.writes() && has_admin_key(network, store)?;
+        let can_generate = !request.is_frozen && has_admin_key(network, store)?;
         if public.is_some() || !can_generate {
             return Ok(public.map(|public| secret(public.recipient, None)));
         }
     }
 
-    let identity = match (read(network, store)?, policy.generate) {
-        (Some(identity), _) => identity,
-        (None, Generate::Never) => {
+    let identity = match read(network, store)? {
+        Some(identity) => identity,
+        None if request.is_frozen => {
             let place = store.place(Path::new(layout::BACKUP_KEY));
             let message = "the key for backups is missing, and this command does not generate it";
             let help = "on the machine with the network's keys, run `fabkube crypto generate`";
             let problem = Problem::new(Code::MissingKeys, message).at(&place);
             return Err(problem.help(help).into());
         }
-        (None, how) => {
+        None => {
             made.push(layout::BACKUP_KEY.to_owned());
-            if how.writes() {
-                generate(network, store)?
-            } else {
-                x25519::Identity::generate()
-            }
+            generate(network, store)?
         }
     };
     let recipient = identity.to_public().to_string();

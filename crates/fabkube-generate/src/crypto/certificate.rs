@@ -66,7 +66,17 @@ pub struct Fields {
     pub(super) serial: Vec<u8>,
     /// The public key's bits: the point, for an elliptic curve.
     pub(super) public_key: Vec<u8>,
-    pub(super) signature: Signature,
+    pub(super) issuance: Issuance,
+}
+
+/// Whether a certificate exists yet.
+pub(super) enum Issuance {
+    Signed(Signature),
+    /// The CA with this key will sign it, in a run that opens private keys. Its PEM has an empty
+    /// signature, so a copy that is parsed again has no issuer.
+    Planned {
+        ca_key: String,
+    },
 }
 
 impl Fields {
@@ -191,6 +201,27 @@ pub(super) fn is_meant_as_certificate(bytes: &[u8]) -> bool {
 impl Certificate {
     /// The first certificate of a PEM file.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
+        Ok(Self(Arc::new(Self::fields(bytes)?)))
+    }
+
+    /// A certificate that `ca` has yet to sign.
+    pub(super) fn planned(unsigned: &[u8], ca: &Certificate) -> Result<Self, String> {
+        let ca_key = ca.key_fingerprint.clone();
+        Ok(Self(Arc::new(Fields {
+            issuance: Issuance::Planned { ca_key },
+            ..Self::fields(unsigned)?
+        })))
+    }
+
+    /// `None` if it is only planned.
+    pub(super) fn signature(&self) -> Option<&Signature> {
+        match &self.issuance {
+            Issuance::Signed(signature) => Some(signature),
+            Issuance::Planned { .. } => None,
+        }
+    }
+
+    fn fields(bytes: &[u8]) -> Result<Fields, String> {
         let der = armor::first_certificate(bytes)?;
         let (rest, read) = X509Certificate::from_der(&der)
             .map_err(|e| format!("its X.509 structure is damaged: {e}"))?;
@@ -226,11 +257,11 @@ impl Certificate {
             subject_key_id: None,
             authority_key_id: None,
             public_key: read.public_key().subject_public_key.data.to_vec(),
-            signature: Signature::new(
+            issuance: Issuance::Signed(Signature::new(
                 read.tbs_certificate.as_ref(),
                 &read.signature_algorithm,
                 &read.signature_value.data,
-            ),
+            )),
             der: Vec::new(),
         };
         for extension in read.extensions() {
@@ -238,7 +269,7 @@ impl Certificate {
         }
         drop(read);
         fields.der = der;
-        Ok(Self(Arc::new(fields)))
+        Ok(fields)
     }
 
     /// Only its PEM block, without the rest of the file.
@@ -302,7 +333,11 @@ impl Certificate {
         same_id && authority.subject == self.issuer
     }
 
+    /// Whether this CA has issued it, or is planned to.
     pub(super) fn is_issued_by(&self, authority: &Certificate) -> bool {
+        if let Issuance::Planned { ca_key } = &self.issuance {
+            return authority.subject == self.issuer && authority.key_fingerprint == *ca_key;
+        }
         // `check` reports a CA without `CA:TRUE`. Go verifies the signature whatever the key
         // identifiers say.
         authority.subject == self.issuer
@@ -332,7 +367,8 @@ impl Certificate {
 
     /// Whether the key of that certificate signed it; names are not compared.
     pub(super) fn signed_by(&self, signer: &Certificate) -> Signed {
-        self.signature.made_by(signer)
+        self.signature()
+            .map_or(Signed::No, |signature| signature.made_by(signer))
     }
 }
 

@@ -69,7 +69,9 @@ pub(super) fn keys_of(holder: &Path) -> [PathBuf; 2] {
 /// Makes git ignore private keys, also in a repository that is created later. Call it before a key
 /// is written. The `.gitignore` lists itself, so that it stays when another commit is checked out.
 pub(super) fn ignore_keys(store: &Store) -> Result<(), fs::Error> {
-    exclude_keys(store);
+    if !store.is_staging() {
+        exclude_keys(store);
+    }
     let path = Path::new(".gitignore");
     if store.has(path)? {
         return Ok(());
@@ -82,10 +84,8 @@ pub(super) fn ignore_keys(store: &Store) -> Result<(), fs::Error> {
 /// Makes this clone ignore private keys even without the `.gitignore`. If any commit tracks that
 /// file, git overwrites it on the way there, and deletes it on the way back.
 pub fn exclude_keys(store: &Store) {
-    if store.generate().writes() {
-        // A read-only `.git` cannot stage keys either.
-        let _ = store.dir().exclude(&PRIVATE);
-    }
+    // A read-only `.git` cannot stage keys either.
+    let _ = store.dir().exclude(&PRIVATE);
 }
 
 /// Whether this is the name of a folder with old certificates.

@@ -13,6 +13,7 @@ use super::secret::Secret;
 use fabkube_model::lock::{self, Lock};
 use fabkube_model::network::{Network, NodeId, Org, OrgId};
 use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
 
 /// The keys and certificates of a network, in the order of its orgs, nodes and users.
 #[derive(Debug)]
@@ -116,6 +117,12 @@ impl PublicMaterial {
         &self.org(id.org()).nodes[id.index()]
     }
 
+    /// Bytes that each clone of the project has, and that redacted manifests do not show: the
+    /// public key of its first CA.
+    pub fn salt(&self) -> &[u8] {
+        self.orgs.first().map_or(&[], |org| &org.ca.public_key)
+    }
+
     /// Identifies a set of orgs independently of their names: hex, from the keys of their CAs,
     /// which do not change on renewal.
     pub fn fingerprint(&self, orgs: &[OrgId]) -> String {
@@ -124,6 +131,31 @@ impl PublicMaterial {
             .map(|id| self.org(*id).ca.key_fingerprint.as_str())
             .collect();
         hex::encode(Sha256::digest(keys.join(" ")))
+    }
+}
+
+/// The certificates of a network's nodes and users, by their PEM. Unlike a copy in a channel's
+/// configuration, they know who has signed them, or will.
+#[derive(Default)]
+pub struct OwnCertificates<'a>(BTreeMap<&'a [u8], &'a Certificate>);
+
+impl<'a> OwnCertificates<'a> {
+    pub fn new(public: &'a PublicMaterial) -> Self {
+        let holders = public
+            .orgs
+            .iter()
+            .flat_map(|org| org.nodes.iter().chain(&org.users));
+        let all = holders.flat_map(|holder| [&holder.certificate, &holder.tls.certificate]);
+        Self(
+            all.map(|certificate| (&*certificate.pem, certificate))
+                .collect(),
+        )
+    }
+
+    /// The certificate in a PEM file; `None` if it cannot be read.
+    pub fn get_or_parse(&self, pem: &[u8]) -> Option<Certificate> {
+        let own = self.0.get(pem).copied().cloned();
+        own.or_else(|| Certificate::parse(pem).ok())
     }
 }
 

@@ -6,9 +6,9 @@ use super::issue::{self, Issuer};
 use super::layout;
 use super::plan::{Member, Profile, Usage};
 use super::shape::Shape;
+use crate::crypto::PrivateKeys;
 use fabkube_model::diag::{Code, Place, Problem, Problems, more};
 use fabkube_model::network::Org;
-use fabkube_model::store::Keys;
 use std::path::{Path, PathBuf};
 
 /// What an org lacks.
@@ -270,7 +270,7 @@ fn obstacle(request: &Request<'_>, found: &FoundOrg, authority: Usage) -> Option
              certificate to `cacerts` (TLS: `tlscacerts`) in the org's `msp` folder",
             ))
         }
-        Pair::Certificate(_) if request.policy.keys == Keys::Unopened => None,
+        Pair::Certificate(_) if request.private_keys == PrivateKeys::Unopened => None,
         Pair::Certificate(_) => Some(
             match pair.encrypted.as_ref().map(|path| request.store.path(path)) {
                 Some(encrypted) => Obstacle::new(

@@ -62,8 +62,8 @@ pub use inventory::{Entry, EntryRole, list};
 pub use key::password;
 pub use layout::{exclude_keys, tls_root, user_dir};
 pub use material::{
-    FabricCaKeys, HeldCertificate, IdentityPublic, Material, OrgPublic, PairKeys, PublicMaterial,
-    TlsPublic,
+    FabricCaKeys, HeldCertificate, IdentityPublic, Material, OrgPublic, OwnCertificates, PairKeys,
+    PublicMaterial, TlsPublic,
 };
 pub use msp::{MspFolder, PemFile, only_certificates};
 pub use ou_config::{NodeOus, OuConfig, OuIdentifier};
@@ -99,10 +99,10 @@ use missing::Missing;
 use fabkube_model::diag::{Place, Problems, Progress, Stop};
 use fabkube_model::lock::Lock;
 use fabkube_model::network::{Network, OrgId};
-use fabkube_model::store::{Generate, Keys, Policy, Store};
+use fabkube_model::store::Store;
 use rayon::prelude::*;
 
-/// The input of [`check()`].
+/// The input of [`provision`].
 #[derive(Clone, Copy)]
 pub struct Request<'a> {
     pub network: &'a Network,
@@ -111,8 +111,11 @@ pub struct Request<'a> {
     pub lock: &'a Lock,
     pub pinned: &'a [Pinned],
     pub rooted: &'a [Rooted],
-    pub policy: Policy,
-    pub names: Names,
+    /// Whether missing files are errors, instead of being generated.
+    pub is_frozen: bool,
+    pub private_keys: PrivateKeys,
+    /// Whether certificates must contain the hosts by which their nodes are dialled.
+    pub checks_hosts: bool,
 }
 
 impl<'a> Request<'a> {
@@ -124,21 +127,26 @@ impl<'a> Request<'a> {
             lock,
             pinned: &[],
             rooted: &[],
-            policy: Policy {
-                generate: Generate::Never,
-                keys: Keys::NotNeeded,
-            },
-            names: Names::Checked,
+            is_frozen: true,
+            private_keys: PrivateKeys::Optional,
+            checks_hosts: true,
         }
     }
 }
 
-/// Whether to check that existing certificates contain the names by which nodes will be dialled.
+/// What a command needs of the private keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Names {
-    Checked,
-    /// For commands that deploy nothing: they generate only keys, or blocks with the user's hosts.
-    Unchecked,
+pub enum PrivateKeys {
+    /// None is opened, because the files may not have been reviewed. New certificates of existing
+    /// CAs then stay unsigned.
+    Unopened,
+    /// The output does not contain them, but those that are here can sign.
+    Optional,
+    /// They are part of the output, so missing keys are errors.
+    Required,
+    /// Only an org that has any needs all of them (`crypto verify`). An org without any belongs to
+    /// another company, or this is a copy for reviews.
+    AllOrNone,
 }
 
 /// The public key of a consenter of this network, as a stored block names it.
@@ -185,15 +193,13 @@ pub struct Rooted {
     pub place: Place,
 }
 
-/// The checked material, and what is missing.
-pub struct Checked<'a> {
-    request: Request<'a>,
-    found: Vec<FoundOrg>,
-    missing: Vec<Missing>,
-}
-
-/// Checks the existing material, and whether everything missing can be generated. Writes nothing.
-pub fn check<'a>(request: &Request<'a>, problems: &mut Problems) -> Result<Checked<'a>, Stop> {
+/// Checks the existing material, and adds what is missing to the store. Adds nothing if
+/// `problems` has an error.
+pub fn provision(
+    request: &Request<'_>,
+    progress: &dyn Progress,
+    problems: &mut Problems,
+) -> Result<Material, Stop> {
     let Request { network, store, .. } = *request;
     let found = found::read(network, store, problems)?;
     let without_ca = recorded::check(request, &found, problems)?;
@@ -203,7 +209,7 @@ pub fn check<'a>(request: &Request<'a>, problems: &mut Problems) -> Result<Check
         .filter(|(org, ..)| !without_ca.contains(&org.id.index()))
         .map(|(org, found, missing)| {
             let mut problems = Problems::new();
-            if request.policy.generate == Generate::Never {
+            if request.is_frozen {
                 missing.report(request, org, &mut problems);
             } else {
                 missing.check(request, org, found, &mut problems);
@@ -216,50 +222,19 @@ pub fn check<'a>(request: &Request<'a>, problems: &mut Problems) -> Result<Check
         problems.append(of_org);
     }
     problems.stop_on_errors()?;
-    let checked = Checked {
-        request: *request,
-        found,
-        missing,
-    };
-    if checked.lacks_keys() && store.generate().writes() {
-        store.try_adding()?;
-        for (org, missing) in network.orgs.iter().zip(&checked.missing) {
-            for dir in generate::made(org, missing) {
-                store.dir().writable(dir.as_ref())?;
-            }
-        }
-    }
-    Ok(checked)
-}
-
-impl Checked<'_> {
-    /// Whether anything is missing.
-    pub fn lacks_keys(&self) -> bool {
-        !self.missing.iter().all(Missing::is_empty)
+    if missing.iter().all(Missing::is_empty) {
+        return assemble::assemble(request, found, Vec::new());
     }
 
-    /// Generates what is missing. The new material is not checked.
-    pub fn generate(self, progress: &dyn Progress) -> Result<Material, Stop> {
-        let request = &self.request;
-        let Request { network, store, .. } = *request;
-        if !self.lacks_keys() {
-            return assemble::assemble(request, self.found, Vec::new());
-        }
-        let generate = || {
-            keeping_proofs(network, store, || {
-                generate::generate(request, self.found, &self.missing, progress)
-            })
-        };
-        let assemble = |Completed { found, made }| {
-            if !missing_of(network, &found).iter().all(Missing::is_empty) {
-                return Err(Stop::Internal(
-                    "the generated keys are not in the store".to_owned(),
-                ));
-            }
-            assemble::assemble(request, found, made)
-        };
-        store.keeping(generate, assemble)
+    let Completed { found, made } = keeping_proofs(network, store, || {
+        generate::generate(request, found, &missing, progress)
+    })?;
+    if !missing_of(network, &found).iter().all(Missing::is_empty) {
+        return Err(Stop::Internal(
+            "the generated keys are not in the store".to_owned(),
+        ));
     }
+    assemble::assemble(request, found, made)
 }
 
 fn missing_of(network: &Network, found: &[FoundOrg]) -> Vec<Missing> {

@@ -8,7 +8,7 @@ use super::plan::Usage;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir, SecretBytes};
 use fabkube_model::guard;
-use fabkube_model::store::{Generate, Store};
+use fabkube_model::store::Store;
 use std::ffi::OsStr;
 use std::fmt;
 use std::path::{Component, Path};
@@ -107,7 +107,7 @@ impl MspFolder {
     /// Reads a folder that configtx.yaml names. It can be anywhere, so only certificates and
     /// revocation lists are kept: see [`only_certificates`].
     pub fn elsewhere(dir: &Path, problems: &mut Problems) -> Result<Self, Stop> {
-        let store = Store::new(Dir::anywhere(dir)?, Generate::Never);
+        let store = Store::new(Dir::anywhere(dir)?);
         let mut msp = Self::read(&store, Path::new(""), problems)?;
         for (_, files) in msp.folders_mut() {
             *files = files

@@ -110,6 +110,14 @@ impl<'a> Member<'a> {
         matches!(self, Member::Node(_)) || self.is_admin()
     }
 
+    /// Whether the manifests have a Secret with its keys.
+    pub fn has_secret(self) -> bool {
+        match self {
+            Member::User(user) => user.admin || user.secret_namespace().is_some(),
+            Member::Node(_) | Member::FabricCa(_) | Member::Chaincode(_) => true,
+        }
+    }
+
     /// Whether it is the org's `Admin`.
     pub fn is_admin(self) -> bool {
         matches!(self, Member::User(user) if user.admin)

@@ -7,8 +7,7 @@ use ring::signature::{
     RSA_PKCS1_1024_8192_SHA512_FOR_LEGACY_USE_ONLY, RSA_PKCS1_2048_8192_SHA384, UnparsedPublicKey,
     VerificationAlgorithm,
 };
-use std::collections::BTreeMap;
-use std::sync::{Mutex, OnceLock};
+use std::sync::OnceLock;
 use x509_parser::x509::AlgorithmIdentifier;
 
 /// The result of a verification.
@@ -30,10 +29,6 @@ pub(super) struct Signature {
     /// verifying is slow.
     signer: OnceLock<String>,
 }
-
-/// The contents of the certificates that throwaway keys have signed in this process, each with the
-/// fingerprint of the real CA. Later stages parse them again from channel configurations.
-static REHEARSED: Mutex<BTreeMap<Vec<u8>, String>> = Mutex::new(BTreeMap::new());
 
 const ECDSA: &str = "1.2.840.10045.4.";
 const RSA: &str = "1.2.840.113549.1.1.";
@@ -70,12 +65,7 @@ impl Signature {
 
     /// Whether the key of this certificate made it.
     pub fn made_by(&self, signer: &Certificate) -> Signed {
-        let key = Some(&signer.key_fingerprint);
-        if self.signer.get() == key
-            || REHEARSED
-                .lock()
-                .is_ok_and(|all| all.get(&self.message) == key)
-        {
+        if self.signer.get() == Some(&signer.key_fingerprint) {
             return Signed::Yes;
         }
         let is_of_kind = match &signer.key_kind {
@@ -104,13 +94,6 @@ impl Signature {
     /// verify it. The caller must be sure.
     pub fn mark_valid(&self, signer: &Certificate) {
         self.signer.get_or_init(|| signer.key_fingerprint.clone());
-    }
-
-    /// Like [`Signature::mark_valid`], for all copies of a certificate whose key is only in memory.
-    pub fn mark_rehearsed(&self, signer: &Certificate) {
-        if let Ok(mut all) = REHEARSED.lock() {
-            all.insert(self.message.clone(), signer.key_fingerprint.clone());
-        }
     }
 
     fn verification(&self, key: &KeyKind) -> Option<&'static dyn VerificationAlgorithm> {

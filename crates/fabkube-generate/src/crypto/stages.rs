@@ -15,10 +15,10 @@ use super::msp::{MspFolder, PemFile};
 use super::ou_config::OuConfig;
 use super::plan::{Member, Usage};
 use super::{Request, key_fingerprint, layout};
+use crate::crypto::PrivateKeys;
 use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::lock::{self, Lock, Replacing, Stage};
 use fabkube_model::network::{Network, Org};
-use fabkube_model::store::Keys;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Whether a new signing key comes with a new TLS key. Plans notice a BFT consenter's new key by
@@ -81,7 +81,7 @@ fn rewind_member(
         Some(kept) if is_early => kept,
         _ => return Ok(()),
     };
-    let is_needed = request.policy.keys == Keys::Needed && member.is_essential();
+    let is_needed = request.private_keys == PrivateKeys::Required && member.has_secret();
     if is_needed
         && member.generated().contains(&former.usage)
         && !matches!(kept.pair.pair, Pair::Whole(..))

@@ -3,7 +3,7 @@
 use super::found;
 use super::material::{PublicMaterial, chain};
 use super::plan::Usage;
-use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::diag::Stop;
 use fabkube_model::network::{Network, OrgId};
 use fabkube_model::store::Store;
 use std::collections::BTreeMap;
@@ -23,23 +23,10 @@ impl PublicMaterial {
 }
 
 /// Reads the chains from a store. New orgs have no CA yet, and are left out.
-pub fn stored_tls_chains(
-    network: &Network,
-    store: &Store,
-    problems: &mut Problems,
-) -> Result<TlsChains, Stop> {
+pub fn stored_tls_chains(network: &Network, store: &Store) -> Result<TlsChains, Stop> {
     let mut chains = TlsChains::new();
-    let orgs = network.orgs_with_tls_packages();
-    if orgs.is_empty() {
-        return Ok(chains);
-    }
-
-    // The files of peers would only take time to read.
-    let mut network = network.clone();
-    network.leave_out_what_no_block_names();
-    let all = found::read(&network, store, problems)?;
-    for org in orgs {
-        let found = &all[org.index()];
+    for org in network.orgs_with_tls_packages() {
+        let found = found::read_authorities(network.org(org), store)?.found;
         if let Some(ca) = found.tlsca.pair.certificate() {
             chains.insert(org, chain(ca, &found.authorities(Usage::Tls)).concat());
         }

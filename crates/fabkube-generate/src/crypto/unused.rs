@@ -12,7 +12,7 @@ use std::path::Path;
 
 /// Moves the keys that are in the way of a new pair to [`layout::unused`].
 pub(super) fn set_aside(store: &Store, pair: &FoundPair) -> Result<(), Stop> {
-    if !store.generate().writes() {
+    if store.keys().is_none() {
         return Ok(());
     }
     pair.others

@@ -8,9 +8,9 @@ use super::missing::Missing;
 use super::plan::Member;
 use super::unnamed::note_unnamed;
 use super::{Request, recorded};
+use crate::crypto::PrivateKeys;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, count};
 use fabkube_model::network::Org;
-use fabkube_model::store::Keys;
 use std::path::{Path, PathBuf};
 
 /// Checks everything that the network needs, and generates nothing. Returns the number of
@@ -28,7 +28,7 @@ pub fn verify(request: &Request<'_>, problems: &mut Problems) -> Result<usize, S
             missing.check(request, org, found, problems);
             Check::new(request, org, found, &missing).run(problems);
             absent.extend(incomplete_folders(request, org, found, &missing));
-            let keys = request.policy.keys.of_org(found.has_keys());
+            let keys = found.needs(request.private_keys);
             note_missing_keys(org, &store.path(&org.dir()), keys, &all, problems);
         }
         existing += all
@@ -89,7 +89,7 @@ fn incomplete_folders(
 fn note_missing_keys(
     org: &Org,
     dir: &Path,
-    keys: Keys,
+    keys: PrivateKeys,
     entries: &[Entry],
     problems: &mut Problems,
 ) {
@@ -99,16 +99,21 @@ fn note_missing_keys(
         .collect();
     let missing = without.len();
     let message = match keys {
-        Keys::NotNeeded if missing > 0 => format!(
+        PrivateKeys::Optional if missing > 0 => format!(
             "{missing} of {} certificates of `{}` have no private key here, and none was required",
             entries.len(),
             org.domain
         ),
-        Keys::Needed if without.iter().any(|entry| entry.role == EntryRole::Ca) => format!(
-            "a CA of `{}` has no private key here, so it cannot issue new certificates",
-            org.domain
-        ),
-        Keys::NotNeeded | Keys::Needed | Keys::WhereAnyAre | Keys::Unopened => return,
+        PrivateKeys::Required if without.iter().any(|entry| entry.role == EntryRole::Ca) => {
+            format!(
+                "a CA of `{}` has no private key here, so it cannot issue new certificates",
+                org.domain
+            )
+        }
+        PrivateKeys::Optional
+        | PrivateKeys::Required
+        | PrivateKeys::AllOrNone
+        | PrivateKeys::Unopened => return,
     };
     let problem = Problem::new(Code::OnlyCertificates, message).at(&Place::file(dir));
     problems.push(problem.help("this is fine if the keys are kept in another place"));

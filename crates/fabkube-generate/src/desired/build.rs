@@ -5,7 +5,6 @@ use super::{
     Port, Scope, Security, Volume, Workload,
 };
 use crate::crypto::{self, Usage, Wallet};
-use fabkube_model::network::agent::Jobs;
 use fabkube_model::network::job::chaincodes::{Defined, defined};
 use fabkube_model::network::{
     self, Beginning, Consensus, Content, Lifecycle, Listener, Network, OrgId, ServicePort,
@@ -60,7 +59,7 @@ impl Desired {
                 certificates: certificates.collect(),
                 partner_namespaces: partner_namespaces(network),
                 job_secrets: job_secrets(network),
-                jobs_run_loop: network.agents.jobs != Jobs::Off && network.agents.image.is_some(),
+                jobs_run_loop: network.agents.has_jobs && network.agents.image.is_some(),
             },
             scope: Scope::default(),
         }
@@ -203,7 +202,7 @@ fn other_namespaces(network: &Network) -> BTreeSet<String> {
 /// See [`Local::job_secrets`].
 fn job_secrets(network: &Network) -> BTreeSet<Key> {
     let mut all = BTreeSet::new();
-    if network.agents.jobs != Jobs::Off {
+    if network.agents.has_jobs {
         for org in &network.orgs {
             all.insert(Key::new(&org.namespace, &org.secrets.admin_msp));
             all.insert(Key::new(&org.namespace, &org.secrets.admin_tls));

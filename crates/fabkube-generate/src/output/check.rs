@@ -4,7 +4,7 @@ use super::directory::{
     KUSTOMIZATION, files, is_obsolete, kustomization, read_text, read_to_compare, stale,
 };
 use super::stream::document;
-use crate::render::{Object, REDACTED, Secrets};
+use crate::render::{Manifest, REDACTED, Secrets};
 use fabkube_model::conflict::Conflict;
 use fabkube_model::fs::{self, Dir};
 use fabkube_model::guard;
@@ -23,7 +23,11 @@ pub struct Differences {
 }
 
 /// Compares a folder with what would be rendered.
-pub fn compare(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Differences, fs::Error> {
+pub fn compare(
+    objects: &[Manifest],
+    dir: &Dir,
+    secrets: Secrets,
+) -> Result<Differences, fs::Error> {
     let wanted = files(objects);
     let mut differences = compare_only(objects, dir, secrets)?;
     let mut stale = stale(dir, &wanted, secrets)?;
@@ -45,7 +49,7 @@ pub fn compare(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Differ
 
 /// Compares the files of these objects, and ignores the rest of the folder.
 pub fn compare_only(
-    objects: &[Object],
+    objects: &[Manifest],
     dir: &Dir,
     secrets: Secrets,
 ) -> Result<Differences, fs::Error> {
@@ -71,9 +75,9 @@ enum Content {
 impl Content {
     /// Secrets are hidden, unless both texts are redacted. The old text is checked separately: it
     /// may have been rendered with other options, or from other templates.
-    fn of(secrets: Secrets, old: &str, new: Option<&Object>) -> Self {
+    fn of(secrets: Secrets, old: &str, new: Option<&Manifest>) -> Self {
         let was_secret = old.lines().any(|line| line == "kind: Secret");
-        let is_secret = was_secret || new.is_some_and(Object::is_secret);
+        let is_secret = was_secret || new.is_some_and(Manifest::is_secret);
         let is_redacted = secrets == Secrets::Redact
             && (old.is_empty() || old.contains(REDACTED) || old.contains("\n    fingerprint: "));
         if is_secret && !is_redacted || guard::holds_key(old.as_bytes()) {

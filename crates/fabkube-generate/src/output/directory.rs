@@ -2,7 +2,7 @@
 //! lists them. Other files do not change.
 
 use super::stream::{MARK, document};
-use crate::render::{Object, Secrets};
+use crate::render::{Manifest, Secrets};
 use fabkube_model::conflict::Conflict;
 use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::{self, Dir, Mode};
@@ -34,7 +34,7 @@ pub fn open(path: &Path) -> Result<Dir, fs::Error> {
 }
 
 /// The object in every file of the folder, by the file's path.
-pub fn files(objects: &[Object]) -> BTreeMap<PathBuf, &Object> {
+pub fn files(objects: &[Manifest]) -> BTreeMap<PathBuf, &Manifest> {
     objects
         .iter()
         .map(|object| (path(object), object))
@@ -43,7 +43,7 @@ pub fn files(objects: &[Object]) -> BTreeMap<PathBuf, &Object> {
 
 /// The prefix `00-` makes `kubectl` apply cluster-wide objects first, because namespaces are among
 /// them.
-fn path(object: &Object) -> PathBuf {
+fn path(object: &Manifest) -> PathBuf {
     let kind = object.kind.to_lowercase();
     // Each Job replaces the one before, so its file lacks the digest at the end of its name.
     let name = match object.name.rsplit_once('-') {
@@ -58,7 +58,7 @@ fn path(object: &Object) -> PathBuf {
 
 /// Fails if the folder has manifests for another network or purpose, which writing would delete or
 /// deploy with these objects.
-pub fn check_purpose(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<(), Stop> {
+pub fn check_purpose(objects: &[Manifest], dir: &Dir, secrets: Secrets) -> Result<(), Stop> {
     let wanted = files(objects);
     let stale = stale(dir, &wanted, secrets)?;
     let existing = dir.list(Path::new(""))?;
@@ -82,7 +82,7 @@ pub fn check_purpose(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<
 }
 
 /// Writes the files of these objects, and leaves the rest of the folder as it is.
-pub fn write_only(objects: &[Object], dir: &Dir) -> Result<(), fs::Error> {
+pub fn write_only(objects: &[Manifest], dir: &Dir) -> Result<(), fs::Error> {
     for (path, object) in &files(objects) {
         let mode = if object.is_secret() {
             Mode::Secret
@@ -95,7 +95,7 @@ pub fn write_only(objects: &[Object], dir: &Dir) -> Result<(), fs::Error> {
 }
 
 /// Writes the folder: whole files, and only those that differ.
-pub fn write(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Written, fs::Error> {
+pub fn write(objects: &[Manifest], dir: &Dir, secrets: Secrets) -> Result<Written, fs::Error> {
     let files = files(objects);
     write_only(objects, dir)?;
     let mut left = Vec::new();
@@ -133,15 +133,14 @@ pub(super) fn is_obsolete(text: &str, secrets: Secrets) -> bool {
         return false;
     };
     let folder = template.split('/').next().unwrap_or_default();
-    secrets == Secrets::Redact
-        || secrets != Secrets::Only && ["agent", "job", "populate"].contains(&folder)
+    secrets == Secrets::Redact || secrets != Secrets::Only && ["agent", "job"].contains(&folder)
 }
 
 /// The text of [`KUSTOMIZATION`]; `None` for reviews, for only the Secrets, and if the folder has
 /// the user's own. It also lists the `stale` files, because Argo CD and Flux would otherwise delete
 /// objects that may still be in use.
 pub(super) fn kustomization(
-    objects: &[Object],
+    objects: &[Manifest],
     stale: &[PathBuf],
     dir: &Dir,
     secrets: Secrets,
@@ -187,7 +186,7 @@ resources:
 /// belong to the user.
 pub fn stale(
     dir: &Dir,
-    wanted: &BTreeMap<PathBuf, &Object>,
+    wanted: &BTreeMap<PathBuf, &Manifest>,
     secrets: Secrets,
 ) -> Result<BTreeMap<PathBuf, String>, fs::Error> {
     let mut stale = BTreeMap::new();

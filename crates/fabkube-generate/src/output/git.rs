@@ -2,8 +2,8 @@
 //! their files have the same names.
 
 use super::directory::{files, read_text};
-use crate::render::Object;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use crate::render::Manifest;
+use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::{self, Dir, Mode};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ const RULES: &str = "\n# Written by fabkube: private keys\n/.gitignore\n*.secret
 
 /// Makes git ignore real Secrets. Call it before they are written. Fails if git tracks one of
 /// their files, because no rule applies to those.
-pub fn hide_secrets(objects: &[Object], dir: &Dir) -> Result<(), Stop> {
+pub fn hide_secrets(objects: &[Manifest], dir: &Dir) -> Result<(), Stop> {
     let secrets = secret_files(objects);
     if let Some(file) = dir.tracked().iter().find(|file| secrets.contains(*file)) {
         let file = dir.path(file);
@@ -44,29 +44,7 @@ pub(super) fn is_real_secret(dir: &Dir, file: &Path) -> Result<bool, fs::Error> 
         && read_text(dir, &file.with_file_name(".gitignore"))?.ends_with(RULES))
 }
 
-/// Warns if git would take the folder without its redacted Secrets.
-pub fn warn_of_ignored(objects: &[Object], dir: &Dir, problems: &mut Problems) -> Result<(), Stop> {
-    let Some(file) = secret_files(objects).pop_first() else {
-        return Ok(());
-    };
-    if !dir.is_ignored(&file) || dir.is_ignored(&file.with_file_name("other.yaml")) {
-        return Ok(());
-    }
-    let message = format!(
-        "git ignores the redacted Secrets in `{}`, so `--check` fails in a clone",
-        dir.path(Path::new("")).display()
-    );
-    let help = if read_text(dir, &file.with_file_name(".gitignore"))?.contains(RULES) {
-        "real Secrets were written to this folder: delete it, and render again"
-    } else {
-        "remove the line `*.secret.yaml` from .gitignore, render again, and commit both. If \
-         another folder has real Secrets, render that again first: it then ignores them itself"
-    };
-    problems.push(Problem::new(Code::IgnoredRedactions, message).help(help));
-    problems.stop_on_errors()
-}
-
-fn secret_files(objects: &[Object]) -> BTreeSet<PathBuf> {
+fn secret_files(objects: &[Manifest]) -> BTreeSet<PathBuf> {
     let mut files = files(objects);
     files.retain(|_, object| object.is_secret());
     files.into_keys().collect()

@@ -1,11 +1,11 @@
 //! Lists the images that objects use.
 
-use crate::render::Object;
+use crate::render::Manifest;
 use fabkube_model::yaml::Value;
 use std::collections::BTreeSet;
 
 /// The images of all containers, sorted and without duplicates.
-pub fn images(objects: &[Object]) -> BTreeSet<String> {
+pub fn images(objects: &[Manifest]) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     for object in objects {
         collect(&object.value(), &mut found);

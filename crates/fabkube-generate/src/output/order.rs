@@ -1,6 +1,6 @@
 //! Sorts objects by kind, dependencies first, as in Helm (`pkg/release/v1/util/kind_sorter.go`).
 
-use crate::render::Object;
+use crate::render::Manifest;
 
 const KINDS: &[&str] = &[
     "Namespace",
@@ -31,8 +31,8 @@ const KINDS: &[&str] = &[
 ];
 
 /// Objects by kind; within a kind, in the order of the model. Unknown kinds come last.
-pub fn ordered(objects: &[Object]) -> Vec<&Object> {
-    let mut ordered: Vec<&Object> = objects.iter().collect();
+pub fn ordered(objects: &[Manifest]) -> Vec<&Manifest> {
+    let mut ordered: Vec<&Manifest> = objects.iter().collect();
     ordered.sort_by_cached_key(|object| {
         let rank = KINDS.iter().position(|kind| *kind == object.kind);
         rank.unwrap_or(KINDS.len())

@@ -1,11 +1,11 @@
 //! Writes objects as a stream for `kubectl apply -f -`.
 
 use super::order::ordered;
-use crate::render::Object;
+use crate::render::Manifest;
 use std::io::{self, BufWriter, Write};
 
 /// Writes every object, after `---` and a comment with its template's name.
-pub fn stream(objects: &[Object], out: &mut dyn Write) -> io::Result<()> {
+pub fn stream(objects: &[Manifest], out: &mut dyn Write) -> io::Result<()> {
     // stdout would write each object separately.
     let mut out = BufWriter::with_capacity(64 * 1024, out);
     for object in ordered(objects) {
@@ -20,10 +20,10 @@ pub fn stream(objects: &[Object], out: &mut dyn Write) -> io::Result<()> {
 pub const MARK: &str = "---\n# Source: ";
 
 /// An object as a YAML document.
-pub fn document(object: &Object) -> String {
+pub fn document(object: &Manifest) -> String {
     parts(object).concat()
 }
 
-fn parts(object: &Object) -> [&str; 4] {
+fn parts(object: &Manifest) -> [&str; 4] {
     [MARK, &object.template, "\n", object.text()]
 }

@@ -91,7 +91,7 @@ impl Import {
         if !self.blocks.is_empty() {
             // Check this before writing the first certificate, so that nothing is imported if a
             // folder is read-only.
-            blocks.try_adding()?;
+            blocks.dir().try_writing()?;
         }
         for (dir, files) in &self.keys {
             // NodeOUs define the administrators now, see `check_together`.

@@ -1,55 +1,160 @@
 //! Turns the files into what the engine needs, for `apply` and for agents.
 
 use super::Generated;
-use super::effects::{self, Packed};
-use crate::channel::{self, Encoding, Hosts, Signable, Wanted};
-use crate::crypto::{FormerCa, Revocations, Wallet};
+use crate::chaincode::{self, Package};
+use crate::channel::{self, Current, Encoding, Faults, Hosts, Signable, Start, Wanted};
+use crate::crypto::{FormerCa, Material, OwnCertificates, Revocations, Wallet};
 use crate::desired::{Bundle, Desired, Key, Payload, WorkloadSettings, digest};
-use crate::render::Object;
+use crate::render::{Manifest, Object};
 use fabkube_model::diag::{Problem, Problems, Severity, Stop};
 use fabkube_model::guard;
-use fabkube_model::network::Beginning;
-use fabkube_model::network::Network;
+use fabkube_model::network::{Beginning, Network, OrgId};
 use std::collections::BTreeMap;
 
-/// The desired network, and everything that actions send. `wallets` are in the order
-/// of the network's orgs.
-pub fn bundle(
-    generated: &Generated,
-    wallets: &[Wallet],
-    problems: &mut Problems,
-) -> Result<Bundle, Stop> {
-    let mut bundle = without_packages(generated, wallets, problems)?;
-    let packages = effects::pack(generated, problems)?;
-    problems.stop_on_errors()?;
-    add_packages(&generated.network, &packages, &mut bundle);
-    Ok(bundle)
+/// The channels and chaincodes of a network, in Fabric's formats.
+pub(super) struct Content {
+    /// From public files only.
+    pub desired: Desired,
+    pub payload: Payload,
+    /// In the order of the network's channels.
+    pub starts: Vec<Start>,
+    pub packages: Vec<Packed>,
+    /// Its errors say why packages are missing.
+    pub packing_problems: Problems,
 }
 
-/// The part that needs no sources of chaincodes.
-pub(super) fn without_packages(
-    generated: &Generated,
-    wallets: &[Wallet],
-    problems: &mut Problems,
-) -> Result<Bundle, Stop> {
+/// The package that an org installs for a version of a chaincode.
+pub(super) struct Packed {
+    pub chaincode: String,
+    pub version: String,
+    pub org: OrgId,
+    pub package: Package,
+}
+
+impl Content {
+    pub fn new(generated: &Generated, problems: &mut Problems) -> Result<Self, Stop> {
+        let mut packing_problems = Problems::new();
+        let packages = pack(generated, &mut packing_problems)?;
+        let payload = Payload {
+            configs: configs(&generated.network, &generated.material, problems)?,
+            beginnings: beginnings(generated, problems)?,
+            packages: packages
+                .iter()
+                .map(|Packed { package, .. }| (package.id.clone(), package.bytes.clone()))
+                .collect(),
+        };
+        Ok(Self {
+            desired: desired(generated, &public_wallets(generated), &packages),
+            starts: starts(&generated.network, &payload, problems)?,
+            payload,
+            packages,
+            packing_problems,
+        })
+    }
+
+    /// See [`super::Build::bundle`].
+    pub fn bundle(
+        &self,
+        generated: &Generated,
+        wallets: &[Wallet],
+        problems: &mut Problems,
+    ) -> Result<Bundle, Stop> {
+        // The warnings of `build` are errors for whoever installs the packages.
+        let of_packing = &self.packing_problems;
+        problems.retain(|known| {
+            of_packing
+                .iter()
+                .all(|problem| problem.message != known.message)
+        });
+        problems.append(of_packing.clone());
+        problems.stop_on_errors()?;
+        Ok(Bundle {
+            desired: desired(generated, wallets, &self.packages),
+            payload: self.payload.clone(),
+        })
+    }
+
+    /// The bundle of agents. It depends only on public files.
+    pub fn bundle_text(
+        &self,
+        generated: &Generated,
+        objects: &[Object],
+        problems: &mut Problems,
+    ) -> Result<String, Stop> {
+        let network = &generated.network;
+        let public = generated.material.public();
+        let wallets = public_wallets(generated);
+        let mut bundle = self.bundle(generated, &wallets, problems)?;
+        add_checksums(
+            objects.iter().map(|object| &object.manifest),
+            &mut bundle.desired,
+        );
+        for (org, wanted) in network.orgs.iter().zip(&mut bundle.desired.orgs) {
+            wanted.tls_roots = String::from_utf8_lossy(&wallets[org.id.index()].tls_roots).into();
+            let admin = public
+                .org(org.id)
+                .admin(org)
+                .map(|admin| &admin.certificate.pem);
+            wanted.admin_certificate = admin.map(|pem| digest(pem)).unwrap_or_default();
+        }
+
+        let network = serde_json::to_vec(&bundle.desired).unwrap_or_default();
+        let configs = bundle.payload.configs.values().map(Wanted::to_bytes);
+        let beginnings = bundle.payload.beginnings.values().cloned();
+        let mut parts = configs.chain(beginnings).chain([network]);
+        if parts.any(|part| guard::holds_key(&part)) {
+            return Err(Problem::private_key("the files of the operator").into());
+        }
+        Ok(bundle.into_text())
+    }
+}
+
+/// Packs all chaincodes that peers install, and reports those that cannot be packed.
+fn pack(generated: &Generated, problems: &mut Problems) -> Result<Vec<Packed>, Stop> {
+    let mut all = Vec::new();
+    for chaincode in generated.network.installed_chaincodes() {
+        for install in &chaincode.installs {
+            let package = chaincode::pack(chaincode, install, &generated.tls_chains, problems)?;
+            all.extend(package.map(|package| Packed {
+                chaincode: chaincode.name.clone(),
+                version: chaincode.version.clone(),
+                org: install.org,
+                package,
+            }));
+        }
+    }
+    Ok(all)
+}
+
+fn desired(generated: &Generated, wallets: &[Wallet], packages: &[Packed]) -> Desired {
     let network = &generated.network;
     let mut desired = Desired::new(network, wallets);
     add_keys(generated, &mut desired);
+    add_packages(network, packages, &mut desired);
     desired.backup_key = generated
         .material
         .backup_secret()
         .map(|secret| secret.recipient.clone());
-    let system_channel = &generated.previous.system_channel;
+    let system_channel = &generated.stores.old_lock.system_channel;
     if !system_channel.is_empty() && network.channel(system_channel).is_none() {
         desired.former_system_channel = Some(system_channel.clone());
     }
+    desired
+}
 
-    let payload = Payload {
-        configs: configs(generated, problems)?,
-        beginnings: beginnings(generated, problems)?,
-        packages: BTreeMap::new(),
-    };
-    Ok(Bundle { desired, payload })
+/// Tries each channel and its chaincodes with the project's identities.
+pub(super) fn faults(
+    network: &Network,
+    material: &Material,
+    configs: &BTreeMap<String, Wanted>,
+) -> BTreeMap<String, Faults> {
+    let certificates = OwnCertificates::new(material.public());
+    let mut all = BTreeMap::new();
+    for channel in &network.channels {
+        let faults = configs[&channel.name].faults(network, channel, &certificates);
+        all.insert(channel.name.clone(), faults);
+    }
+    all
 }
 
 /// Adds the keys that nodes should run with, and the revocations of each org.
@@ -81,7 +186,7 @@ fn add_keys(generated: &Generated, desired: &mut Desired) {
     }
 }
 
-pub(super) fn public_wallets(generated: &Generated) -> Vec<Wallet> {
+fn public_wallets(generated: &Generated) -> Vec<Wallet> {
     generated
         .material
         .public()
@@ -91,40 +196,10 @@ pub(super) fn public_wallets(generated: &Generated) -> Vec<Wallet> {
         .collect()
 }
 
-/// The bundle of agents. It depends only on public files, so it is the same without private keys.
-pub(super) fn text(
-    generated: &Generated,
-    objects: &[Object],
-    problems: &mut Problems,
-) -> Result<String, Stop> {
-    let network = &generated.network;
-    let public = generated.material.public();
-    let wallets = public_wallets(generated);
-    let mut bundle = bundle(generated, &wallets, problems)?;
-    add_checksums(objects, &mut bundle.desired);
-    for (org, wanted) in network.orgs.iter().zip(&mut bundle.desired.orgs) {
-        wanted.tls_roots = String::from_utf8_lossy(&wallets[org.id.index()].tls_roots).into();
-        let admin = public
-            .org(org.id)
-            .admin(org)
-            .map(|admin| &admin.certificate.pem);
-        wanted.admin_certificate = admin.map(|pem| digest(pem)).unwrap_or_default();
-    }
-
-    let network = serde_json::to_vec(&bundle.desired).unwrap_or_default();
-    let configs = bundle.payload.configs.values().map(Wanted::to_bytes);
-    let beginnings = bundle.payload.beginnings.values().cloned();
-    let mut parts = configs.chain(beginnings).chain([network]);
-    if parts.any(|part| guard::holds_key(&part)) {
-        return Err(Problem::private_key("the files of the operator").into());
-    }
-    Ok(bundle.into_text())
-}
-
 /// Adds what shows whether others have applied the manifests.
-pub fn add_checksums(objects: &[Object], desired: &mut Desired) {
+pub fn add_checksums<'a>(objects: impl IntoIterator<Item = &'a Manifest>, desired: &mut Desired) {
     let mut manifests = BTreeMap::new();
-    for object in objects.iter().filter(|object| object.is_workload()) {
+    for object in objects.into_iter().filter(|object| object.is_workload()) {
         let key = Key {
             namespace: object.namespace.clone().unwrap_or_default(),
             name: object.name.clone(),
@@ -143,30 +218,30 @@ pub fn add_checksums(objects: &[Object], desired: &mut Desired) {
 
 /// The configuration of each channel in the files.
 pub(super) fn configs(
-    generated: &Generated,
+    network: &Network,
+    material: &Material,
     problems: &mut Problems,
 ) -> Result<BTreeMap<String, Wanted>, Stop> {
     // Other messages guess what a running channel has. A plan knows it.
     let mut found = Problems::new();
-    let configs = encode_configs(generated, &mut found);
+    let configs = encode_configs(network, material, &mut found);
     found.retain(|problem| problem.severity == Severity::Error);
     problems.append(found);
     configs
 }
 
 fn encode_configs(
-    generated: &Generated,
+    network: &Network,
+    material: &Material,
     problems: &mut Problems,
 ) -> Result<BTreeMap<String, Wanted>, Stop> {
-    let mut network = generated.network.clone();
-    network.channels = network.channels_with_anchor_peers();
-    let foreign = channel::without_foreign(&mut network, None, problems)?;
+    let local = channel::local_parts(network.channels_with_anchor_peers(), None, problems)?;
     let encoding = Encoding {
-        network: &network,
-        public: generated.material.public(),
+        network,
+        public: material.public(),
         hosts: Hosts::Deployed,
     };
-    let mut all = channel::wanted(encoding, foreign, problems)?;
+    let mut all = channel::wanted(encoding, local, problems)?;
     let mut channels = network.channels.iter();
     if let Some(index) = channels.position(|channel| channel.begins_with == Beginning::SystemBlock)
     {
@@ -200,11 +275,11 @@ fn beginnings(
     Ok(all)
 }
 
-/// Adds packages to the payload, and their IDs to the peers and the definitions.
-pub(super) fn add_packages(network: &Network, packages: &[Packed<'_>], bundle: &mut Bundle) {
-    let Bundle { desired, payload } = bundle;
+/// Adds the IDs of packages to the peers and the definitions.
+fn add_packages(network: &Network, packages: &[Packed], desired: &mut Desired) {
     for Packed {
         chaincode,
+        version,
         org,
         package,
     } in packages
@@ -218,14 +293,39 @@ pub(super) fn add_packages(network: &Network, packages: &[Packed<'_>], bundle: &
             .iter_mut()
             .flat_map(|channel| &mut channel.chaincodes)
         {
-            if defined.name == chaincode.name && defined.definition.version == chaincode.version {
+            if defined.name == *chaincode && defined.definition.version == *version {
                 defined
                     .packages
                     .insert(network.org(*org).msp_id.clone(), package.id.clone());
             }
         }
-        payload
-            .packages
-            .insert(package.id.clone(), package.bytes.clone());
     }
+}
+
+/// How each channel of the network would start, in their order.
+fn starts(
+    network: &Network,
+    payload: &Payload,
+    problems: &mut Problems,
+) -> Result<Vec<Start>, Stop> {
+    let system = network
+        .channels
+        .iter()
+        .find(|channel| channel.begins_with == Beginning::SystemBlock);
+    let mut all = Vec::new();
+    for channel in &network.channels {
+        let wanted = &payload.configs[&channel.name];
+        all.push(match (channel.begins_with, system) {
+            (Beginning::Transaction, None) => Start::default(),
+            (Beginning::Transaction, Some(system)) => {
+                Start::of_transaction(&payload.configs[&system.name], wanted)
+            }
+            (Beginning::Block | Beginning::SystemBlock, _) => {
+                let block = &payload.beginnings[&channel.name];
+                let block = Current::from_bytes(block, channel.place.clone(), problems)?;
+                Start::of_block(&block, wanted)
+            }
+        });
+    }
+    Ok(all)
 }

@@ -4,16 +4,15 @@ use super::{lock_file, network};
 use crate::crypto::{self, Credentials, Wallet};
 use crate::desired::joins;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
-use fabkube_model::network::{Beginning, Channel, Network, Org, OrgId, OrgKind, Stage};
+use fabkube_model::network::{Beginning, Channel, Network, Org, OrgId, OrgKind};
 use fabkube_model::project::Project;
-use fabkube_model::store::Generate;
 use std::sync::Arc;
 
 /// The network of a project, and the wallets of its orgs.
 pub fn wallets(project: &Project, problems: &mut Problems) -> Result<(Network, Vec<Wallet>), Stop> {
-    let network = network(project, Stage::Deployment, problems)?;
-    let store = crypto::open_keys(&project.crypto_store(), Generate::Never)?;
-    let lock = lock_file::lock(project, problems)?;
+    let network = network(project, problems)?;
+    let store = crypto::open_keys(&project.crypto_store())?;
+    let lock = lock_file::load(project, problems)?;
     let wallets = crypto::wallets(&crypto::Request::new(&network, &store, &lock), problems)?;
     Ok((network, wallets))
 }

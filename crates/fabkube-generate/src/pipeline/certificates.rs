@@ -1,14 +1,14 @@
 //! Lists, checks, renews and revokes the certificates of a network, and seals their keys.
 
-use super::{lock_file, network};
+use super::{Options, Saved, generate, load, lock_file};
 use crate::channel;
-use crate::crypto::{self, BackupKey};
+use crate::crypto::{self, BackupKey, PrivateKeys};
 use fabkube_model::diag::{Problems, Progress, Silent, Stop};
 use fabkube_model::fs;
-use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::network::{Network, Stage};
+use fabkube_model::lock::Lock;
+use fabkube_model::network::{Network, Org, Stage};
 use fabkube_model::project::Project;
-use fabkube_model::store::{Generate, Keys, Policy, Store};
+use fabkube_model::store::Store;
 
 /// Who can sign here, and whom the project knows.
 pub struct Signers {
@@ -20,8 +20,8 @@ pub struct Signers {
 
 /// Reads the keys of the project's administrators.
 pub fn administrators(project: &Project, problems: &mut Problems) -> Result<Signers, Stop> {
-    let network = network(project, Stage::Keys, problems)?;
-    let store = crypto::open_keys(&project.crypto_store(), Generate::Never)?;
+    let network = load::network_for(project, Stage::Keys, problems)?;
+    let store = crypto::open_keys(&project.crypto_store())?;
     let lock = lock_file::load(project, problems)?;
     crypto::warn_of_unignored(&store, problems);
     let request = crypto::Request::new(&network, &store, &lock);
@@ -31,17 +31,20 @@ pub fn administrators(project: &Project, problems: &mut Problems) -> Result<Sign
     })
 }
 
-/// Reports keys and certificates that no file names.
-pub fn note_unnamed(
-    project: &Project,
-    network: &Network,
+/// Generates and saves missing keys, as cryptogen does. Returns the network's orgs with that.
+pub fn generate_keys(
+    options: Options<'_>,
     problems: &mut Problems,
-) -> Result<(), Stop> {
-    crypto::note_unnamed(
-        network,
-        &Store::open(&project.crypto_store(), Generate::Never)?,
+) -> Result<(Vec<Org>, Saved), Stop> {
+    let network = load::read(
+        options.project,
+        Stage::Keys,
+        options.lock_policy(),
         problems,
-    )
+    )?;
+    let (_, stores) = generate::keys(options, &network, Stage::Keys, problems)?;
+    crypto::note_unnamed(&network, &stores.keys, problems)?;
+    Ok((network.orgs, stores.save(problems)?))
 }
 
 /// Every stored certificate that the project names. Generates nothing.
@@ -49,34 +52,28 @@ pub fn certificates(
     project: &Project,
     problems: &mut Problems,
 ) -> Result<Vec<crypto::Entry>, Stop> {
-    let network = network(project, Stage::Keys, problems)?;
-    let store = Store::open(&project.crypto_store(), Generate::Never)?;
+    let network = load::network_for(project, Stage::Keys, problems)?;
+    let store = Store::open(&project.crypto_store())?;
     crypto::list(&network, &store, problems)
 }
 
 /// Checks the stored keys. Reads stored blocks to find the keys that they need; an unreadable block
 /// is reported like other problems. Returns the number of certificates.
-pub fn verify(project: &Project, keys: Keys, problems: &mut Problems) -> Result<usize, Stop> {
-    let network = network(project, Stage::Keys, problems)?;
-    let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
-    let blocks = Store::open(&project.artifacts_store(), Generate::InMemory)?;
-    let history = match channel::history(&network, &blocks, &lock, problems) {
-        Ok(history) => Some(history),
-        Err(Stop::Reported) => None,
-        Err(stop) => return Err(stop),
-    };
-    let (pinned, rooted) = history.as_ref().map_or((&[][..], &[][..]), |history| {
-        (history.pinned(), history.rooted())
-    });
-    let policy = Policy {
-        generate: Generate::InMemory,
-        keys,
-    };
-    let store = crypto::open_keys(&project.crypto_store(), policy.generate)?;
+pub fn verify(
+    project: &Project,
+    keys: PrivateKeys,
+    problems: &mut Problems,
+) -> Result<usize, Stop> {
+    let network = load::network_for(project, Stage::Keys, problems)?;
+    let lock = lock_file::load(project, problems)?;
+    let blocks = Store::open(&project.artifacts_store())?;
+    let history = channel::history(&network, &blocks, &lock, problems)?;
+    let store = crypto::open_keys(&project.crypto_store())?;
     let request = crypto::Request {
-        pinned,
-        rooted,
-        policy,
+        pinned: history.pinned(),
+        rooted: history.rooted(),
+        is_frozen: false,
+        private_keys: keys,
         ..crypto::Request::new(&network, &store, &lock)
     };
     crypto::warn_of_unignored(&store, problems);
@@ -92,7 +89,7 @@ pub fn renew(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::Renewed>, Stop> {
-    let network = network(project, Stage::Keys, problems)?;
+    let network = load::network_for(project, Stage::Keys, problems)?;
     changing(
         project,
         &network,
@@ -110,7 +107,7 @@ pub fn replace_keys(
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::Revoked>, Stop> {
     let save = |lock: &Lock| lock.save(&project.lock_file());
-    let network = network(project, Stage::Keys, problems)?;
+    let network = load::network_for(project, Stage::Keys, problems)?;
     changing(
         project,
         &network,
@@ -128,7 +125,7 @@ pub fn replace_authorities(
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::NewAuthority>, Stop> {
     let save = |lock: &Lock| lock.save(&project.lock_file());
-    let network = network(project, Stage::Keys, problems)?;
+    let network = load::network_for(project, Stage::Keys, problems)?;
     changing(
         project,
         &network,
@@ -146,7 +143,7 @@ pub fn seal(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<crypto::Sealed, Stop> {
-    let network = network(project, Stage::Keys, problems)?;
+    let network = load::network_for(project, Stage::Keys, problems)?;
     changing(project, &network, problems, progress, |request, _| {
         let crypto::Request { network, store, .. } = *request;
         if crypto::backup_key(network, store)?.is_none() {
@@ -163,7 +160,7 @@ pub fn unseal(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<crypto::Unsealed, Stop> {
-    let network = network(project, Stage::Keys, problems)?;
+    let network = load::network_for(project, Stage::Keys, problems)?;
     exclusively(
         project,
         &network,
@@ -175,7 +172,7 @@ pub fn unseal(
 
 /// See [`crypto::backup_key`].
 pub fn backup_key(project: &Project, network: &Network) -> Result<Option<BackupKey>, Stop> {
-    let store = crypto::open_keys(&project.crypto_store(), Generate::Never)?;
+    let store = crypto::open_keys(&project.crypto_store())?;
     crypto::backup_key(network, &store)
 }
 
@@ -200,7 +197,7 @@ pub fn trust_backup_key(
     key: &crypto::Recipient,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let network = network(project, Stage::Keys, problems)?;
+    let network = load::network_for(project, Stage::Keys, problems)?;
     exclusively(project, &network, problems, &Silent, |request, _| {
         crypto::trust_backup_key(request.network, request.store, key)
     })
@@ -213,7 +210,7 @@ pub fn revoke(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::Revoked>, Stop> {
-    let network = network(project, Stage::Keys, problems)?;
+    let network = load::network_for(project, Stage::Keys, problems)?;
     changing(
         project,
         &network,
@@ -247,10 +244,9 @@ fn exclusively<T>(
     progress: &dyn Progress,
     change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
-    let store = crypto::open_keys(&project.crypto_store(), Generate::Missing)?;
-    let _claim = store.claim(problems, progress)?;
-    store.clean()?;
-    let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
+    let store = crypto::open_keys(&project.crypto_store())?;
+    let _claim = store.claim(progress)?;
+    let lock = lock_file::load(project, problems)?;
     fs::named::check_writable(&project.lock_file())?;
     let changed = change(&crypto::Request::new(network, &store, &lock), problems);
     crypto::warn_of_unignored(&store, problems);

@@ -1,20 +1,19 @@
 //! Compares running channels with the files, and prints organizations as channels have them.
 
-use super::load::resolve;
-use super::lock_file::{lock, needs_ports};
-use super::{KeyedNetwork, RunOptions, keys};
-use crate::channel::{self, Encoding, Hosts};
+use super::load::{self, resolve};
+use super::lock_file::{self, needs_ports};
+use super::{Options, Stores, generate};
+use crate::channel::{self, Encoding, Hosts, LocalParts};
 use crate::crypto::Material;
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::input;
 use fabkube_model::network::{self, Network, Stage};
 use fabkube_model::project::Project;
 
-/// The updates of one channel, in the order of sending, and the keys that they contain.
-#[derive(Debug)]
+/// The updates of one channel, in the order of sending, and the unsaved keys in them.
 pub struct ChannelUpdates {
     pub updates: Vec<channel::Update>,
-    pub material: Material,
+    pub stores: Stores,
 }
 
 /// Selects an organization by its name in one of the files, and optionally by a profile of
@@ -32,7 +31,7 @@ pub fn organization(
     problems: &mut Problems,
 ) -> Result<String, Stop> {
     let mut inputs = input::load(project, problems)?;
-    let mut lock = lock(project, problems)?;
+    let mut lock = lock_file::load(project, problems)?;
     let network = resolve(project, &inputs, &mut lock, Stage::Keys, problems)?;
     // Without a channel, there is nothing to guess its hosts from.
     inputs.hosts = Hosts::AsWritten;
@@ -50,48 +49,48 @@ pub fn organization(
 /// The updates that change a running channel to match the files. Generates the keys that they need.
 /// Orgs and consenters that are defined elsewhere stay unchanged.
 pub fn channel_updates(
-    options: RunOptions<'_>,
-    network: Network,
+    options: Options<'_>,
     current: &channel::Current,
     form: channel::Form,
     problems: &mut Problems,
 ) -> Result<ChannelUpdates, Stop> {
-    let (wanted, material) = wanted(options, network, Some(current), problems)?;
+    let network = load::network_for(options.project, Stage::Channels, problems)?;
+    let local = channel::local_parts(network.channels, Some(current), problems)?;
+    let network = Network {
+        channels: local.channels.clone(),
+        ..network
+    };
+    let (material, stores) = generate::keys(options, &network, Stage::Channels, problems)?;
+
+    let wanted = wanted(options.project, &network, &material, local, problems)?;
     let target = wanted.target(current, problems)?;
     current.check_revocations(&target, problems);
     let updates = current.updates_to(target, form, problems)?;
-    Ok(ChannelUpdates { updates, material })
+    Ok(ChannelUpdates { updates, stores })
 }
 
 /// A channel as the files define it, if there is a project with this channel and its keys. Commands
 /// that work without one use it only for its identities.
 pub fn try_channel(project: &Project) -> Option<channel::Wanted> {
     let problems = &mut Problems::new();
-    let network = super::network(project, Stage::Channels, problems).ok()?;
-    let found = wanted(RunOptions::of_existing(project), network, None, problems);
-    found.ok().map(|(wanted, _)| wanted)
+    let network = load::network_for(project, Stage::Channels, problems).ok()?;
+    let local = channel::local_parts(network.channels.clone(), None, problems).ok()?;
+    let material = generate::stored_material(project, &network, problems).ok()?;
+    wanted(project, &network, &material, local, problems).ok()
 }
 
 fn wanted(
-    options: RunOptions<'_>,
-    mut network: Network,
-    current: Option<&channel::Current>,
+    project: &Project,
+    network: &Network,
+    material: &Material,
+    local: LocalParts,
     problems: &mut Problems,
-) -> Result<(channel::Wanted, Material), Stop> {
-    let foreign = channel::without_foreign(&mut network, current, problems)?;
-    let KeyedNetwork { network, material } = keys(options, network, problems)?;
-    let wanted = channel::wanted(
-        Encoding {
-            network: &network,
-            public: material.public(),
-            hosts: options.project.hosts,
-        },
-        foreign,
-        problems,
-    )?;
-    let first = wanted
-        .into_iter()
-        .next()
-        .ok_or_else(|| Stop::Internal("an update is of one channel".to_owned()))?;
-    Ok((first, material))
+) -> Result<channel::Wanted, Stop> {
+    let encoding = Encoding {
+        network,
+        public: material.public(),
+        hosts: project.hosts,
+    };
+    let only = channel::wanted(encoding, local, problems)?.pop();
+    only.ok_or_else(|| Stop::Internal("an update is of one channel".to_owned()))
 }

@@ -1,11 +1,11 @@
 //! Prepares `connect`: whose keys the programs on the user's machine get. Generates nothing.
 
 use super::caller::wrong_option;
-use super::{KeyedNetwork, RunOptions, keys};
+use super::generate::stored_material;
 use crate::chaincode::{self, PackageIds};
 use crate::crypto;
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::{LOCALHOST, Network, OrgId, Role, Stage};
+use fabkube_model::network::{LOCALHOST, Network, OrgId, Role};
 use fabkube_model::project::Project;
 use std::path::PathBuf;
 
@@ -33,9 +33,8 @@ pub struct LocalUser {
 impl WantedUser<'_> {
     /// Fills in the defaults: the first org with peers, and its first user who is not revoked.
     pub fn select(self, project: &Project, problems: &mut Problems) -> Result<LocalUser, Stop> {
-        let network = super::network(project, Stage::Deployment, problems)?;
-        let KeyedNetwork { network, material } =
-            keys(RunOptions::of_existing(project), network, problems)?;
+        let network = super::network(project, problems)?;
+        let material = stored_material(project, &network, problems)?;
         let public = material.public();
         let package_ids = chaincode::ids(&network, &public.tls_chains(&network), problems)?;
 

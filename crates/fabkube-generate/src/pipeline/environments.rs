@@ -1,7 +1,7 @@
 //! Keeps the environments of a project apart. It reads only public files, so it also works in a
 //! clone without keys.
 
-use super::lock_file::lock;
+use super::lock_file;
 use crate::crypto;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir};
@@ -63,7 +63,7 @@ struct Footprint {
 impl Footprint {
     /// A mistake in one environment must not stop the others. Its lock file still protects it.
     fn read(project: &Project) -> Self {
-        let lock = lock(project, &mut Problems::new()).unwrap_or_default();
+        let lock = lock_file::load(project, &mut Problems::new()).unwrap_or_default();
         let ignored = &mut Problems::new();
         let network = input::load(project, ignored)
             .and_then(|inputs| network::resolve(&inputs, &lock, Stage::Keys, ignored));

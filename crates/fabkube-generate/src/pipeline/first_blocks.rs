@@ -1,54 +1,66 @@
-//! Genesis blocks of single channels.
+//! Genesis blocks without manifests, as configtxgen creates them.
 
-use super::lock_file::remember;
-use super::{Founding, KeyedNetwork, RunOptions, keys};
-use crate::channel::{self, Encoding, Hosts};
+use super::{Options, Saved, Stores, bundle, generate, load, lock_file};
+use crate::channel::{self, Encoding};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::Mode;
-use fabkube_model::lock::{ChannelLock, Lock};
-use fabkube_model::network::{Channel, Network};
-use fabkube_model::project::Project;
-use fabkube_model::store::{Generate, Store, dated};
+use fabkube_model::lock::ChannelLock;
+use fabkube_model::network::{Channel, Network, Stage};
+use fabkube_model::store::{Store, dated};
 use std::path::PathBuf;
 use time::OffsetDateTime;
 
-/// Generates the keys that one genesis block needs.
-pub fn channel_keys(
-    options: RunOptions<'_>,
-    mut network: Network,
-    problems: &mut Problems,
-) -> Result<KeyedNetwork, Stop> {
-    one_channel_with_block(&network, problems)?;
+/// Generates and saves the missing blocks of all channels, or of the one that the project selects.
+pub fn generate_blocks(options: Options<'_>, problems: &mut Problems) -> Result<Saved, Stop> {
+    let network = load::network_for(options.project, Stage::Channels, problems)?;
+    if options.project.channel.is_some() {
+        one_channel_with_block(&network, problems)?;
+    }
+    let mut stores = Stores::open(options, problems)?;
+    let (material, _) = generate::keys_and_blocks(options, &network, &mut stores, problems)?;
+    lock_file::warn_of_stages(&stores.old_lock, problems);
+    let configs = bundle::configs(&network, &material, problems)?;
+    for faults in bundle::faults(&network, &material, &configs).into_values() {
+        problems.extend(faults.problems);
+    }
+    stores.save(problems)
+}
+
+/// A genesis block that is not in the store, and the unsaved keys in it.
+pub struct NewBlock {
+    channel: Channel,
+    pub bytes: Vec<u8>,
+    pub stores: Stores,
+}
+
+/// Creates the genesis block of one channel, even if it has one.
+pub fn new_block(options: Options<'_>, problems: &mut Problems) -> Result<NewBlock, Stop> {
+    let mut network = load::network_for(options.project, Stage::Channels, problems)?;
+    let channel = one_channel_with_block(&network, problems)?.clone();
     // If all orgs have their MSPs, the block only needs these and the consenters. Otherwise,
     // generates the keys of peers and users too.
-    let store = Store::open(&options.project.crypto_store(), Generate::Never)?;
+    let store = Store::open(&options.project.crypto_store())?;
     let exist: Vec<bool> = network
         .orgs
         .iter()
         .map(|org| store.has(&org.dir().join("msp")))
         .collect::<Result<_, _>>()?;
     if !exist.contains(&false) {
-        network.leave_out_what_no_block_names();
+        network = network.part_in_blocks();
     }
-    keys(options, network, problems)
-}
 
-/// Creates a genesis block from existing keys, without storing it.
-pub fn fresh_block(
-    KeyedNetwork { network, material }: &KeyedNetwork,
-    hosts: Hosts,
-    problems: &mut Problems,
-) -> Result<Vec<u8>, Stop> {
+    let (material, stores) = generate::keys(options, &network, Stage::Channels, problems)?;
     let encoding = Encoding {
-        network,
+        network: &network,
         public: material.public(),
-        hosts,
+        hosts: options.project.hosts,
     };
-    channel::genesis_block(
-        one_channel_with_block(network, problems)?,
-        encoding,
-        problems,
-    )
+    let bytes = channel::genesis_block(&channel, encoding, problems)?;
+    Ok(NewBlock {
+        channel,
+        bytes,
+        stores,
+    })
 }
 
 /// The only channel with a genesis block. Reports a problem if there is none or more than one.
@@ -117,67 +129,45 @@ pub(super) fn one<'a>(
     Err(Stop::Reported)
 }
 
-/// If a command is about one channel, it must start with a genesis block.
-pub(super) fn check_begins_with_block(
-    network: &Network,
-    project: &Project,
-    problems: &mut Problems,
-) -> Result<(), Stop> {
-    match project.channel {
-        Some(_) => one_channel_with_block(network, problems).map(drop),
-        None => Ok(()),
-    }
-}
-
 /// Replaces the genesis block of a channel that no node has joined yet. Keeps the old one in a
-/// dated folder. Returns the file of the new one.
-pub fn replace_block(
-    options: RunOptions<'_>,
-    network: Network,
-    problems: &mut Problems,
-) -> Result<String, Stop> {
-    let keys = channel_keys(options, network, problems)?;
-    let channel = one_channel_with_block(&keys.network, problems)?;
-    if options.founding == Founding::Own {
-        channel::check_founder(channel, problems);
+/// dated folder.
+pub fn replace_block(options: Options<'_>, problems: &mut Problems) -> Result<Saved, Stop> {
+    let NewBlock {
+        channel,
+        bytes,
+        mut stores,
+    } = new_block(options, problems)?;
+    if !options.creates_shared_channels {
+        channel::check_founder(&channel, problems);
         problems.stop_on_errors()?;
     }
-    let block = fresh_block(&keys, Hosts::Deployed, problems)?;
-    let _claim = Store::open(&options.project.crypto_store(), Generate::Missing)?
-        .claim(problems, options.progress)?;
-    let store = Store::open(&options.project.artifacts_store(), Generate::Missing)?;
+
+    let store = &stores.blocks;
     let file = PathBuf::from(channel.file());
+    let mut kept = None;
     if let Some(old) = store.read(&file)? {
-        let kept = free_folder(&store)?.join(&file);
-        store.add(&kept, &old, Mode::Public)?;
-        store.keep()?;
-        let kept = store.path(&kept);
+        let path = free_folder(store)?.join(&file);
+        store.add(&path, &old, Mode::Public)?;
+        kept = Some(store.path(&path));
+    }
+    store.replace(&file, &bytes)?;
+    stores
+        .additions
+        .blocks
+        .push(store.path(&file).display().to_string());
+    let entry = ChannelLock {
+        block: channel::sha256(&bytes),
+        unchecked: false,
+    };
+    stores.new_lock.channels.insert(channel.name, entry);
+
+    let saved = stores.save(problems)?;
+    if let Some(kept) = kept {
         options
             .progress
             .note(&format!("moved the old block to {}", kept.display()));
     }
-    let lock = Lock::load(
-        &options.project.lock_file(),
-        options.project.lock_policy,
-        problems,
-    )?;
-    let mut without = lock.clone();
-    without.channels.remove(&channel.name);
-    // If the run is killed between the two, the lock file accepts either block.
-    remember(options, &lock, |lock| lock.clone_from(&without))?;
-    store.replace(&file, &block)?;
-    store.keep()?;
-    remember(options, &without, |lock| {
-        let block = channel::sha256(&block);
-        lock.channels.insert(
-            channel.name.clone(),
-            ChannelLock {
-                block,
-                unchecked: false,
-            },
-        );
-    })?;
-    Ok(store.path(&file).display().to_string())
+    Ok(saved)
 }
 
 /// The first folder name for replaced blocks that is not in use.

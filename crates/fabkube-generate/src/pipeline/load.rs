@@ -1,32 +1,67 @@
 //! Reads a project. Nothing here generates or writes anything.
 
+use super::Options;
 use super::environments::check_apart;
-use super::lock_file::lock;
 use crate::chaincode;
 use crate::channel;
 use crate::crypto;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::Dir;
 use fabkube_model::input::{self, Inputs};
-use fabkube_model::lock::Lock;
+use fabkube_model::lock::{Lock, LockPolicy};
 use fabkube_model::network::{self, Addressing, Network, Stage};
 use fabkube_model::project::{ChannelChoice, Project};
-use fabkube_model::store::{Generate, Store};
+use fabkube_model::store::Store;
 
-/// The network that a project describes, checked up to `stage`.
-pub fn network(project: &Project, stage: Stage, problems: &mut Problems) -> Result<Network, Stop> {
+/// The network that a project describes.
+pub fn network(project: &Project, problems: &mut Problems) -> Result<Network, Stop> {
+    network_for(project, Stage::Deployment, problems)
+}
+
+impl Options<'_> {
+    /// Like [`network`], with the lock file as these options treat it.
+    pub fn network(&self, problems: &mut Problems) -> Result<Network, Stop> {
+        read(
+            self.project,
+            Stage::Deployment,
+            self.lock_policy(),
+            problems,
+        )
+    }
+}
+
+/// The part of a network that a command needs. It never leaves the pipeline, so all other code can
+/// rely on a whole network.
+pub(super) fn network_for(
+    project: &Project,
+    stage: Stage,
+    problems: &mut Problems,
+) -> Result<Network, Stop> {
+    read(project, stage, LockPolicy::Use, problems)
+}
+
+pub(super) fn read(
+    project: &Project,
+    stage: Stage,
+    policy: LockPolicy,
+    problems: &mut Problems,
+) -> Result<Network, Stop> {
     let mut of_lock = Problems::new();
     let (inputs, lock) = rayon::join(
         || input::load(project, problems),
-        || lock(project, &mut of_lock),
+        || Lock::load(&project.lock_file(), policy, &mut of_lock),
     );
     let inputs = inputs?;
     problems.append(of_lock);
-    let mut lock = lock?;
+    let mut lock = match lock {
+        // Its problems are reported together with those of the network.
+        Err(Stop::Reported) => Lock::default(),
+        loaded => loaded?,
+    };
 
     Dir::named(&project.crypto_store())?.check_keys_are_not_linked()?;
     let mut network = resolve(project, &inputs, &mut lock, stage, problems)?;
-    if revise_servers(project, &network, &mut lock)? {
+    if revise_servers(project, &network, stage, &mut lock)? {
         network = resolve(project, &inputs, &mut lock, stage, problems)?;
     }
     check_apart(project, &network, &lock, problems)?;
@@ -48,11 +83,11 @@ pub(super) fn resolve(
     if !lock.orgs.is_empty() {
         return network::resolve(inputs, lock, stage, problems);
     }
-    let blocks = Store::open(&project.artifacts_store(), Generate::Never)?;
+    let blocks = Store::open(&project.artifacts_store())?;
     lock.system_channel = channel::stored_system_channel(&blocks)?.unwrap_or_default();
     let mut found = Problems::new();
     let network = network::resolve(inputs, lock, stage, &mut found);
-    let keys = Store::open(&project.crypto_store(), Generate::Never)?;
+    let keys = Store::open(&project.crypto_store())?;
     if let Ok(network) = &network
         && network.addressing == Addressing::Service
         && crypto::names_hosts_alone(network, &keys)?
@@ -67,19 +102,24 @@ pub(super) fn resolve(
 
 /// Gives a new revision to the chaincode servers in `lock` whose package has changed, and returns
 /// whether there are any. The network must then be resolved again, because their names change.
-fn revise_servers(project: &Project, network: &Network, lock: &mut Lock) -> Result<bool, Stop> {
+fn revise_servers(
+    project: &Project,
+    network: &Network,
+    stage: Stage,
+    lock: &mut Lock,
+) -> Result<bool, Stop> {
     if lock.deployed.is_empty() || network.chaincodes.is_empty() {
         return Ok(false);
     }
 
     // Later stages report the same problems, if they matter for the command.
     let problems = &mut Problems::new();
-    let store = Store::open(&project.crypto_store(), Generate::Never)?;
-    let ids = crypto::stored_tls_chains(network, &store, problems)
+    let store = Store::open(&project.crypto_store())?;
+    let ids = crypto::stored_tls_chains(network, &store)
         .and_then(|chains| chaincode::ids(network, &chains, problems));
     match ids {
         Err(Stop::Reported) => Ok(false),
-        Err(_) if network.stage < Stage::Deployment => Ok(false),
+        Err(_) if stage < Stage::Deployment => Ok(false),
         ids => Ok(ids?.revise(network, lock)),
     }
 }

@@ -1,11 +1,12 @@
 //! Install packages of chaincodes. Generates no keys. If peers use TLS with a chaincode, the org's
 //! TLS CA must exist, because the package contains its certificate.
 
-use super::{RunOptions, keys, network};
+use super::generate::stored_material;
+use super::network;
 use crate::chaincode::{self, Package};
 use crate::crypto::TlsChains;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
-use fabkube_model::network::{Chaincode, Install, Network, Stage, names};
+use fabkube_model::network::{Chaincode, Install, Network, names};
 use fabkube_model::project::Project;
 
 /// Selects install packages.
@@ -31,16 +32,14 @@ pub fn packages(
     wanted: WantedPackages<'_>,
     problems: &mut Problems,
 ) -> Result<Vec<OrgPackage>, Stop> {
-    let network = network(project, Stage::Deployment, problems)?;
+    let network = network(project, problems)?;
     let chaincode = the_one(&network, wanted.chaincode, problems)?;
     let installs = installs(&network, chaincode, wanted.org, problems)?;
 
     let mut chains = TlsChains::new();
     if installs.iter().any(|install| install.content.has_tls()) {
-        let mut authorities = network.clone();
-        authorities.leave_out_what_no_block_names();
-        let keyed = keys(RunOptions::of_existing(project), authorities, problems)?;
-        chains = keyed.material.public().tls_chains(&network);
+        let material = stored_material(project, &network.clone().part_in_blocks(), problems)?;
+        chains = material.public().tls_chains(&network);
     }
 
     let mut packages = Vec::new();

@@ -1,17 +1,16 @@
 //! Exchanges files between the members of a consortium: exports what others need, and imports what
 //! they send.
 
-use super::lock_file::{lock, remember_ports};
-use super::{KeyedNetwork, RunOptions, keys};
+use super::{Options, generate, load, lock_file};
 use crate::channel;
 use crate::party::{self, Export, ExportOptions, Import, LocalState, PartyFile};
-use fabkube_model::diag::{Place, Problems, Progress, Stop};
+use fabkube_model::diag::{Place, Problems, Progress, Silent, Stop};
 use fabkube_model::fs;
 use fabkube_model::input;
 use fabkube_model::lock::Lock;
-use fabkube_model::network::{self, Network, Stage};
+use fabkube_model::network::{self, Stage};
 use fabkube_model::project::Project;
-use fabkube_model::store::{Generate, Store};
+use fabkube_model::store::Store;
 use std::collections::BTreeMap;
 
 /// The file that other members need about the project's orgs, or about one org. Generates missing
@@ -22,39 +21,16 @@ pub fn export(
     problems: &mut Problems,
 ) -> Result<Export, Stop> {
     // Other members may not have sent their certificates yet, so channels are not checked.
-    let network = super::network(project, Stage::Keys, problems)?;
-    let blocks = Store::open(&project.artifacts_store(), Generate::Never)?;
-    let mut options = RunOptions::of_existing(project);
-
-    // In memory first, so that a failure writes nothing.
-    options.policy.generate = Generate::InMemory;
-    let KeyedNetwork { network, material } = keys(options, network, problems)?;
-    let blocks = channel::blocks(&network, &blocks)?;
+    let network = load::network_for(project, Stage::Keys, problems)?;
+    let options = Options::generating(project, &Silent);
+    let (material, mut stores) = generate::keys(options, &network, Stage::Keys, problems)?;
+    let blocks = channel::blocks(&network, &stores.blocks)?;
     let export = party::export(&network, material.public(), &blocks, asked, problems)?;
-    allot_ports(project, &network, problems)?;
-    if material.made().is_empty() {
-        return Ok(export);
+    lock_file::allot_ports(options, &network, &mut stores, problems);
+    if !stores.additions.is_empty() {
+        stores.save(problems)?;
     }
-
-    options.policy.generate = Generate::Missing;
-    let KeyedNetwork { network, material } = keys(options, network, problems)?;
-    party::export(&network, material.public(), &blocks, asked, problems)
-}
-
-/// Allots permanent node ports before the deployment, because the exported file contains them.
-fn allot_ports(project: &Project, network: &Network, problems: &mut Problems) -> Result<(), Stop> {
-    let options = RunOptions::new(project, Generate::Missing);
-    let keys = Store::open(&project.crypto_store(), options.policy.generate)?;
-    let _claim = keys.claim(problems, options.progress)?;
-    let lock = lock(project, problems)?;
-    network.check_ports(
-        &lock.node_ports,
-        &project.lock_file(),
-        Generate::Missing,
-        problems,
-    );
-    problems.stop_on_errors()?;
-    remember_ports(options, network, &lock)
+    Ok(export)
 }
 
 /// The imported content, and the files that were created from it.
@@ -73,11 +49,11 @@ pub fn import(
     progress: &dyn Progress,
 ) -> Result<Imported, Stop> {
     let inputs = input::load(project, problems)?;
-    let keys = Store::open(&project.crypto_store(), Generate::Missing)?;
-    let blocks = Store::open(&project.artifacts_store(), Generate::Missing)?;
+    let keys = Store::open(&project.crypto_store())?;
+    let blocks = Store::open(&project.artifacts_store())?;
     // Before reading the lock file, because another run may be writing it.
-    let _claim = keys.claim(problems, progress)?;
-    let mut known = lock(project, problems)?;
+    let _claim = keys.claim(progress)?;
+    let mut known = lock_file::load(project, problems)?;
     let network = |lock: &Lock, problems: &mut Problems| {
         network::resolve(&inputs, lock, Stage::Keys, problems)
     };

@@ -1,12 +1,14 @@
 //! Transactions that create channels or set anchor peers. They need no keys.
 
-use super::{needs_ports, network, one};
+use super::first_blocks::one;
+use super::load;
+use super::lock_file::needs_ports;
 use crate::channel::{self, ArtifactFile};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs::Mode;
 use fabkube_model::network::{Beginning, Channel, Network, Stage};
 use fabkube_model::project::Project;
-use fabkube_model::store::{Generate, Store};
+use fabkube_model::store::Store;
 use std::path::Path;
 
 /// The transaction that creates the only channel of this kind.
@@ -14,7 +16,7 @@ pub fn channel_transaction(
     project: &Project,
     problems: &mut Problems,
 ) -> Result<ArtifactFile, Stop> {
-    let network = network(project, Stage::Channels, problems)?;
+    let network = load::network_for(project, Stage::Channels, problems)?;
     creation(one_created(&network, project, problems)?)
 }
 
@@ -45,12 +47,12 @@ pub fn store_channel_transactions(
     project: &Project,
     problems: &mut Problems,
 ) -> Result<Vec<String>, Stop> {
-    let network = network(project, Stage::Channels, problems)?;
+    let network = load::network_for(project, Stage::Channels, problems)?;
     let channels = created_channels(&network, project);
     if channels.is_empty() {
         return one_created(&network, project, problems).map(|_| Vec::new());
     }
-    let store = Store::open(&project.artifacts_store(), Generate::Missing)?;
+    let store = Store::open(&project.artifacts_store())?;
     let mut missing = Vec::new();
     for channel in channels {
         if !store.has(Path::new(&channel.transaction_file()))? {
@@ -62,7 +64,7 @@ pub fn store_channel_transactions(
 
 /// Adds files to the folder of artifacts. Fails if one exists.
 pub fn store_artifacts(project: &Project, files: &[ArtifactFile]) -> Result<Vec<String>, Stop> {
-    let store = Store::open(&project.artifacts_store(), Generate::Missing)?;
+    let store = Store::open(&project.artifacts_store())?;
     let mut generated = Vec::new();
     for ArtifactFile { file, bytes } in files {
         store.add(Path::new(file), bytes, Mode::Public)?;
@@ -81,9 +83,9 @@ pub fn anchors_transaction(
     org: &str,
     problems: &mut Problems,
 ) -> Result<ArtifactFile, Stop> {
-    let network = network(project, Stage::Channels, problems)?;
+    let network = load::network_for(project, Stage::Channels, problems)?;
     needs_ports(project, &network, problems)?;
-    let store = Store::open(&project.artifacts_store(), Generate::Never)?;
+    let store = Store::open(&project.artifacts_store())?;
     let with_application = network
         .channels
         .iter()

@@ -1,7 +1,8 @@
 //! Secrets whose contents are in a store outside of the cluster, from which the External Secrets
 //! Operator takes them.
 
-use super::Object;
+use super::Manifest;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::network::ExternalSecrets;
 use fabkube_model::yaml;
@@ -10,7 +11,7 @@ use sha2::{Digest, Sha256};
 
 /// Replaces redacted Secrets by ExternalSecrets.
 pub fn replace(
-    objects: &mut [Object],
+    objects: &mut [Manifest],
     settings: &ExternalSecrets,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
@@ -31,7 +32,7 @@ pub fn replace(
     Ok(())
 }
 
-fn external(secret: &Object, settings: &ExternalSecrets) -> Result<Object, String> {
+fn external(secret: &Manifest, settings: &ExternalSecrets) -> Result<Manifest, String> {
     let data = secret.value();
     let labels = &data["metadata"]["labels"];
     let mut annotations = json!(data["metadata"]["annotations"].as_mapping());
@@ -55,16 +56,26 @@ fn external(secret: &Object, settings: &ExternalSecrets) -> Result<Object, Strin
         },
     });
     let external = yaml::value_of(&external)?;
-    Object::new(&external, secret.template.clone(), secret.place.clone())
+    Manifest::new(&external, secret.template.clone(), secret.place.clone())
 }
 
 /// The entry of a Secret in the store: its key, and its data as JSON in one line.
-pub fn entry(secret: &Object, settings: &ExternalSecrets) -> String {
-    let data = json!(secret.value()["data"]);
+pub fn entry(secret: &Manifest, settings: &ExternalSecrets) -> String {
+    let secret_fields = secret.value();
+    let mut data = json!(secret_fields["data"]);
+    for (key, text) in secret_fields["stringData"]
+        .as_mapping()
+        .into_iter()
+        .flatten()
+    {
+        if let Some((key, text)) = key.as_str().zip(text.as_str()) {
+            data[key] = BASE64_STANDARD.encode(text).into();
+        }
+    }
     format!("{} {data}\n", key(secret, settings))
 }
 
-fn key(secret: &Object, settings: &ExternalSecrets) -> String {
+fn key(secret: &Manifest, settings: &ExternalSecrets) -> String {
     settings.key(
         secret.namespace.as_deref().unwrap_or_default(),
         &secret.name,

@@ -7,14 +7,11 @@ use fabkube_model::yaml::{Mapping, Value};
 
 /// Adds `commonLabels` and `commonAnnotations`.
 pub(super) fn add_common(object: &mut Value, scope: &Scope) {
-    let Some(network) = scope.variables.get("network") else {
-        return;
-    };
     for (field, variable) in [
         ("labels", "common_labels"),
         ("annotations", "common_annotations"),
     ] {
-        let entries = network.get_attr(variable).unwrap_or_default();
+        let entries = scope.setting(variable);
         for key in entries.try_iter().into_iter().flatten() {
             let text = entries.get_item(&key).unwrap_or_default();
             add(object, field, &key.to_string(), &text.to_string());

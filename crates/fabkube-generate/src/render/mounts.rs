@@ -1,7 +1,7 @@
 //! Finds mounts without a volume. Only the rendered pod shows its volumes, because they depend on
 //! many settings and on the user's templates.
 
-use super::Object;
+use super::{Manifest, Object};
 use fabkube_model::diag::{Code, Problem, Problems};
 use fabkube_model::network::Network;
 
@@ -12,11 +12,15 @@ pub(super) fn check(network: &Network, objects: &[Object], problems: &mut Proble
         .nodes()
         .filter(|node| !node.pod.expected_volumes.is_empty())
     {
-        let Some(object) = objects.iter().find(|object| {
-            object.is_workload()
-                && object.name == node.name
-                && object.namespace.as_ref() == Some(&node.namespace)
-        }) else {
+        let Some(object) = objects
+            .iter()
+            .map(|object| &object.manifest)
+            .find(|object| {
+                object.is_workload()
+                    && object.name == node.name
+                    && object.namespace.as_ref() == Some(&node.namespace)
+            })
+        else {
             continue;
         };
         let volumes = volumes(object);
@@ -40,7 +44,7 @@ pub(super) fn check(network: &Network, objects: &[Object], problems: &mut Proble
 }
 
 /// The names of a workload's volumes and claims.
-fn volumes(workload: &Object) -> Vec<String> {
+fn volumes(workload: &Manifest) -> Vec<String> {
     let spec = &workload.value()["spec"];
     let volumes = spec["template"]["spec"]["volumes"].as_sequence();
     let claims = spec["volumeClaimTemplates"].as_sequence();

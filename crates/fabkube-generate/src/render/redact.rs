@@ -1,84 +1,75 @@
-//! Turns objects without private keys into manifests for reviewers. Values that Kubernetes expects
-//! in base64 become text, so it refuses these objects.
+//! Manifests for reviewers. Values that Kubernetes expects in base64 become text, so it refuses
+//! these objects.
 
-use super::{Object, REDACTED};
+use super::{Manifest, Object, REDACTED};
 use crate::crypto;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::network::names;
+use fabkube_model::guard;
+use fabkube_model::memo::Memo;
 use fabkube_model::yaml::{Mapping, Value};
-use rayon::prelude::*;
 use sha2::{Digest, Sha256};
 
-/// Shows certificates in words, other public files as text, and binary files by their digests.
-/// Leaves out what only repeats a change. `objects` were rendered with [`super::Secrets::Redact`].
-pub fn redact(objects: &mut [Object]) {
-    objects.par_iter_mut().for_each(|object| {
-        let encoded = if object.is_secret() {
-            "data"
-        } else {
-            "binaryData"
-        };
-        let has_files_of_agent = object.has_files_of_agent();
-        object.edit("metadata", |value| {
-            remove_checksum(value);
-            if let Some(Value::Mapping(files)) = value.get_mut(encoded) {
-                files.values_mut().for_each(decode);
-            }
-            if has_files_of_agent {
-                hide_text_files(value);
-            }
+/// Redacts the objects of one network, most of whose Secrets have the same CAs.
+#[derive(Default)]
+pub(super) struct Redactor(Memo<String, String>);
+
+impl Redactor {
+    /// Hides the private values of a Secret. Of what fabkube has supplied, it shows certificates
+    /// in words and binary files by their digests. All other output of templates stays.
+    pub fn redact(&self, object: Object) -> Manifest {
+        let mut manifest = object.manifest;
+        object.secret_data.redact(&mut manifest, |encoded| {
+            self.0.get(encoded, || describe(encoded))
         });
-    });
-}
-
-fn remove_checksum(object: &mut Value) {
-    if let Some(Value::Mapping(metadata)) = object.get_mut("metadata")
-        && let Some(Value::Mapping(annotations)) = metadata.get_mut("annotations")
-    {
-        annotations.shift_remove(names::MANIFEST_CHECKSUM);
-        if annotations.is_empty() {
-            metadata.shift_remove("annotations");
+        if !object.supplied_files.is_empty() {
+            manifest.edit(|config_map| shorten_files(config_map, &object.supplied_files));
         }
+        manifest
     }
 }
 
-fn hide_text_files(object: &mut Value) {
-    if let Value::Mapping(fields) = object
-        && fields.shift_remove("data").is_some()
-        && let Value::Mapping(binary) = fields
-            .entry("binaryData".into())
-            .or_insert(Mapping::new().into())
-    {
-        binary.insert(
-            "text-files".into(),
-            "(these repeat the other manifests)".into(),
-        );
-    }
-}
-
-fn decode(value: &mut Value) {
-    let Some(Ok(bytes)) = value.as_str().map(|text| BASE64_STANDARD.decode(text)) else {
+/// Jobs and operators get what the other manifests say, in a form for programs. A diff of these
+/// files would only repeat a change.
+fn shorten_files(config_map: &mut Value, supplied: &[String]) {
+    let Value::Mapping(fields) = config_map else {
         return;
     };
-    *value = describe(&bytes).into();
+    let mut take = |field| match fields.shift_remove(field) {
+        Some(Value::Mapping(files)) => files,
+        _ => Mapping::new(),
+    };
+    let mut text = take("data");
+    let mut binary = take("binaryData");
+    for key in supplied {
+        if text.shift_remove(key).is_some() {
+            binary
+                .entry("text-files".into())
+                .or_insert("(these repeat the other manifests)".into());
+        } else if let Some(Value::String(encoded)) = binary.get_mut(key) {
+            *encoded = describe(encoded);
+        }
+    }
+    if !text.is_empty() {
+        fields.insert("data".into(), text.into());
+    }
+    fields.insert("binaryData".into(), binary.into());
 }
 
-fn describe(bytes: &[u8]) -> String {
-    if let Some(words) = crypto::describe(bytes) {
+/// A public file, which is given in base64.
+fn describe(encoded: &str) -> String {
+    let bytes = BASE64_STANDARD.decode(encoded).unwrap_or_default();
+    if let Some(words) = crypto::describe(&bytes) {
         return words;
     }
-    match str::from_utf8(bytes) {
+    match str::from_utf8(&bytes) {
         Ok(text) if !text.contains(|c: char| c.is_control() && !c.is_whitespace()) => {
             // Kubernetes would accept a short word such as `Org1` as base64.
-            if text
+            let is_base64 = text
                 .chars()
-                .all(|c| c.is_ascii_alphanumeric() || "+/=\r\n".contains(c))
-            {
-                format!("text: {text}")
-            } else {
-                text.to_owned()
-            }
+                .all(|c| c.is_ascii_alphanumeric() || "+/=\r\n".contains(c));
+            let label = if is_base64 { "text: " } else { "" };
+            format!("{label}{}", guard::redact(text))
         }
-        _ => format!("{REDACTED}sha256:{}", hex::encode(Sha256::digest(bytes))),
+        _ => format!("{REDACTED}sha256:{}", hex::encode(Sha256::digest(&bytes))),
     }
 }

@@ -1,6 +1,7 @@
 //! Scopes: templates are rendered once for each of them. `context` creates the scopes and their
 //! variables.
 
+use super::supplied::Supplied;
 use minijinja::value::{Serde, Value};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -88,11 +89,22 @@ impl ScopeKind {
 }
 
 /// A part of the network for which templates are rendered, with all their variables.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct Scope {
     pub kind: ScopeKind,
     /// Its name: `org1-peer0`. Unique within its kind and namespace.
     pub name: String,
     pub namespace: String,
     pub variables: BTreeMap<&'static str, Variable>,
+    pub(super) supplied: Supplied,
+}
+
+impl Scope {
+    /// A field of its variable `network`.
+    pub(super) fn setting(&self, name: &str) -> Variable {
+        let network = self.variables.get("network");
+        network
+            .and_then(|network| network.get_attr(name).ok())
+            .unwrap_or_default()
+    }
 }

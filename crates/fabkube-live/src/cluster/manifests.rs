@@ -3,7 +3,7 @@
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_generate::crypto::FormerKeys;
 use fabkube_generate::desired::{Key, Node, ObjectKey};
-use fabkube_generate::render::Object;
+use fabkube_generate::render::Manifest;
 use fabkube_model::network::names;
 use kube::core::{ApiResource, GroupVersionKind, Request};
 use serde_json::Value;
@@ -64,7 +64,7 @@ impl From<BTreeMap<ObjectKey, Value>> for Manifests {
 
 impl Manifests {
     /// Those of `objects` that `is_wanted` accepts. It gets the namespace and the label `org`.
-    pub fn new(objects: &[Object], is_wanted: impl Fn(&str, Option<&str>) -> bool) -> Self {
+    pub fn new(objects: &[Manifest], is_wanted: impl Fn(&str, Option<&str>) -> bool) -> Self {
         let all = objects.iter().filter_map(|object| {
             let manifest = serde_json::to_value(object.value()).ok()?;
             let key = Key {
@@ -80,11 +80,11 @@ impl Manifests {
     }
 
     /// The checksum of the agents' bundle among some objects; empty if there is none.
-    pub fn bundle_checksum(objects: &[Object]) -> String {
+    pub fn bundle_checksum(objects: &[Manifest]) -> String {
         let mut parts = objects
             .iter()
             .filter(|object| object.template.starts_with("agent/") && object.kind == "ConfigMap");
-        let part = parts.next().map(Object::value).unwrap_or_default();
+        let part = parts.next().map(Manifest::value).unwrap_or_default();
         let checksum = part["metadata"]["annotations"][names::BUNDLE_CHECKSUM].as_str();
         checksum.unwrap_or_default().to_owned()
     }

@@ -1,6 +1,6 @@
 //! `plan` and `apply`: first the proposals of others, then a plan for each stage of the keys.
 
-use super::prepare::{AppliedBy, prepare, save_block, unsaved_blocks};
+use super::prepare::{save_block, unsaved_blocks};
 use super::proposals::{self, Waiting};
 use super::state::State;
 use super::target::Target;
@@ -13,9 +13,6 @@ use crate::reconcile::progress::{Consent, Ending};
 use fabkube_generate::channel::Signable;
 use fabkube_generate::desired::ObjectKey;
 use fabkube_generate::pipeline;
-use fabkube_model::diag::Stop;
-use fabkube_model::fs;
-use fabkube_model::store::Generate;
 
 /// Shows the proposals of other companies, and returns the first plan that `apply` would carry
 /// out. Writes nothing.
@@ -24,7 +21,6 @@ pub async fn plan(
     given: &[Signable],
     user: &impl User,
 ) -> Result<Plan, Error> {
-    refuse_immutable(target)?;
     target.follow_cluster().await?;
     for proposal in given {
         let observed = target.survey_own().await?;
@@ -66,18 +62,9 @@ pub async fn apply(
     apply.state.end(&apply.target, ended).await
 }
 
-/// Without the manifests, a plan would not show that the other tool cannot apply them.
-fn refuse_immutable(target: &Target) -> Result<(), Error> {
-    if matches!(target.options.applied_by, AppliedBy::Others) {
-        let project = &target.options.project;
-        quietly(|problems| pipeline::refuse_immutable(project, &target.network, problems))?;
-    }
-    Ok(())
-}
-
 /// Records the changes of volumes and other immutable fields that the cluster really has.
 async fn record_immutable(target: &Target, user: &impl User) -> Result<(), Error> {
-    if target.options.generate == Generate::Never {
+    if target.options.is_frozen {
         return Ok(());
     }
     let project = &target.options.project;
@@ -114,7 +101,6 @@ struct Apply<'a, U> {
 
 impl<U: User> Apply<'_, U> {
     async fn run(&mut self, given: Vec<Signable>) -> Result<(), Error> {
-        refuse_immutable(&self.target)?;
         self.target.follow_cluster().await?;
         self.target.suggest_context(self.user).await;
         for proposal in given {
@@ -133,7 +119,7 @@ impl<U: User> Apply<'_, U> {
             live,
             ..
         } = &self.target;
-        if options.project.replacing.is_some() {
+        if options.replacing.is_some() {
             self.user.note(&format!(
                 "note: the old CA is dropped: commit `{}`, and make a new backup",
                 options.project.lock_file().display()
@@ -188,10 +174,8 @@ impl<U: User> Apply<'_, U> {
         self.target.announce_stage(user);
         let mut consent = self.confirm(&plan).await?;
 
-        let project = &self.target.options.project;
-        quietly(|problems| pipeline::save_stages(project, problems))?;
-        if !plan.is_empty() || !fs::named::exists(&project.lock_file()).map_err(Stop::from)? {
-            self.generate()?;
+        self.save(&plan)?;
+        if !plan.is_empty() {
             user.build(unbuilt, self.target.live.cluster.context.clone())
                 .await?;
             plan.steps.retain(|step| step.action != Action::Prepare);
@@ -222,27 +206,20 @@ impl<U: User> Apply<'_, U> {
         Ok(self.user.confirm_plan(&self.target, plan).await?)
     }
 
-    /// Writes new keys, blocks and the lock file.
-    fn generate(&mut self) -> Result<(), Error> {
-        let target = &mut self.target;
-        let mut options = target.options.clone();
-        if options.generate == Generate::InMemory {
-            options.generate = Generate::Missing;
+    /// Saves the keys, the blocks and the lock file that the plan was made with.
+    fn save(&mut self, plan: &Plan) -> Result<(), Error> {
+        let Target {
+            options, unsaved, ..
+        } = &mut self.target;
+        if let Some(stores) =
+            unsaved.take_if(|stores| !plan.is_empty() || stores.old_lock.is_empty())
+        {
+            let saved = quietly(|problems| stores.save(problems))?;
+            self.user
+                .tell(Message::Generated(&options.project, &saved.additions));
         }
-        let progress = self.user.key_progress();
-        let mut prepared =
-            quietly(|problems| prepare(target.network.clone(), options, &progress, problems))?;
-        prepared.desired.scope.unworkable = target.live.desired.scope.unworkable.clone();
-        self.user.tell(Message::Generated(
-            &target.options.project,
-            &prepared.generated,
-        ));
-
-        // Without new keys, nothing that is sent may come from this second look at the stores.
-        if !target.rehearsed.is_empty() {
-            // A later stage needs its own consent before it writes anything.
-            prepared.options.generate = target.options.generate;
-            *target = Target::new(prepared, target.live.cluster.clone());
+        if let Some(replacing) = &options.replacing {
+            quietly(|problems| pipeline::save_stages(&options.project, replacing, problems))?;
         }
         Ok(())
     }

@@ -15,7 +15,7 @@ mod target;
 
 pub use apply::{apply, plan};
 pub use backups::{BackupAccess, Backups, scheduled_backup};
-pub use prepare::{AppliedBy, Options, Prepared, network, prepare};
+pub use prepare::{AppliedBy, Options, Prepared, prepare, prepare_despite_faults};
 pub use proposals::Waiting;
 pub use repair::repair;
 pub use target::Target;
@@ -29,8 +29,8 @@ use crate::reconcile::damage::Damage;
 use crate::reconcile::progress::{Consent, Ending};
 use crate::reconcile::status::Commands;
 use fabkube_generate::channel::{Review, Signable};
-use fabkube_generate::pipeline::Generated;
-use fabkube_model::diag::{Problem, Problems, Progress, Severity, Stop};
+use fabkube_generate::pipeline::Additions;
+use fabkube_model::diag::{Problem, Problems, Severity, Stop};
 use fabkube_model::network::ChaincodeServer;
 use fabkube_model::project::Project;
 use std::time::Duration;
@@ -61,9 +61,6 @@ pub trait User {
     /// Shows the events of one run of the loop, until it is dropped.
     fn loop_progress(&self) -> impl Fn(Event<'_>);
 
-    /// The same for generating keys.
-    fn key_progress(&self) -> impl Progress;
-
     /// The same for copying volumes.
     fn copy_progress(&self) -> impl backup::Progress;
 
@@ -79,7 +76,7 @@ pub enum Message<'a> {
     Note(&'a str),
     Warnings(&'a Problems),
     /// Keys and blocks have been written.
-    Generated(&'a Project, &'a Generated),
+    Generated(&'a Project, &'a Additions),
     Plan(&'a Target, &'a Plan),
     /// What a proposal would do to its channel.
     Review(&'a Signable, &'a Review),

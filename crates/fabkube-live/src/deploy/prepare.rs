@@ -5,18 +5,16 @@ use crate::live::Deployment;
 use fabkube_generate::crypto::{self, Credentials, FormerKeys, Wallet};
 use fabkube_generate::desired::{self, Scope};
 use fabkube_generate::desired::{Bundle, Desired};
-use fabkube_generate::pipeline::{
-    self, Founding, Generated, RunOptions, add_checksums, bundle, generate, objects,
-};
+use fabkube_generate::pipeline::{self, Build, Generated, add_checksums};
 use fabkube_generate::render::{Secrets, Templates};
-use fabkube_model::diag::{Code, Problem, Problems, Progress, Stop};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::Mode;
-use fabkube_model::lock::Lock;
-use fabkube_model::network::{Beginning, Network, Org, Stage};
+use fabkube_model::lock::{Lock, Replacements};
+use fabkube_model::network::{Beginning, Network, Org};
 use fabkube_model::project::Project;
-use fabkube_model::store::{Generate, Policy, Store};
+use fabkube_model::store::Store;
 use fabric_proto::Signer;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -43,25 +41,43 @@ impl AppliedBy {
 #[derive(Clone)]
 pub struct Options {
     pub project: Project,
-    /// With [`Generate::InMemory`], `apply` writes missing keys and blocks after it has consent.
-    pub generate: Generate,
+    /// Otherwise, `apply` saves missing keys and blocks after it has consent.
+    pub is_frozen: bool,
     pub templates: Rc<Templates>,
     pub applied_by: AppliedBy,
-    pub founding: Founding,
+    /// `--found`.
+    pub creates_shared_channels: bool,
+    /// How far the cluster has come with new CAs, if that differs from the lock file.
+    pub replacing: Option<Replacements>,
     /// The only org that may change, by any of its names.
     pub org: Option<String>,
 }
 
 impl Options {
     /// For all orgs, with the built-in templates.
-    pub fn new(project: Project, generate: Generate) -> Self {
+    pub fn new(project: Project) -> Self {
         Self {
             project,
-            generate,
+            is_frozen: false,
             templates: Templates::built_in().into(),
             applied_by: AppliedBy::Fabkube,
-            founding: Founding::Own,
+            creates_shared_channels: false,
+            replacing: None,
             org: None,
+        }
+    }
+
+    fn for_build(&self) -> pipeline::Options<'_> {
+        let mode = if self.is_frozen {
+            pipeline::Mode::Frozen
+        } else {
+            pipeline::Mode::Plan
+        };
+        pipeline::Options {
+            private_keys: self.applied_by.secrets().private_keys(),
+            creates_shared_channels: self.creates_shared_channels,
+            replacing: self.replacing.as_ref(),
+            ..pipeline::Options::new(&self.project, mode)
         }
     }
 }
@@ -70,84 +86,61 @@ impl Options {
 pub struct Prepared {
     pub options: Options,
     pub generated: Generated,
-    /// The keys on disk, in the order of the network's orgs.
+    /// In the order of the network's orgs.
     pub wallets: Vec<Wallet>,
     pub desired: Desired,
     pub deployment: Deployment,
 }
 
-impl Prepared {
-    /// Reports what `check` does. Only the cluster shows whether a channel that cannot work is new,
-    /// so the plan refuses that.
-    pub fn judge(&mut self, problems: &mut Problems) -> Result<(), Stop> {
-        pipeline::judge(&self.options.project, &self.generated, problems)?;
-        for channel in &self.desired.channels {
-            let is_founder = channel.others.is_empty() || self.options.founding == Founding::All;
-            let wanted = &self.deployment.payload.configs[&channel.name];
-            if is_founder && let Some(refusal) = wanted.refusal() {
-                self.desired
-                    .scope
-                    .unworkable
-                    .insert(channel.name.clone(), refusal);
-            }
-        }
-        Ok(())
+/// Builds a network as `render` does, and adds what the actions of a plan send. Writes nothing.
+pub fn prepare(options: Options, problems: &mut Problems) -> Result<Prepared, Stop> {
+    let network = pipeline::network(&options.project, problems)?;
+    let build = pipeline::build(options.for_build(), network, &options.templates, problems)?;
+    // Without the manifests, a plan would not show that the other tool cannot apply them.
+    if matches!(options.applied_by, AppliedBy::Others) {
+        let Generated {
+            network, stores, ..
+        } = &build.generated;
+        network.check_immutable(&stores.old_lock, problems);
     }
+    assemble(build, options, problems)
 }
 
-/// Reads the network of a project.
-pub fn network(project: &Project, problems: &mut Problems) -> Result<Network, Stop> {
-    pipeline::network(project, Stage::Deployment, problems)
-}
-
-/// Generates keys and blocks as `render` does, and adds what the actions of a plan send.
-pub fn prepare(
+/// Like [`prepare`], without reporting what would not work after a deployment.
+pub fn prepare_despite_faults(
     network: Network,
     options: Options,
-    progress: &dyn Progress,
     problems: &mut Problems,
 ) -> Result<Prepared, Stop> {
-    let run = RunOptions {
-        policy: Policy {
-            generate: options.generate,
-            keys: options.applied_by.secrets().keys(),
-        },
-        founding: options.founding,
-        progress,
-        ..RunOptions::new(&options.project, options.generate)
-    };
-    // With `--deny-warnings`, warnings stop the run only after all stages have reported theirs.
-    let mut found = Problems::new();
-    let prepared = generate(run, network, &mut found)
-        .and_then(|generated| assemble(generated, options, &mut found));
-    problems.append(found);
-    problems.stop_on_errors()?;
-    prepared
+    let build =
+        pipeline::build_despite_faults(options.for_build(), network, &options.templates, problems)?;
+    assemble(build, options, problems)
 }
 
-fn assemble(
-    generated: Generated,
-    options: Options,
-    problems: &mut Problems,
-) -> Result<Prepared, Stop> {
-    let network = &generated.network;
-    let store = crypto::open_keys(&options.project.crypto_store(), Generate::Never)?;
-    let keys = crypto::Request::new(network, &store, &generated.previous);
+fn assemble(build: Build, options: Options, problems: &mut Problems) -> Result<Prepared, Stop> {
+    let Generated {
+        network, stores, ..
+    } = &build.generated;
+    let store = &stores.keys;
+    let keys = crypto::Request::new(network, store, &stores.old_lock);
     let wallets = crypto::wallets(&keys, problems)?;
-    crypto::warn_of_unsealed(&store, problems)?;
+    crypto::warn_of_unsealed(
+        &Store::with_keys(&options.project.crypto_store())?,
+        problems,
+    )?;
     let only = only_org(network, &options, problems)?;
 
     let Bundle {
         mut desired,
         payload,
-    } = bundle(&generated, &wallets, problems)?;
+    } = build.bundle(&wallets, problems)?;
     payload.add_blocks(&mut desired, problems)?;
     if desired.backup_key.is_none() {
-        desired.backup_key = crypto::backup_recipient(&store)?;
+        desired.backup_key = crypto::backup_recipient(store)?;
     }
 
     let secrets = options.applied_by.secrets();
-    let all = objects(&generated, &options.templates, secrets, problems)?;
+    let all = build.manifests_without_jobs(secrets, problems)?;
     let manifests = Manifests::new(&all, |namespace, org| {
         only.is_none_or(|only| org.map_or(only.namespace == namespace, |name| name == only.name))
     });
@@ -178,10 +171,11 @@ fn assemble(
             .map(|admin| admin.identity().mspid)
             .collect(),
         checksum: Manifests::bundle_checksum(&all),
+        unworkable: unworkable(&build, &desired, &options),
         ..Scope::default()
     };
     let deployment = Deployment {
-        authorities: authorities(&generated.previous, &desired),
+        authorities: authorities(&stores.old_lock, &desired),
         administrators,
         further_admins,
         manifests,
@@ -189,11 +183,24 @@ fn assemble(
     };
     Ok(Prepared {
         options,
-        generated,
+        generated: build.generated,
         wallets,
         desired: desired.within(scope),
         deployment,
     })
+}
+
+/// Why this project must not create a channel. Only the cluster shows whether it is new, so the
+/// plan refuses that.
+fn unworkable(build: &Build, desired: &Desired, options: &Options) -> BTreeMap<String, Problem> {
+    let mut all = BTreeMap::new();
+    for channel in &desired.channels {
+        let may_create = channel.others.is_empty() || options.creates_shared_channels;
+        if may_create && let Some(refusal) = &build.faults[&channel.name].refusal {
+            all.insert(channel.name.clone(), refusal.clone());
+        }
+    }
+    all
 }
 
 /// The org that `--org` selects.
@@ -222,9 +229,7 @@ fn signers(network: &Network, wallets: &[Wallet], only: Option<&Org>) -> BTreeSe
         let has_admin = org
             .admin()
             .is_some_and(|admin| wallet.users.contains_key(&admin.common_name));
-        // A new org gets its keys before anything is signed.
-        let is_new = wallet.authorities.is_empty();
-        if only.is_none_or(|only| only.id == org.id) && (has_admin || is_new) {
+        if only.is_none_or(|only| only.id == org.id) && has_admin {
             signers.insert(org.msp_id.clone());
         }
     }
@@ -264,7 +269,7 @@ fn authorities(lock: &Lock, desired: &Desired) -> BTreeSet<String> {
 /// The channels that orderers have created through the system channel, and whose genesis block the
 /// project lacks. It needs these blocks when the system channel is removed.
 pub(super) fn unsaved_blocks(project: &Project, network: &Network) -> Result<Vec<String>, Stop> {
-    let store = Store::open(&project.artifacts_store(), Generate::Never)?;
+    let store = Store::open(&project.artifacts_store())?;
     let mut names = Vec::new();
     for channel in network
         .channels
@@ -280,13 +285,13 @@ pub(super) fn unsaved_blocks(project: &Project, network: &Network) -> Result<Vec
 
 /// Saves one of these blocks.
 pub(super) fn save_block(project: &Project, channel: &str, block: &[u8]) -> Result<(), Stop> {
-    let store = Store::open(&project.artifacts_store(), Generate::Missing)?;
+    let store = Store::open(&project.artifacts_store())?;
     store.add(Path::new(&format!("{channel}.block")), block, Mode::Public)?;
     Ok(store.keep()?)
 }
 
 /// See [`crypto::former_keys`].
 pub(super) fn former_keys(project: &Project, network: &Network) -> Result<Vec<FormerKeys>, Stop> {
-    let store = crypto::open_keys(&project.crypto_store(), Generate::Never)?;
+    let store = crypto::open_keys(&project.crypto_store())?;
     crypto::former_keys(network, &store)
 }

@@ -1,7 +1,7 @@
 //! Restores a backup, and then replaces the keys that have changed since it was saved.
 
 use super::backups::Backups;
-use super::prepare::{AppliedBy, Prepared, former_keys, prepare};
+use super::prepare::{AppliedBy, Prepared, former_keys, prepare_despite_faults};
 use super::state::State;
 use super::target::Target;
 use super::{Error, Question, User, quietly, until};
@@ -11,7 +11,7 @@ use crate::reconcile::backup::{self, Index};
 use crate::reconcile::history::Command;
 use crate::reconcile::progress::Ending;
 use fabkube_generate::desired::{CouchDb, Desired};
-use fabkube_model::diag::{Silent, first};
+use fabkube_model::diag::first;
 use std::collections::BTreeSet;
 
 impl Backups {
@@ -116,7 +116,7 @@ impl Backups {
     fn with_manifests(&self) -> Result<Prepared, Error> {
         let mut options = self.options.clone();
         options.applied_by = AppliedBy::Fabkube;
-        quietly(|problems| prepare(self.network.clone(), options, &Silent, problems))
+        quietly(|problems| prepare_despite_faults(self.network.clone(), options, problems))
     }
 }
 

@@ -3,13 +3,13 @@
 //!
 //! The cluster says how far it has come. The lock file can be behind it, such as in CI, or ahead.
 
-use super::prepare::prepare;
+use super::prepare::prepare_despite_faults;
 use super::target::Target;
 use super::{Error, User, quietly};
 use crate::cluster;
 use fabkube_generate::crypto;
 use fabkube_generate::desired::Org;
-use fabkube_model::diag::{Silent, first};
+use fabkube_model::diag::first;
 use fabkube_model::lock::{self, Replacements, Stage};
 
 /// The orgs that this run may change, each with its key in [`Replacements`].
@@ -30,10 +30,11 @@ impl Target {
     fn enter(&mut self, replacing: Replacements) -> Result<(), Error> {
         if replacing != self.replacing {
             let mut options = self.options.clone();
-            options.project.replacing = Some(replacing);
-            let mut prepared =
-                quietly(|problems| prepare(self.network.clone(), options, &Silent, problems))?;
-            prepared.desired.scope.unworkable = self.live.desired.scope.unworkable.clone();
+            options.replacing = Some(replacing);
+            let prepared = quietly(|problems| {
+                prepare_despite_faults(self.network.clone(), options, problems)
+            })?;
+
             *self = Self::new(prepared, self.live.cluster.clone());
         }
         Ok(())

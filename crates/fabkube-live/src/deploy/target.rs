@@ -9,6 +9,7 @@ use crate::reconcile::{self, Observed, Plan};
 use fabkube_generate::chaincode::image;
 use fabkube_generate::crypto::EntryRole;
 use fabkube_generate::desired::Key;
+use fabkube_generate::pipeline::Stores;
 use fabkube_model::diag::{Code, Problem, minute};
 use fabkube_model::lock::Replacements;
 use fabkube_model::network::{ChaincodeServer, Network};
@@ -22,8 +23,8 @@ pub struct Target {
     pub(super) network: Network,
     pub live: Rc<Live>,
     pub(super) deployment: Deployment,
-    /// A step for each key and block that exists only in memory.
-    pub(super) rehearsed: Vec<Step>,
+    /// With the keys and blocks that exist only in memory; `None` once they are saved.
+    pub(super) unsaved: Option<Stores>,
     /// The stages that its keys are in.
     pub(super) replacing: Replacements,
 }
@@ -38,21 +39,12 @@ impl Target {
             desired,
             deployment,
         } = prepared;
-        let keys = generated
-            .material
-            .made()
-            .iter()
-            .map(|folder| preparation("generate keys", folder));
-        let blocks = generated
-            .artifacts
-            .made()
-            .iter()
-            .map(|file| preparation("generate genesis block", file));
         Self {
             options,
-            rehearsed: keys.chain(blocks).collect(),
+
             network: generated.network,
-            replacing: generated.previous.replacing,
+            replacing: generated.stores.old_lock.replacing.clone(),
+            unsaved: Some(generated.stores),
             live: Rc::new(Live::new(desired, wallets, cluster)),
             deployment,
         }
@@ -71,7 +63,14 @@ impl Target {
             .iter()
             .map(|server| &server.image.reference)
             .collect();
-        plan.steps.extend(self.rehearsed.iter().cloned());
+        if let Some(Stores { additions, .. }) = &self.unsaved {
+            for folder in &additions.keys {
+                plan.steps.push(preparation("generate keys", folder));
+            }
+            for file in &additions.blocks {
+                plan.steps.push(preparation("generate genesis block", file));
+            }
+        }
         plan.steps.extend(
             images
                 .into_iter()

@@ -249,7 +249,7 @@ codes! {
     FK0705 Error RangesWithoutBalancer
     FK0706 Error RouteWithoutTls
     FK0707 Error RouteWithoutGateway
-    FK0708 Error PortsChanged
+    FK0708 Error ChangedMeanwhile
     FK0709 Error ExternalHostTaken
     FK0710 Error AliasForOwnNode
     FK0716 Error DuplicateHost
@@ -334,7 +334,6 @@ codes! {
     FK0934 Error HelmRelease
 
     // Any subject. A new code takes the next number.
-    FK1001 Error JobsUndecided
     FK1006 Error RestoreWithoutNamespace
     FK1010 Note BlockDiffersFromFiles
     FK1011 Error UnknownEnvironment
@@ -347,7 +346,6 @@ codes! {
     FK1020 Warning OutdatedTemplate
     FK1021 Error InvalidMetadata
     FK1022 Error TrackedSecrets
-    FK1023 Warning IgnoredRedactions
     FK1024 Error OtherManifests
     FK1025 Warning AddressNotAConsenter
     FK1026 Warning UnknownConsortium

@@ -184,11 +184,6 @@ impl Problems {
         }
     }
 
-    /// Whether warnings count as errors.
-    pub fn is_strict(&self) -> bool {
-        self.policy.is_strict
-    }
-
     pub fn iter(&self) -> impl Iterator<Item = &Problem> {
         self.list.iter()
     }

@@ -124,7 +124,7 @@ impl Merge {
                 *slot = value;
             }
         }
-        let mut lock = Lock::deserialize(root).ok()?.upgraded();
+        let mut lock = Lock::deserialize(root).ok()?;
         self.release_ports(&mut lock, problems);
         lock.is_merged = true;
         Some(lock)

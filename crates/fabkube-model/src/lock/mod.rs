@@ -22,13 +22,6 @@ pub enum LockPolicy {
     Replace,
 }
 
-/// Whether a run changed the lock file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LockFile {
-    Untouched,
-    Renewed,
-}
-
 /// The recorded data of one network.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -36,8 +29,8 @@ pub struct Lock {
     /// Whether the file still has the merge conflicts that are resolved here.
     #[serde(skip)]
     pub is_merged: bool,
-    /// Whether the project began when `render` already printed Jobs unless told otherwise.
-    #[serde(rename = "jobsByDefault", skip_serializing_if = "std::ops::Not::not")]
+    /// Ignored: lock files of existing projects have it.
+    #[serde(rename = "jobsByDefault", skip_serializing)]
     pub jobs_by_default: bool,
     /// By folder in `crypto-config`: `peerOrganizations/org1.example.com`.
     pub orgs: BTreeMap<String, OrgLock>,
@@ -167,9 +160,6 @@ pub struct DeployedOrg {
     pub bootstrap: String,
     /// The hostnames of its nodes, by common name.
     pub nodes: BTreeMap<String, String>,
-    /// Only in older lock files. Loading moves them to [`Lock::immutable`].
-    #[serde(skip_serializing)]
-    pub volumes: BTreeMap<String, String>,
 }
 
 /// Fingerprints of an org's public keys: `sha256:` and the hex SHA-256 of the DER
@@ -222,7 +212,7 @@ const HEADER: &str = "# Written by fabkube: public data about the keys and block
                       network. Commit this file to git. It keeps fabkube\n\
                       # from generating a second network in a copy of the project without keys.\n";
 
-/// The last line of the header. Older lock files have neither this line nor [`END`].
+/// The last line of the header. A file without it needs no [`END`].
 const PROMISE: &str = "# The last line says that the file is whole.";
 
 /// The last line. It reveals a truncated file, which can still be valid YAML: lost node ports would
@@ -230,9 +220,9 @@ const PROMISE: &str = "# The last line says that the file is whole.";
 const END: &str = "# The end.";
 
 impl Lock {
-    /// Whether its users may expect manifests without the administrators' keys.
-    pub fn predates_jobs(&self) -> bool {
-        !self.jobs_by_default && !self.orgs.is_empty()
+    /// Whether it records no network. No run writes such a file.
+    pub fn is_empty(&self) -> bool {
+        self.orgs.is_empty() && self.node_ports.is_empty() && self.external_nodes.is_empty()
     }
 
     /// The first server of an org for one version of a chaincode, with its key. `org` is the org's
@@ -302,16 +292,22 @@ impl Lock {
             let message = format!("`fabkube.lock` is incomplete: {what}");
             Problem::new(Code::InvalidLockFile, message).at(&place)
         };
-        let lock = if text.contains(PROMISE) && !text.lines().any(|line| line.trim_end() == END) {
+        if text.lines().any(|line| line == "    volumes:") {
+            let message = "`fabkube.lock` was written by a fabkube from before the first release";
+            let help = "delete each `volumes:` in it, with the lines that are indented below that";
+            return Err(Problem::new(Code::InvalidLockFile, message)
+                .at(&place)
+                .help(help)
+                .into());
+        }
+        let lock = if !text.contains(PROMISE) || text.lines().any(|line| line.trim_end() == END) {
+            Self::parse_or_merge(file, &text, policy, problems)
+        } else {
             problems.push(incomplete(&format!("its last line is missing (`{END}`)")));
             Self::default()
-        } else {
-            Self::parse_or_merge(file, &text, policy, problems)
         };
-        let is_empty =
-            lock.orgs.is_empty() && lock.node_ports.is_empty() && lock.external_nodes.is_empty();
-        if is_empty && !problems.has_errors() {
-            // No run writes such a file. Without an error, a second network would start.
+        if lock.is_empty() && !problems.has_errors() {
+            // Without an error, a second network would start.
             problems.push(incomplete("it contains no org"));
         }
         let damaged = lock
@@ -365,19 +361,7 @@ impl Lock {
         yaml::parse(file, text, problems)
             .map(|tree| tree.merged(Dialect::Strict, problems))
             .and_then(|tree| yaml::read(&tree, Rules::STRICT, problems))
-            .map(Self::upgraded)
             .unwrap_or_default()
-    }
-
-    fn upgraded(mut self) -> Self {
-        for (key, org) in &mut self.deployed {
-            let namespace = key.split('/').next().unwrap_or_default();
-            for (name, claims) in std::mem::take(&mut org.volumes) {
-                let key = format!("{namespace}/StatefulSet/{name}");
-                self.immutable.insert(key, claims);
-            }
-        }
-        self
     }
 
     /// Writes the lock file if it has changed.

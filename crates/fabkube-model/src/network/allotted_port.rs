@@ -4,7 +4,6 @@
 use super::{ExposedPort, Exposure, Listener, Network};
 use crate::diag::{Code, Place, Problem, Problems};
 use crate::lock::{Lock, NodePorts};
-use crate::store::Generate;
 use std::fmt;
 use std::path::Path;
 
@@ -61,7 +60,7 @@ impl Network {
     }
 
     /// Adds the new ports to the lock file.
-    pub fn remember(&self, lock: &mut Lock) {
+    pub fn remember_ports(&self, lock: &mut Lock) {
         for new in &self.allotted_ports {
             lock.node_ports
                 .entry(new.folder.clone())
@@ -70,15 +69,8 @@ impl Network {
         }
     }
 
-    /// Reports new ports if this run must not allot any, or if another run has taken them in the
-    /// meantime.
-    pub fn check_ports(
-        &self,
-        known: &NodePorts,
-        lock: &Path,
-        generate: Generate,
-        problems: &mut Problems,
-    ) {
+    /// Reports new ports that another run has taken in the meantime.
+    pub fn check_ports(&self, known: &NodePorts, lock: &Path, problems: &mut Problems) {
         for new in self.allotted_now(known) {
             let is_taken = known
                 .values()
@@ -91,21 +83,26 @@ impl Network {
                      {new} is no longer valid"
                 );
                 let help = "run the command again";
-                let problem = Problem::new(Code::PortsChanged, message)
+                let problem = Problem::new(Code::ChangedMeanwhile, message)
                     .at(&Place::file(lock))
                     .at(&new.place);
                 problems.push(problem.help(help));
-            } else if generate == Generate::Never {
-                let message = format!(
-                    "`{}` has no node port yet, and this command does not assign one",
-                    new.name
-                );
-                let help = "run `fabkube apply`, or `fabkube render` without `--frozen` or \
+            }
+        }
+    }
+
+    /// Reports new ports, for a command that cannot record them.
+    pub fn refuse_new_ports(&self, problems: &mut Problems) {
+        for new in &self.allotted_ports {
+            let message = format!(
+                "`{}` has no node port yet, and this command does not assign one",
+                new.name
+            );
+            let help = "run `fabkube apply`, or `fabkube render` without `--frozen` or \
                             `--check`, and commit fabkube.lock; or choose a port yourself with \
                             `nodePort`, next to `type`";
-                let problem = Problem::new(Code::PortNotAllocated, message).at(&new.place);
-                problems.push(problem.help(help));
-            }
+            let problem = Problem::new(Code::PortNotAllocated, message).at(&new.place);
+            problems.push(problem.help(help));
         }
     }
 }
@@ -122,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn conflicting_ports_fail_and_missing_ports_fail_without_allotment() {
+    fn ports_that_another_run_has_taken_fail() {
         let mut network = sample::two_orgs();
         let port = |folder: &str, port: u16| AllottedPort {
             folder: folder.to_owned(),
@@ -132,46 +129,30 @@ mod tests {
             place: Place::option(folder),
         };
         network.allotted_ports = vec![port("a", 30000), port("b", 30001)];
-        let codes = |known: &[(&str, u16)], generate: Generate| {
+        let codes = |known: &[(&str, u16)]| {
             let mut problems = Problems::new();
-            network.check_ports(
-                &ports(known),
-                Path::new("fabkube.lock"),
-                generate,
-                &mut problems,
-            );
+            network.check_ports(&ports(known), Path::new("fabkube.lock"), &mut problems);
             problems
                 .iter()
                 .map(|problem| problem.code)
                 .collect::<Vec<_>>()
         };
+        assert_eq!(codes(&[("a", 30000), ("b", 30001), ("gone", 30002)]), []);
+        assert_eq!(codes(&[("a", 30000)]), []);
         assert_eq!(
-            codes(
-                &[("a", 30000), ("b", 30001), ("gone", 30002)],
-                Generate::Never
-            ),
-            []
-        );
-        assert_eq!(codes(&[("a", 30000)], Generate::Missing), []);
-        assert_eq!(codes(&[("a", 30000)], Generate::InMemory), []);
-        assert_eq!(
-            codes(&[("a", 30000)], Generate::Never),
-            [Code::PortNotAllocated]
+            codes(&[("a", 30000), ("other", 30001)]),
+            [Code::ChangedMeanwhile]
         );
         assert_eq!(
-            codes(&[("a", 30000), ("other", 30001)], Generate::Missing),
-            [Code::PortsChanged]
-        );
-        assert_eq!(
-            codes(&[("a", 30007), ("b", 30001)], Generate::Missing),
-            [Code::PortsChanged]
+            codes(&[("a", 30007), ("b", 30001)]),
+            [Code::ChangedMeanwhile]
         );
 
         let mut lock = Lock {
             node_ports: ports(&[("gone", 30002)]),
             ..Lock::default()
         };
-        network.remember(&mut lock);
+        network.remember_ports(&mut lock);
         assert_eq!(
             lock.node_ports,
             ports(&[("a", 30000), ("b", 30001), ("gone", 30002)])

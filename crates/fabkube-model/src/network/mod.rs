@@ -103,9 +103,6 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Network {
     /// `network.name` of values.yaml, also in the labels `part-of` and `instance`.
     pub name: String,
-    /// How far it has been checked.
-    #[serde(skip)]
-    pub stage: Stage,
     pub fabric_version: FabricVersion,
     pub tls: Tls,
     /// Whether nodes require client certificates.
@@ -317,18 +314,9 @@ impl Network {
         channels
     }
 
-    /// Renders the Secrets of all administrators, for Jobs that mount them.
-    pub fn render_admin_secrets(&mut self) {
-        for org in &mut self.orgs {
-            if org.admin_secrets != AdminSecrets::All {
-                org.admin_secrets = AdminSecrets::Jobs;
-            }
-        }
-    }
-
-    /// Removes the nodes and users whose certificates are in no block. An org without NodeOUs keeps
-    /// its users, because blocks list the certificates of its administrators.
-    pub fn leave_out_what_no_block_names(&mut self) {
+    /// The network without the nodes and users whose certificates are in no block. An org without
+    /// NodeOUs keeps its users, because blocks list the certificates of its administrators.
+    pub fn part_in_blocks(mut self) -> Self {
         // It would need the key for backups.
         self.agents.backups.schedule = None;
         for org in &mut self.orgs {
@@ -341,6 +329,7 @@ impl Network {
             org.fabric_ca = None;
             org.chaincodes.clear();
         }
+        self
     }
 
     /// The channels whose genesis block is generated here. With a transaction, orderers generate

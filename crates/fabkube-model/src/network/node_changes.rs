@@ -83,7 +83,6 @@ impl Network {
                     .iter()
                     .map(|node| (node.common_name.clone(), node.hostname.clone()))
                     .collect(),
-                ..DeployedOrg::default()
             };
             lock.deployed.insert(org.deployed_key(), known);
         }

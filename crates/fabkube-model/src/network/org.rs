@@ -93,6 +93,17 @@ pub struct Org {
 }
 
 impl Org {
+    /// The Secrets of its administrator that only Jobs and flows mount.
+    pub fn secrets_for_jobs(&self) -> Vec<&str> {
+        let monitor = self.monitoring.service_monitor.as_ref();
+        let is_scraped_by_tls = monitor.is_some_and(|monitor| monitor.tls.is_some());
+        match self.admin_secrets {
+            AdminSecrets::All => Vec::new(),
+            AdminSecrets::Jobs if is_scraped_by_tls => vec![&self.secrets.admin_msp],
+            AdminSecrets::Jobs => vec![&self.secrets.admin_msp, &self.secrets.admin_tls],
+        }
+    }
+
     /// Whether this project runs peers for it.
     pub fn has_peers(&self) -> bool {
         self.kind == OrgKind::Peer && !self.nodes.is_empty()
@@ -168,17 +179,14 @@ pub struct OrgSecrets {
     pub admin_tls: String,
 }
 
-/// Which keys of an org's administrator are rendered: only those that something in the cluster
-/// needs.
+/// Which pods need the identity of an org's administrator. Its Secret is deployed only with them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AdminSecrets {
-    None,
-    /// For Prometheus.
-    Tls,
-    All,
-    /// Both, but `apply` does not create the identity.
+    /// Only Jobs and flows, so `apply` does not create it.
     Jobs,
+    /// Also pods that `apply` deploys, such as the operator.
+    All,
 }
 
 /// The signing CA of an org; its TLS CA has the same subject and `tls` before the common name.

@@ -1,18 +1,16 @@
 //! A folder where files are added, but never overwritten or deleted. Only renewals, revocations and
 //! `channel genesis --replace` replace files. `crypto` and `channel` decide what is in it.
 
-mod policy;
+mod staged;
 #[cfg(test)]
 mod tests;
 
-pub use policy::{Generate, HasKeys, Keys, Policy};
-
-use crate::diag::{Code, Place, Problem, Problems, Progress, Stop};
+use crate::diag::{Code, Place, Problem, Progress, Stop};
 use crate::fs::{self, Claim, Dir, Existing, KeyDir, Mode, NewFile, Reason, SecretBytes, Staging};
-use std::collections::BTreeMap;
+use staged::Staged;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::time::{Duration, Instant};
 use time::Date;
 
@@ -31,20 +29,17 @@ pub struct Store {
     dir: Dir,
     /// Without it, the store looks like a clone without private keys.
     keys: Option<KeyDir>,
-    generate: Generate,
-    /// New files, if they are not written to disk. Reads check here first.
-    memory: Option<Mutex<BTreeMap<PathBuf, SecretBytes>>>,
+    /// The changes since [`Store::begin`]. Without it, each change goes to the disk at once.
+    staged: Option<RwLock<Staged>>,
+    has_written: AtomicBool,
 }
 
 /// How long a run waits for another one: longer than generating keys takes.
 const TIME_TO_GET_CLAIM: Duration = Duration::from_secs(120);
 
-/// The time between two flushes to disk while files are added: longer than a small network takes.
-const FLUSH_PERIOD: Duration = Duration::from_millis(100);
-
 impl Drop for Store {
     fn drop(&mut self) {
-        if self.generate.writes() {
+        if *self.has_written.get_mut() {
             self.dir.close_scratch();
         }
     }
@@ -53,13 +48,13 @@ impl Drop for Store {
 impl Store {
     /// The store in a folder that the user has named, which may not exist yet. It cannot open
     /// private keys.
-    pub fn open(dir: &Path, generate: Generate) -> Result<Self, fs::Error> {
-        Ok(Self::new(Dir::named(dir)?, generate))
+    pub fn open(dir: &Path) -> Result<Self, fs::Error> {
+        Ok(Self::new(Dir::named(dir)?))
     }
 
     /// Like [`Store::open`], for a command that uses or generates private keys.
-    pub fn with_keys(dir: &Path, generate: Generate) -> Result<Self, fs::Error> {
-        let mut store = Self::open(dir, generate)?;
+    pub fn with_keys(dir: &Path) -> Result<Self, fs::Error> {
+        let mut store = Self::open(dir)?;
         store.keys = Some(KeyDir::new(&store.dir));
         Ok(store)
     }
@@ -69,25 +64,19 @@ impl Store {
         self.keys.as_ref()
     }
 
-    /// With [`Generate::InMemory`], nothing is ever written.
-    pub fn new(dir: Dir, generate: Generate) -> Self {
-        let memory = (generate == Generate::InMemory).then(Mutex::default);
+    /// The store in a folder. It cannot open private keys.
+    pub fn new(dir: Dir) -> Self {
         Self {
             dir,
             keys: None,
-            generate,
-            memory,
+            staged: None,
+            has_written: AtomicBool::new(false),
         }
     }
 
-    /// Its folder on disk, without the files that are only in memory.
+    /// Its folder on disk, without the staged changes.
     pub fn dir(&self) -> &Dir {
         &self.dir
-    }
-
-    /// What may be added to it.
-    pub fn generate(&self) -> Generate {
-        self.generate
     }
 
     /// The full path of a file in the store, for messages.
@@ -102,32 +91,33 @@ impl Store {
 
     /// Whether a file or folder exists. Fails like [`Dir::exists`].
     pub fn has(&self, below: &Path) -> Result<bool, fs::Error> {
-        if let Some(files) = self.memory()
-            && let Some((next, _)) = files.range(below.to_path_buf()..).next()
-            && next.starts_with(below)
-        {
-            return Ok(true);
-        }
-        self.dir.exists(below)
+        let staged = self.staged().and_then(|staged| staged.has(below));
+        staged.map_or_else(|| self.dir.exists(below), Ok)
     }
 
     /// The bytes of a file, or `None` if it does not exist.
     pub fn read(&self, below: &Path) -> Result<Option<Vec<u8>>, fs::Error> {
-        if let Some(files) = self.memory()
-            && let Some(bytes) = files.get(below)
+        if let Some(staged) = self.staged()
+            && let Some(file) = staged.files.get(below)
         {
-            return Ok(Some(bytes.expose().to_vec()));
+            return Ok(file.as_ref().map(|file| file.bytes.expose().to_vec()));
         }
         self.dir.read(below)
     }
 
     /// Like [`Store::read`], for a file that may contain a private key.
     pub fn read_secret(&self, below: &Path) -> Result<Option<SecretBytes>, fs::Error> {
-        if let Some(files) = self.memory()
-            && let Some(bytes) = files.get(below)
+        if let Some(staged) = self.staged()
+            && let Some(file) = staged.files.get(below)
         {
-            return Ok(Some(SecretBytes::copy_of(bytes.expose())));
+            return Ok(file
+                .as_ref()
+                .map(|file| SecretBytes::copy_of(file.bytes.expose())));
         }
+        self.read_secret_from_disk(below)
+    }
+
+    fn read_secret_from_disk(&self, below: &Path) -> Result<Option<SecretBytes>, fs::Error> {
         if let Some(keys) = &self.keys {
             return keys.read(below);
         }
@@ -145,16 +135,9 @@ impl Store {
     /// The names in a folder, sorted; empty if it does not exist. Fails like [`Dir::list`].
     pub fn list(&self, below: &Path) -> Result<Vec<String>, fs::Error> {
         let mut names = self.dir.list(below)?;
-        if let Some(files) = self.memory() {
-            // Paths are sorted by component, so the content of a folder is one range.
-            let inside = files
-                .range(below.to_path_buf()..)
-                .map_while(|(path, _)| path.strip_prefix(below).ok())
-                .filter_map(|path| path.iter().next());
-            names.extend(inside.map(|name| name.to_string_lossy().into_owned()));
+        if let Some(staged) = self.staged() {
+            staged.update_list(below, &mut names);
         }
-        names.sort();
-        names.dedup();
         Ok(names)
     }
 
@@ -170,39 +153,34 @@ impl Store {
     }
 
     fn write(&self, file: NewFile<'_>, existing: Existing) -> Result<(), fs::Error> {
-        if self.memory.is_none() {
-            return self.dir.write_file(file, existing, Staging::Scratch);
+        if self.is_staging() {
+            return self.stage_file(file, existing);
         }
-        file.mode.check(&self.path(file.path), file.bytes)?;
-        if let Some(mut files) = self.memory() {
-            files.insert(file.path.to_owned(), SecretBytes::copy_of(file.bytes));
-        }
-        Ok(())
+        self.has_written.store(true, Ordering::Relaxed);
+        self.dir.write_file(file, existing, Staging::Scratch)
     }
 
-    /// Removes a file or a folder from the disk, if it exists. The caller must keep a copy first.
+    /// Removes a file or a folder, if it exists; after [`Store::begin`], only a file. The caller
+    /// must keep a copy first.
     pub fn remove(&self, below: &Path) -> Result<(), fs::Error> {
-        self.dir.remove(below)
-    }
-
-    /// Fails if the store is not writable. Call it before generating anything that depends on the
-    /// store.
-    pub fn try_adding(&self) -> Result<(), fs::Error> {
-        if self.generate.writes() {
-            self.dir.try_writing()
-        } else {
-            Ok(())
+        if self.is_staging() {
+            return self.stage_removal(below);
         }
+        self.dir.remove(below)
     }
 
     /// Adds files to a folder, in this order, or atomically if the folder is new. The paths of the
     /// files are relative to it.
     pub fn add_all(&self, below: &Path, files: &[NewFile<'_>]) -> Result<Added, fs::Error> {
-        if self.memory.is_none()
-            && !self.dir.exists(below)?
-            && self.dir.write_new_dir(below, files)?
-        {
-            return Ok(Added::Folder);
+        if !self.has(below)? {
+            if let Some(mut staged) = self.staged_mut() {
+                staged.add_folder(below, files);
+                return Ok(Added::Folder);
+            }
+            self.has_written.store(true, Ordering::Relaxed);
+            if self.dir.write_new_dir(below, files)? {
+                return Ok(Added::Folder);
+            }
         }
         for file in files {
             self.add(&below.join(file.path), file.bytes, file.mode)?;
@@ -210,26 +188,22 @@ impl Store {
         Ok(Added::Files)
     }
 
-    /// Keeps other runs from adding files until the claim is dropped. Waits for another run that
-    /// has a claim, and shows that. Returns `None` for commands that write nothing.
-    pub fn claim(
-        &self,
-        problems: &mut Problems,
-        progress: &dyn Progress,
-    ) -> Result<Option<Claim>, Stop> {
+    /// Keeps other runs from changing the store until the result is dropped, and removes the
+    /// incomplete files of a killed run. Waits for another run that has it, and shows that.
+    pub fn claim(&self, progress: &dyn Progress) -> Result<Claim, Stop> {
         let path = self.path(Path::new(""));
         let dir = path.display();
         let begun = Instant::now();
         let mut has_noted = false;
-        while self.generate.writes() {
+        loop {
             if let Some(claim) = self.dir.claim()? {
-                return Ok(Some(claim));
+                self.dir.clear_scratch()?;
+                return Ok(claim);
             }
             if begun.elapsed() > TIME_TO_GET_CLAIM {
                 let message = format!("another fabkube is using `{dir}`");
                 let help = "wait until it has ended, or stop it, and run this command again";
-                problems.push(Problem::new(Code::ProjectLocked, message).help(help));
-                return Err(Stop::Reported);
+                return Err(Problem::new(Code::ProjectLocked, message).help(help).into());
             }
             if !has_noted && begun.elapsed() > Duration::from_secs(1) {
                 progress.note(&format!(
@@ -239,60 +213,25 @@ impl Store {
             }
             std::thread::sleep(Duration::from_millis(50));
         }
-        Ok(None)
-    }
-
-    /// Removes incomplete files of a killed run. The caller must have the claim.
-    pub fn clean(&self) -> Result<(), fs::Error> {
-        if self.generate.writes() {
-            self.dir.clear_scratch()
-        } else {
-            Ok(())
-        }
     }
 
     /// Flushes the added files to disk.
     pub fn keep(&self) -> Result<(), fs::Error> {
-        if self.memory.is_some() {
+        if self.is_staging() {
             Ok(())
         } else {
             self.dir.keep()
         }
     }
 
-    /// Runs `work`, which adds files, and `then`, which adds none. Flushes the files to disk at the
-    /// same time, so that there is little to wait for at the end.
-    pub fn keeping<W, T>(
-        &self,
-        work: impl FnOnce() -> Result<W, Stop>,
-        then: impl FnOnce(W) -> Result<T, Stop>,
-    ) -> Result<T, Stop> {
-        if self.memory.is_some() {
-            return work().and_then(then);
-        }
-        let (working, worked) = mpsc::channel::<()>();
-        std::thread::scope(|scope| {
-            let keeper = scope.spawn(move || {
-                // The system reports each failure only once, so none can be ignored.
-                while worked.recv_timeout(FLUSH_PERIOD) == Err(RecvTimeoutError::Timeout) {
-                    self.dir.keep()?;
-                }
-                self.dir.keep()
-            });
-            let done = work();
-            drop(working);
-            let done = done.and_then(then)?;
-            keeper
-                .join()
-                .unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
-            Ok(done)
-        })
+    fn staged(&self) -> Option<RwLockReadGuard<'_, Staged>> {
+        let staged = self.staged.as_ref()?;
+        Some(staged.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// The new files; `None` if they are written to disk.
-    fn memory(&self) -> Option<MutexGuard<'_, BTreeMap<PathBuf, SecretBytes>>> {
-        let files = self.memory.as_ref()?;
-        Some(files.lock().unwrap_or_else(PoisonError::into_inner))
+    fn staged_mut(&self) -> Option<RwLockWriteGuard<'_, Staged>> {
+        let staged = self.staged.as_ref()?;
+        Some(staged.write().unwrap_or_else(PoisonError::into_inner))
     }
 }
 

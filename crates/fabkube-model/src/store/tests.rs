@@ -5,7 +5,7 @@ use super::*;
 #[test]
 fn an_existing_file_is_never_overwritten() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path(), Generate::Missing).unwrap();
+    let store = Store::open(dir.path()).unwrap();
     store
         .add(Path::new("ca/key"), b"one", Mode::Secret)
         .unwrap();
@@ -26,30 +26,46 @@ fn claim_is_exclusive_and_leaves_no_files() {
     assert!(first.is_some() && Dir::named(&folder).unwrap().claim().unwrap().is_none());
     drop(first);
     assert!(!folder.exists());
-    let mut problems = Problems::new();
-    let claim = Store::open(&folder, Generate::Never)
-        .unwrap()
-        .claim(&mut problems, &crate::diag::Silent)
-        .unwrap();
-    assert!(claim.is_none() && problems.is_empty() && !folder.exists());
 }
 
 #[test]
-fn in_memory_files_are_readable_and_not_written_to_disk() {
+fn staged_files_are_readable_and_only_written_by_a_commit() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path(), Generate::InMemory).unwrap();
+    let mut store = Store::open(dir.path()).unwrap().begin();
     store
         .add(Path::new("ca/key"), b"one", Mode::Secret)
         .unwrap();
     assert_eq!(store.read(Path::new("ca/key")).unwrap().unwrap(), b"one");
     assert_eq!(store.list(Path::new("ca")).unwrap(), ["key"]);
     assert!(fs::testing::walk(dir.path()).unwrap().is_empty());
+    assert_eq!(store.find_conflict().unwrap(), None);
+    store.commit().unwrap();
+    assert!(dir.path().join("ca/key").exists());
+}
+
+#[test]
+fn a_file_that_another_run_has_written_is_a_conflict() {
+    let dir = tempfile::tempdir().unwrap();
+    let open = || Store::open(dir.path()).unwrap();
+    let path = Path::new("file");
+
+    let adding = open().begin();
+    adding.add(path, b"ours", Mode::Public).unwrap();
+    open().add(path, b"theirs", Mode::Public).unwrap();
+    assert_eq!(adding.find_conflict().unwrap(), Some(adding.path(path)));
+
+    let removing = open().begin();
+    removing.remove(path).unwrap();
+    assert!(removing.list(Path::new("")).unwrap().is_empty());
+    assert_eq!(removing.find_conflict().unwrap(), None);
+    open().replace(path, b"newer").unwrap();
+    assert_eq!(removing.find_conflict().unwrap(), Some(removing.path(path)));
 }
 
 #[test]
 fn add_all_creates_or_extends_a_folder() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path(), Generate::Missing).unwrap();
+    let store = Store::open(dir.path()).unwrap();
     let file = |path: &'static str, bytes| NewFile {
         path: Path::new(path),
         bytes,
@@ -79,13 +95,13 @@ fn add_all_creates_or_extends_a_folder() {
 #[test]
 fn replacement_is_staged_in_the_scratch_folder() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path(), Generate::Missing).unwrap();
+    let store = Store::open(dir.path()).unwrap();
     let path = Path::new("signcerts/cert.pem");
     store.add(path, b"old", Mode::Public).unwrap();
     store.replace(path, b"new").unwrap();
     assert_eq!(store.read(path).unwrap().unwrap(), b"new");
     // Without the scratch folder, nothing is written beside the file instead.
-    store.clean().unwrap();
+    store.claim(&crate::diag::Silent).unwrap();
     fs::testing::write(&dir.path().join(".fabkube-new"), b"").unwrap();
     assert!(store.replace(path, b"newer").is_err());
     assert_eq!(store.read(path).unwrap().unwrap(), b"new");
@@ -96,7 +112,7 @@ fn replacement_is_staged_in_the_scratch_folder() {
 fn non_utf8_file_name_is_not_skipped() {
     use std::os::unix::ffi::OsStrExt;
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path(), Generate::Missing).unwrap();
+    let store = Store::open(dir.path()).unwrap();
     store
         .add(
             Path::new(std::ffi::OsStr::from_bytes(b"Schl\xfcssel.pem")),
@@ -112,7 +128,7 @@ fn non_utf8_file_name_is_not_skipped() {
 fn secret_is_readable_only_by_its_owner() {
     use std::os::unix::fs::PermissionsExt;
     let dir = tempfile::tempdir().unwrap();
-    Store::open(dir.path(), Generate::Missing)
+    Store::open(dir.path())
         .unwrap()
         .add(Path::new("key"), b"k", Mode::Secret)
         .unwrap();

@@ -11,16 +11,14 @@ mod watch;
 use super::live_args::{self, interrupted};
 use super::user::Terminal;
 use crate::cli::cluster_args::ClusterArgs;
-use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, report};
-use fabkube_generate::pipeline::Founding;
+use fabkube_generate::pipeline;
 use fabkube_live::deploy::{self, AppliedBy, Options, Prepared, Target};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::input::watch::Watch;
 use fabkube_model::project::Project;
-use fabkube_model::store::Generate;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -69,29 +67,35 @@ pub struct Args {
 }
 
 impl Scope {
-    /// Reads the files. Missing keys and blocks are generated only in memory.
-    pub fn read(&self, project: Project, problems: &mut Problems) -> Result<Prepared, Stop> {
-        let mut options = Options::new(project, Generate::InMemory);
-        options.templates = self.templates.load(&options.project, problems)?.into();
-        options.org.clone_from(&self.org);
-        if self.frozen {
-            options.generate = Generate::Never;
-        }
-        if self.skip_manifests {
-            options.applied_by = AppliedBy::Others;
-        }
-        if self.found {
-            options.founding = Founding::All;
-        }
-        let network = deploy::network(&options.project, problems)?;
-        deploy::prepare(network, options, &Bar::new(), problems)
+    fn options(&self, project: Project, problems: &mut Problems) -> Result<Options, Stop> {
+        Ok(Options {
+            templates: self.templates.load(&project, problems)?.into(),
+            org: self.org.clone(),
+            is_frozen: self.frozen,
+            applied_by: if self.skip_manifests {
+                AppliedBy::Others
+            } else {
+                AppliedBy::Fabkube
+            },
+            creates_shared_channels: self.found,
+            ..Options::new(project)
+        })
     }
 
-    /// The same, with the verdict of `check`.
-    fn read_and_judge(&self, project: &Project, problems: &mut Problems) -> Result<Prepared, Stop> {
-        let mut prepared = self.read(project.clone(), problems)?;
-        prepared.judge(problems)?;
-        Ok(prepared)
+    /// Reads the files. Missing keys and blocks are generated only in memory.
+    fn prepare(&self, project: &Project, problems: &mut Problems) -> Result<Prepared, Stop> {
+        deploy::prepare(self.options(project.clone(), problems)?, problems)
+    }
+
+    /// The same for backups and repairs.
+    pub fn prepare_despite_faults(
+        &self,
+        project: Project,
+        problems: &mut Problems,
+    ) -> Result<Prepared, Stop> {
+        let options = self.options(project, problems)?;
+        let network = pipeline::network(&options.project, problems)?;
+        deploy::prepare_despite_faults(network, options, problems)
     }
 }
 
@@ -125,7 +129,7 @@ impl Args {
         args: &ProjectArgs,
         stop: impl Future,
     ) -> anyhow::Result<()> {
-        let prepared = args.reported(|problems| self.scope.read_and_judge(project, problems))?;
+        let prepared = args.reported(|problems| self.scope.prepare(project, problems))?;
         let given = proposals::read(&self.scope.proposal, args)?;
         let user = Terminal {
             args,

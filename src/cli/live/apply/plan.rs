@@ -36,7 +36,7 @@ enum Format {
 impl Args {
     pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let prepared =
-            args.reported(|problems| self.scope.read_and_judge(&args.project(None), problems))?;
+            args.reported(|problems| self.scope.prepare(&args.project(None), problems))?;
         let given = proposals::read(&self.scope.proposal, args)?;
         let access = self.scope.cluster.access(&prepared.generated.network);
         live_args::block_on(access.for_changes(args, async |cluster| {

@@ -46,7 +46,8 @@ impl Args {
             templates: self.templates.clone(),
             ..Scope::default()
         };
-        let prepared = args.quietly(|problems| scope.read(args.project(None), problems))?;
+        let prepared =
+            args.quietly(|problems| scope.prepare_despite_faults(args.project(None), problems))?;
         let node = self.node(&prepared.desired)?;
         let user = Terminal {
             yes: self.yes,

@@ -64,11 +64,12 @@ impl ChannelBlock {
     }
 }
 
-/// Returns the genesis block of every channel. Creates and stores missing ones.
+/// Returns the genesis block of every channel. Stages missing ones in `store`.
 pub fn encode(
     network: &Network,
     public: &PublicMaterial,
-    history: History<'_>,
+    history: History,
+    store: &Store,
     problems: &mut Problems,
 ) -> Result<Artifacts, Stop> {
     let encoding = Encoding {
@@ -76,49 +77,26 @@ pub fn encode(
         public,
         hosts: Hosts::Deployed,
     };
-    let store = history.store;
-    let mut missing = Vec::new();
-    for (channel, stored) in network.channels_with_block().zip(&history.blocks) {
+    let mut blocks = Vec::new();
+    let mut made = Vec::new();
+    for (channel, stored) in network.channels_with_block().zip(history.blocks) {
         let group = groups::new_channel_group(channel, encoding, problems)?;
         if let Some(stored) = stored {
-            drift::check(stored, channel, encoding, problems);
-            problems.extend(imported::check(stored, channel, network, group));
-            continue;
-        }
-        missing.push((channel, group));
-    }
-    if let Some(system) = history.former_system {
-        for (channel, _) in &missing {
-            problems.push(may_run(channel, &system));
+            drift::check(&stored, channel, encoding, problems);
+            problems.extend(imported::check(&stored, channel, network, group));
+            blocks.push(ChannelBlock::new(channel, stored.bytes));
+        } else if let Some(system) = &history.former_system {
+            problems.push(may_run(channel, system));
+        } else {
+            let file = channel.file();
+            let stamp = block::Stamp::now()?;
+            let block = block::genesis(&channel.name, group, network.fabric_version, &stamp);
+            store.add(Path::new(&file), &block, Mode::Public)?;
+            made.push(store.path(Path::new(&file)).display().to_string());
+            blocks.push(ChannelBlock::new(channel, block));
         }
     }
     problems.stop_on_errors()?;
-
-    let mut made = Vec::new();
-    for (channel, group) in missing {
-        let file = channel.file();
-        let stamp = block::Stamp::now()?;
-        let block = block::genesis(&channel.name, group, network.fabric_version, &stamp);
-        store.add(Path::new(&file), &block, Mode::Public)?;
-        made.push(store.path(Path::new(&file)).display().to_string());
-    }
-    if !made.is_empty() {
-        store.keep()?;
-    }
-
-    let mut blocks = Vec::new();
-    for (channel, stored) in network.channels_with_block().zip(history.blocks) {
-        let bytes = match stored {
-            Some(stored) => stored.bytes,
-            None => store.read(Path::new(&channel.file()))?.ok_or_else(|| {
-                Stop::Internal(format!(
-                    "the block of channel `{}` was written, but cannot be found",
-                    channel.name
-                ))
-            })?,
-        };
-        blocks.push(ChannelBlock::new(channel, bytes));
-    }
     Ok(Artifacts { blocks, made })
 }
 

@@ -7,7 +7,7 @@ use fabkube_model::network::{Channel, MspSource, Network};
 
 /// Reports channels with external members that have no block yet: a block created here could start
 /// a second channel beside theirs.
-pub fn check_founders(network: &Network, history: &History<'_>, problems: &mut Problems) {
+pub fn check_founders(network: &Network, history: &History, problems: &mut Problems) {
     for channel in history.absent(network) {
         check_founder(channel, problems);
     }

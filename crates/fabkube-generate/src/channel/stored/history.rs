@@ -9,12 +9,13 @@ use crate::crypto::{Pinned, PinnedKey, Rooted, key_fingerprint};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::lock::{ChannelLock, Lock};
 use fabkube_model::network::{Beginning, Channel, HostPort, Network, Role, SYSTEM_BLOCK};
-use fabkube_model::store::{Generate, Store};
+use fabkube_model::store::Store;
 use std::path::{Path, PathBuf};
 
 /// The stored genesis blocks of a network, and what they contain.
-pub struct History<'a> {
-    pub(super) store: &'a Store,
+pub struct History {
+    /// The channels that have no block yet, not even one that was refused.
+    absent: Vec<String>,
     /// In the order of [`Network::channels_with_block`].
     pub(super) blocks: Vec<Option<Stored>>,
     pinned: Vec<Pinned>,
@@ -23,7 +24,7 @@ pub struct History<'a> {
     pub(super) former_system: Option<String>,
 }
 
-impl History<'_> {
+impl History {
     /// The keys of this network's consenters in the stored blocks. They cannot be replaced, because
     /// the blocks contain their certificates.
     pub fn pinned(&self) -> &[Pinned] {
@@ -35,16 +36,29 @@ impl History<'_> {
         &self.rooted
     }
 
-    /// Whether some channel has no block yet.
-    pub fn lacks_blocks(&self) -> bool {
-        self.blocks.iter().any(Option::is_none)
+    /// Reports the channels without a block, for a command that must not create one.
+    pub fn require_all(&self, network: &Network, store: &Store, problems: &mut Problems) {
+        for channel in self.absent(network) {
+            let message = format!(
+                "the genesis block of channel `{}` does not exist yet: `{}`",
+                channel.name,
+                store.path(channel.file().as_ref()).display()
+            );
+            let help = "run `fabkube apply`, or `fabkube render` without `--frozen` or `--check` \
+                        to create it, and keep a backup of the file";
+            problems.push(
+                Problem::new(Code::MissingBlock, message)
+                    .at(&channel.place)
+                    .help(help),
+            );
+        }
     }
 
-    /// The channels that have no block yet, not even one that was refused.
+    /// The channels that have never had a block.
     pub(super) fn absent<'n>(&self, network: &'n Network) -> impl Iterator<Item = &'n Channel> {
         network
             .channels_with_block()
-            .filter(|channel| !self.store.has(Path::new(&channel.file())).unwrap_or(true))
+            .filter(|channel| self.absent.contains(&channel.name))
     }
 
     /// Adds the stored blocks to the lock file.
@@ -63,14 +77,14 @@ impl History<'_> {
 
 /// Reads the stored block of every channel. A block that `fabkube.lock` lists must exist and be
 /// unchanged. Errors are only collected, so that the next stage can add those of the keys.
-pub fn history<'a>(
+pub fn history(
     network: &Network,
-    store: &'a Store,
+    store: &Store,
     lock: &Lock,
     problems: &mut Problems,
-) -> Result<History<'a>, Stop> {
+) -> Result<History, Stop> {
     let mut history = History {
-        store,
+        absent: Vec::new(),
         blocks: Vec::new(),
         pinned: Vec::new(),
         rooted: Vec::new(),
@@ -87,7 +101,10 @@ pub fn history<'a>(
         let path = store.path(Path::new(&file));
         let bytes = store.read(Path::new(&file))?;
         if bytes.is_none() {
-            problems.extend(missing(channel, &path, known, store.generate()));
+            match known {
+                Some(_) => problems.push(lost(channel, &path)),
+                None => history.absent.push(channel.name.clone()),
+            }
         }
         let stored = bytes.and_then(|bytes| stored(channel, path, bytes, known, problems));
         if let Some(stored) = &stored {
@@ -113,36 +130,21 @@ pub fn stored_system_channel(store: &Store) -> Result<Option<String>, Stop> {
         .map(|block| block.channel_id))
 }
 
-fn missing(
-    channel: &Channel,
-    path: &Path,
-    known: Option<&ChannelLock>,
-    generate: Generate,
-) -> Option<Problem> {
+fn lost(channel: &Channel, path: &Path) -> Problem {
     let name = &channel.name;
     let path = path.display();
-    if known.is_some() {
-        let message = format!(
-            "`{path}` was not found, but `fabkube.lock` lists it as the genesis block of channel \
-             `{name}`"
-        );
-        return Some(Problem::new(Code::BlocksElsewhere, message).at(&channel.place).help(format!(
-            "restore this file from git, or fetch it from the running channel: `fabkube channel \
-             fetch 0 --channel {name} -o {path}`; if it is in another folder, add `--artifacts-dir \
-             DIR`; to start a new network, run `fabkube render --new-network`",
-        )));
-    }
-    (generate == Generate::Never).then(|| {
-        Problem::new(
-            Code::MissingBlock,
-            format!("the genesis block of channel `{name}` does not exist yet: `{path}`"),
-        )
+    let message = format!(
+        "`{path}` was not found, but `fabkube.lock` lists it as the genesis block of channel \
+         `{name}`"
+    );
+    let help = format!(
+        "restore this file from git, or fetch it from the running channel: `fabkube channel fetch \
+         0 --channel {name} -o {path}`; if it is in another folder, add `--artifacts-dir DIR`; to \
+         start a new network, run `fabkube render --new-network`",
+    );
+    Problem::new(Code::BlocksElsewhere, message)
         .at(&channel.place)
-        .help(
-            "run `fabkube apply`, or `fabkube render` without `--frozen` or `--check` to create \
-             it, and keep a backup of the file",
-        )
-    })
+        .help(help)
 }
 
 fn stored(
@@ -153,13 +155,10 @@ fn stored(
     problems: &mut Problems,
 ) -> Option<Stored> {
     let at = Place::file(&path);
-    // Older lock files have the hash of a block as it was fetched.
-    let of_file = sha256(&bytes);
     let bytes = as_created(bytes);
     let hash = sha256(&bytes);
     if let Some(ChannelLock { block: known, .. }) = known
         && *known != hash
-        && *known != of_file
     {
         let message = format!(
             "the genesis block of channel `{}` has changed: its hash is not the one in \

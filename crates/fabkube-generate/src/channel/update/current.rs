@@ -138,6 +138,6 @@ impl Current {
 
     /// The reasons not to change to this configuration.
     pub(super) fn objections(&self, after: &ConfigGroup, known: &Known) -> Objections {
-        objections(Some(&self.group), after, known)
+        objections(&self.group, after, known)
     }
 }

@@ -119,7 +119,7 @@ impl Wanted {
     /// The worst objection to an update, tried on the files in place of the running channel.
     pub fn doubt(&self, update: &Signable) -> Option<Problem> {
         let group = self.group();
-        let found = objections(Some(group), &Walk::new(group).apply(update), self.known());
+        let found = objections(group, &Walk::new(group).apply(update), self.known());
         let doubt = found.fatal.or_else(|| found.doubts.into_values().next())?;
         let channel = &update.channel;
         let message = format!("if `{channel}` is as in your files, then afterwards {doubt}");

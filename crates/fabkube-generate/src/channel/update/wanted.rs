@@ -11,7 +11,7 @@ use crate::channel::config::trial::{self, Known, Objections, Places};
 use crate::channel::encode::groups;
 use crate::channel::encode::input::Encoding;
 use crate::channel::encode::known::known;
-use crate::crypto::{Certificate, MspFolder, Usage};
+use crate::crypto::{Certificate, MspFolder, OwnCertificates, Usage};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::network::{Beginning, Channel, Network, Role};
 use fabkube_model::yaml::Mapping;
@@ -53,32 +53,47 @@ struct Content {
     known: Known,
 }
 
-/// What [`without_foreign`] removed from each channel of a network, in their order.
-#[derive(Clone, Debug)]
-pub struct Foreign(Vec<Elsewhere>);
-
-/// Removes orgs and consenters that are defined elsewhere. If the running channel is known, removes
-/// only those that it has.
-pub fn without_foreign(
-    network: &mut Network,
-    current: Option<&Current>,
-    problems: &mut Problems,
-) -> Result<Foreign, Stop> {
-    let taken = network
-        .channels
-        .iter_mut()
-        .map(|channel| Elsewhere::take(channel, current, problems));
-    Ok(Foreign(taken.collect::<Result<_, _>>()?))
+/// What would fail in a channel.
+#[derive(Debug)]
+pub struct Faults {
+    pub problems: Vec<Problem>,
+    /// The reason not to create it. Only the cluster shows whether it is new.
+    pub refusal: Option<Problem>,
 }
 
-/// The configuration of each channel of a network, in their order.
+/// Channels without the orgs and consenters that are defined elsewhere.
+#[derive(Clone, Debug)]
+pub struct LocalParts {
+    pub channels: Vec<Channel>,
+    /// What each of them lacks.
+    elsewhere: Vec<Elsewhere>,
+}
+
+/// Leaves out orgs and consenters that are defined elsewhere. If the running channel is known,
+/// leaves out only those that it has.
+pub fn local_parts(
+    mut channels: Vec<Channel>,
+    current: Option<&Current>,
+    problems: &mut Problems,
+) -> Result<LocalParts, Stop> {
+    let taken = channels
+        .iter_mut()
+        .map(|channel| Elsewhere::take(channel, current, problems));
+    let elsewhere = taken.collect::<Result<_, _>>()?;
+    Ok(LocalParts {
+        channels,
+        elsewhere,
+    })
+}
+
+/// The configuration of each channel, in their order.
 pub fn wanted(
     encoding: Encoding<'_>,
-    foreign: Foreign,
+    local: LocalParts,
     problems: &mut Problems,
 ) -> Result<Vec<Wanted>, Stop> {
     let mut all = Vec::new();
-    for (channel, elsewhere) in encoding.network.channels.iter().zip(foreign.0) {
+    for (channel, elsewhere) in local.channels.iter().zip(local.elsewhere) {
         all.push(Wanted::new(channel, encoding, elsewhere, problems)?);
     }
     problems.stop_on_errors()?;
@@ -173,42 +188,40 @@ impl Wanted {
     }
 
     /// What would fail in this channel of the network, whether or not it already runs.
-    pub fn problems(&self, network: &Network, channel: &Channel) -> Vec<Problem> {
+    pub fn faults(
+        &self,
+        network: &Network,
+        channel: &Channel,
+        certificates: &OwnCertificates<'_>,
+    ) -> Faults {
         let mut found = trial::try_capabilities(network, channel);
+        let mut objections = Objections::default();
         if self.is_complete() {
-            let identities = &self.known().identities;
+            let root = self.group();
+            let identities = self.known().identities.clone();
             found.extend(trial::try_chaincodes(
                 network,
                 channel,
-                self.group(),
-                identities,
+                root,
+                &identities,
+                certificates,
             ));
+            let without_chaincodes = Known {
+                identities,
+                ..Known::default()
+            };
+            objections = trial::try_config(None, root, &without_chaincodes, certificates);
         }
-        let mut objections = self.objections();
         if !found.is_empty() {
             // The problems of a chaincode say this more exactly.
             objections
                 .doubts
                 .retain(|key, _| !key.starts_with(trial::ENDORSERS));
         }
-        [objections.warnings(channel), found].concat()
-    }
-
-    /// The reason not to create this channel.
-    pub fn refusal(&self) -> Option<Problem> {
-        self.objections().refusal(self.channel(), &self.places)
-    }
-
-    /// Those to the channel itself, without its chaincodes.
-    fn objections(&self) -> Objections {
-        if !self.is_complete() {
-            return Objections::default();
+        Faults {
+            problems: [objections.warnings(channel), found].concat(),
+            refusal: objections.refusal(self.channel(), &self.places),
         }
-        let known = Known {
-            identities: self.known().identities.clone(),
-            ..Known::default()
-        };
-        trial::objections(None, self.group(), &known)
     }
 
     /// Whether no part of the configuration is known only to the running channel.
@@ -389,13 +402,13 @@ mod tests {
     fn lines(mut network: Network, current: &Current) -> Result<Vec<String>, Vec<Code>> {
         let mut problems = Problems::new();
         let material = public(&network);
-        let foreign = without_foreign(&mut network, None, &mut problems).unwrap();
+        let local = local_parts(network.channels.clone(), None, &mut problems).unwrap();
         let encoding = Encoding {
             network: &network,
             public: &material,
             hosts: Hosts::AsWritten,
         };
-        let bytes = wanted(encoding, foreign, &mut problems).unwrap()[0].to_bytes();
+        let bytes = wanted(encoding, local, &mut problems).unwrap()[0].to_bytes();
         let place = Place::option("mychannel.wanted");
         let updates = Wanted::read(&bytes, &place)
             .unwrap()

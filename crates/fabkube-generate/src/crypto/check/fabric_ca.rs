@@ -1,11 +1,11 @@
 //! Checks whether a Fabric CA can issue with an org's CAs, as its server does when it starts.
 
 use super::Check;
+use crate::crypto::PrivateKeys;
 use crate::crypto::certificate::KeyKind;
 use crate::crypto::found::{self, FoundPair, Pair};
 use crate::crypto::plan::Usage;
 use fabkube_model::diag::{Code, Place, Problem};
-use fabkube_model::store::Keys;
 
 impl Check<'_> {
     /// The problems that keep the org's Fabric CA, if it has one, from issuing.
@@ -42,7 +42,7 @@ impl Check<'_> {
                      turn this one off in values.yaml: `orgs: {<Domain>: {ca: {enabled: false}}}`",
                 ),
         };
-        (self.keys == Keys::Needed).then_some(problem)
+        (self.keys == PrivateKeys::Required).then_some(problem)
     }
 
     /// Fabric CA cannot import RSA keys (fabric-ca `util/csp.go`, ImportBCCSPKeyFromPEM).

@@ -6,7 +6,7 @@ use crate::crypto::msp::{MspFolder, PemFile};
 use crate::crypto::ou_config::{OuConfig, OuRole};
 use crate::crypto::plan::Usage;
 use crate::crypto::revocations::List;
-use crate::crypto::signature::Signed;
+use crate::crypto::signature::{Signature, Signed};
 use fabkube_model::diag::Code;
 use fabkube_model::network::FabricVersion;
 use std::collections::BTreeMap;
@@ -169,7 +169,7 @@ impl Folder<'_> {
     /// be self-signed (`sanitizeCert`).
     fn takes_root(&self, root: &Certificate) -> bool {
         self.fabric_version.major < 2
-            || !root.signature.is_ecdsa()
+            || !root.signature().is_some_and(Signature::is_ecdsa)
             || root.signed_by(root) != Signed::No
     }
 

@@ -18,10 +18,10 @@ use super::msp::{MspFolder, PemFile};
 use super::ou_config::OuConfig;
 use super::plan::{Member, Usage};
 use super::revocations::Revocations;
-use super::{Names, Request};
+use super::{PrivateKeys, Request};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Severity, more};
 use fabkube_model::network::{FabricVersion, NodeOus, Org};
-use fabkube_model::store::{Keys, Store};
+use fabkube_model::store::Store;
 use folder::{Finding, Folder};
 pub(super) use names::missing_names;
 pub use others::check_of_others;
@@ -36,8 +36,8 @@ const SOON: Duration = Duration::days(30);
 /// Checks one org.
 pub(super) struct Check<'a> {
     store: &'a Store,
-    keys: Keys,
-    names: Names,
+    keys: PrivateKeys,
+    checks_hosts: bool,
     org: &'a Org,
     found: &'a FoundOrg,
     missing: &'a Missing,
@@ -78,8 +78,8 @@ impl<'a> Check<'a> {
         .findings();
         Self {
             store: request.store,
-            keys: request.policy.keys.of_org(found.has_keys()),
-            names: request.names,
+            keys: found.needs(request.private_keys),
+            checks_hosts: request.checks_hosts,
             org,
             found,
             missing,
@@ -303,7 +303,7 @@ impl<'a> Check<'a> {
                 }
             }
         }
-        if self.names == Names::Checked {
+        if self.checks_hosts {
             problems.extend(self.names_of(member, &found.tls));
             if let Member::Node(node) = member {
                 problems.extend(self.name_for_prometheus(node, &found.tls));

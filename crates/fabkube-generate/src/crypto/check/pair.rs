@@ -1,10 +1,10 @@
 //! Checks a certificate and its private key.
 
 use super::{Check, SOON};
+use crate::crypto::PrivateKeys;
 use crate::crypto::found::{self, FoundPair, Pair};
 use crate::crypto::plan::{Member, Usage};
 use fabkube_model::diag::{Code, Problem, Severity, minute};
-use fabkube_model::store::Keys;
 
 impl Check<'_> {
     pub(super) fn issued(&self, pair: &FoundPair, usage: Usage) -> Option<Problem> {
@@ -88,9 +88,8 @@ impl Check<'_> {
             };
             return self.other_key(pair, severity);
         }
-        // The keys of ordinary users are not part of any output.
-        let is_unused = matches!(member, Member::User(user) if !user.admin);
-        if self.keys != Keys::Needed || is_unused {
+
+        if self.keys != PrivateKeys::Required || !member.has_secret() {
             return None;
         }
         let name = &certificate.common_name;

@@ -12,9 +12,10 @@ use super::former::{self, FormerCa};
 use super::layout;
 use super::msp::{self, MspFolder, PemFile, SecretFile};
 use super::plan::{Member, Usage};
+use crate::crypto::PrivateKeys;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::network::{Network, Org};
-use fabkube_model::store::{HasKeys, Store};
+use fabkube_model::store::Store;
 use pair::{CertificateFile, KeyFile, Parts, read_file};
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
@@ -112,8 +113,8 @@ impl FoundOrg {
         std::iter::once((layout::org_msp(org), &self.msp)).chain(of_members)
     }
 
-    /// Whether any private key of the org is here.
-    pub fn has_keys(&self) -> HasKeys {
+    /// What a command needs of this org's private keys.
+    pub fn needs(&self, keys: PrivateKeys) -> PrivateKeys {
         let of_members = self
             .members
             .iter()
@@ -122,7 +123,11 @@ impl FoundOrg {
             .into_iter()
             .chain(of_members)
             .any(|pair| pair.key().is_some());
-        if any { HasKeys::Some } else { HasKeys::None }
+        match keys {
+            PrivateKeys::AllOrNone if any => PrivateKeys::Required,
+            PrivateKeys::AllOrNone => PrivateKeys::Optional,
+            other => other,
+        }
     }
 
     /// Whether the org's MSP contains the CA that issues, or no CA at all.

@@ -74,7 +74,14 @@ impl Maker<'_> {
                 tls,
                 tls_ca,
             },
-            _ => found::read_member(self.org, member, self.store)?.found,
+            (_, identity, tls) => {
+                let stored = found::read_member(self.org, member, self.store)?.found;
+                FoundMember {
+                    identity: identity.unwrap_or(stored.identity),
+                    tls: tls.unwrap_or(stored.tls),
+                    ..stored
+                }
+            }
         };
         Ok((index, found))
     }
@@ -96,9 +103,14 @@ impl Maker<'_> {
     fn content<'c>(&'c self, content: &'c Content, sources: Sources<'c>) -> Result<&'c [u8], Stop> {
         let bytes = match content {
             Content::Bytes(bytes) => Some(bytes.as_slice()),
-            Content::Authority(authority) => {
-                Some(sources.authorities.get(*authority).pem.as_slice())
-            }
+            Content::Authority(authority) => Some(
+                sources
+                    .authorities
+                    .get(*authority)
+                    .certificate
+                    .pem
+                    .as_slice(),
+            ),
             Content::Member(index) => match self.found.members[*index].identity.certificate() {
                 Some(certificate) => Some(certificate.pem.as_slice()),
                 None => sources

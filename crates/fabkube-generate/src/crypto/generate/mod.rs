@@ -8,7 +8,7 @@ use super::Request;
 use super::certificate::Certificate;
 use super::found::{self, FoundMember, FoundOrg};
 use super::issue::{self, Issuer};
-use super::key::PrivateKey;
+use super::key::{PrivateKey, PublicKey};
 use super::layout;
 use super::missing::{Missing, MissingOfMember};
 use super::msp::MspFolder;
@@ -17,8 +17,8 @@ use super::{signer, unused};
 use fabkube_model::diag::{Progress, Stop};
 use fabkube_model::fs::{Mode, NewFile};
 use fabkube_model::lock;
-use fabkube_model::network::{KeyAlgorithm, Org};
-use fabkube_model::store::{Added, Generate, Store};
+use fabkube_model::network::Org;
+use fabkube_model::store::{Added, Store};
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
 use time::OffsetDateTime;
@@ -73,7 +73,7 @@ pub(super) fn generate(
 }
 
 /// The folders that get keys.
-pub(super) fn made(org: &Org, missing: &Missing) -> Vec<String> {
+fn made(org: &Org, missing: &Missing) -> Vec<String> {
     let members: Vec<Member<'_>> = Member::all(org).collect();
     let authorities = missing
         .authorities
@@ -105,8 +105,7 @@ struct Authorities {
 }
 
 struct Ready {
-    /// The file of its certificate.
-    pem: Vec<u8>,
+    certificate: Certificate,
     /// `None` if its key is not here or not needed.
     issuer: Option<Issuer>,
 }
@@ -207,11 +206,6 @@ impl Maker<'_> {
             .collect()
     }
 
-    /// Whether throwaway keys sign in the names of the org's CAs.
-    fn is_rehearsal(&self) -> bool {
-        self.store.keys().is_none() && self.store.generate() == Generate::InMemory
-    }
-
     /// The CA that the org has, or a new one.
     fn authority(&self, authority: Usage) -> Result<Ready, Stop> {
         let found = self.found.authority(authority);
@@ -222,14 +216,10 @@ impl Maker<'_> {
                 Some(key) if is_needed => {
                     Some(Issuer::open(certificate, key).map_err(Stop::Internal)?)
                 }
-                None if is_needed && self.is_rehearsal() => {
-                    let throwaway = signer::new_key(KeyAlgorithm::Ecdsa)?;
-                    Some(Issuer::open(certificate, &throwaway).map_err(Stop::Internal)?)
-                }
                 _ => None,
             };
             return Ok(Ready {
-                pem: certificate.pem.clone(),
+                certificate: certificate.clone(),
                 issuer,
             });
         }
@@ -248,7 +238,7 @@ impl Maker<'_> {
         let certificate = Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)?;
         let issuer = Issuer::open(&certificate, key).map_err(Stop::Internal)?;
         Ok(Ready {
-            pem: pem.into_bytes(),
+            certificate,
             issuer: Some(issuer),
         })
     }
@@ -265,16 +255,8 @@ impl Maker<'_> {
             let public = key.public().ok_or_else(|| {
                 Stop::Internal("a certificate was planned for a key that cannot sign".to_owned())
             })?;
-            let issuer = authorities.get(usage).issuer.as_ref().ok_or_else(|| {
-                Stop::Internal("a certificate was planned without an issuer".to_owned())
-            })?;
             let profile = Profile::of_member(self.org, member, usage);
-            let pem = issuer.issue(&profile, public, self.now)?;
-            let certificate = Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)?;
-            certificate.signature.mark_valid(&issuer.certificate);
-            if self.is_rehearsal() {
-                certificate.signature.mark_rehearsed(&issuer.certificate);
-            }
+            let certificate = self.issue(authorities.get(usage), &profile, public)?;
             pairs.push(NewPair {
                 usage,
                 key,
@@ -282,6 +264,21 @@ impl Maker<'_> {
             });
         }
         Ok(NewPairs { missing, pairs })
+    }
+
+    fn issue(&self, ca: &Ready, profile: &Profile, key: &PublicKey) -> Result<Certificate, Stop> {
+        let Some(issuer) = &ca.issuer else {
+            if self.store.keys().is_some() {
+                return Err(Stop::Internal("the key of a CA is missing".to_owned()));
+            }
+            return issue::plan(&ca.certificate, profile, key, self.now);
+        };
+        let pem = issuer.issue(profile, key, self.now)?;
+        let certificate = Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)?;
+        if let Some(signature) = certificate.signature() {
+            signature.mark_valid(&ca.certificate);
+        }
+        Ok(certificate)
     }
 
     /// Writes files that are all in this folder.

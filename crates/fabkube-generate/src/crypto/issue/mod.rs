@@ -41,7 +41,7 @@ pub(super) fn authority(
         .ok_or_else(|| Stop::Internal("a CA was planned with a key that cannot sign".to_owned()))?;
     let params = params(profile, public, begin(now)).map_err(Stop::Internal)?;
     let made = params.self_signed(public).map_err(failed)?;
-    pem(&signer, made.der(), None)
+    pem(Some(&signer), made.der(), None)
 }
 
 /// Checks that a certificate can contain the values of the profile.
@@ -84,17 +84,9 @@ impl Issuer {
         now: OffsetDateTime,
     ) -> Result<String, Stop> {
         let ca = &self.certificate;
-        // Fabric verifies a chain as of the start date of the leaf, so the CA must be valid then.
-        let mut params =
-            params(profile, key, begin(now).max(ca.not_before)).map_err(Stop::Internal)?;
-        // A certificate is useless when its CA has expired, and lists should show that. An expired
-        // CA is reported elsewhere.
-        if ca.not_after > now {
-            params.not_after = params.not_after.min(ca.not_after);
-        }
-        params.use_authority_key_identifier_extension = true;
+        let params = leaf_params(ca, profile, key, now)?;
         let made = params.signed_by(key, &self.inner).map_err(failed)?;
-        pem(&self.signer, made.der(), Some(&ca.subject))
+        pem(Some(&self.signer), made.der(), Some(&ca.subject))
     }
 
     /// A revocation list with these certificates, as PEM.
@@ -133,6 +125,37 @@ impl Issuer {
     }
 }
 
+/// The certificate that a CA would issue for this key, without opening the CA's key.
+pub(super) fn plan(
+    ca: &Certificate,
+    profile: &Profile,
+    key: &PublicKey,
+    now: OffsetDateTime,
+) -> Result<Certificate, Stop> {
+    let blank = leaf_params(ca, profile, key, now)?
+        .self_signed(key)
+        .map_err(failed)?;
+    let unsigned = pem(None, blank.der(), Some(&ca.subject))?;
+    Certificate::planned(unsigned.as_bytes(), ca).map_err(Stop::Internal)
+}
+
+fn leaf_params(
+    ca: &Certificate,
+    profile: &Profile,
+    key: &PublicKey,
+    now: OffsetDateTime,
+) -> Result<CertificateParams, Stop> {
+    // Fabric verifies a chain as of the start date of the leaf, so the CA must be valid then.
+    let mut params = params(profile, key, begin(now).max(ca.not_before)).map_err(Stop::Internal)?;
+    // A certificate is useless when its CA has expired, and lists should show that. An expired CA
+    // is reported elsewhere.
+    if ca.not_after > now {
+        params.not_after = params.not_after.min(ca.not_after);
+    }
+    params.use_authority_key_identifier_extension = true;
+    Ok(params)
+}
+
 /// Leaves the signature empty while rcgen writes a certificate. The real one follows later, because
 /// rcgen cannot copy every issuer's name: it keeps one value per attribute type, and one attribute
 /// per RDN.
@@ -142,10 +165,10 @@ impl rcgen::SigningKey for PublicKey {
     }
 }
 
-/// Adds the issuer's name and the signature, and returns the certificate as PEM.
-fn pem(signer: &Signer, blank: &[u8], issuer: Option<&[u8]>) -> Result<String, Stop> {
+/// Adds the issuer's name, and the signature if there is a signer, and returns the certificate as PEM.
+fn pem(signer: Option<&Signer>, blank: &[u8], issuer: Option<&[u8]>) -> Result<String, Stop> {
     let damaged = || Stop::Internal("a new certificate cannot be parsed".to_owned());
-    let [to_be_signed, algorithm, _] = der::children(blank)
+    let [to_be_signed, algorithm, no_signature] = der::children(blank)
         .and_then(der::exactly)
         .ok_or_else(damaged)?;
     let to_be_signed = match issuer {
@@ -156,6 +179,10 @@ fn pem(signer: &Signer, blank: &[u8], issuer: Option<&[u8]>) -> Result<String, S
             *fields.get_mut(3).ok_or_else(damaged)? = name;
             der::sequence(&fields)
         }
+    };
+    let Some(signer) = signer else {
+        let der = der::sequence(&[&to_be_signed, algorithm, no_signature]);
+        return Ok(armor::write("CERTIFICATE", &der));
     };
     signed("CERTIFICATE", signer, &to_be_signed, algorithm)
 }

@@ -4,7 +4,6 @@ use super::{Name, digest, names, not_sealed, warn_of_ignored};
 use crate::crypto::backup_key::PublicFile;
 use crate::crypto::found::{self, FoundOrg};
 use crate::crypto::layout;
-use crate::crypto::missing::Missing;
 use crate::crypto::plan::Usage;
 use fabkube_model::diag::{Code, Problem, Problems, Stop, count};
 use fabkube_model::fs;
@@ -27,18 +26,7 @@ pub fn warn_of_undeployable(
     }
     warn_of_ignored(store, problems);
     let found = found::read(network, store, &mut Problems::new())?;
-    // `--frozen` does not even add the copies of certificates in MSP folders.
-    let copy = network.orgs.iter().zip(&found).find_map(|(org, found)| {
-        let missing = Missing::of(org, found);
-        let of_members = missing.members.iter().flat_map(|member| &member.files);
-        missing
-            .files
-            .iter()
-            .chain(of_members)
-            .next()
-            .map(|file| fs::slashed(&file.path))
-    });
-    if let Some(first) = ungenerated.first().or(copy.as_ref()) {
+    if let Some(first) = ungenerated.first() {
         let message = format!("`{first}` is not generated yet, so a clone cannot deploy");
         let help =
             "run your usual `fabkube render` where the keys are, seal any new ones, and commit";
@@ -91,7 +79,7 @@ pub(super) fn current<'n>(store: &Store, names: &'n [Name]) -> Result<Vec<&'n Na
 fn deployed_keys(org: &Org, found: &FoundOrg) -> BTreeMap<PathBuf, String> {
     let mut keys = BTreeMap::new();
     for (member, found) in found.members_of(org) {
-        if member.is_server() || member.is_admin() {
+        if member.has_secret() {
             for &usage in member.generated() {
                 let path = layout::key(org, member, usage);
                 keys.extend(found.pair(usage).fingerprint().map(|key| (path, key)));

@@ -84,11 +84,30 @@ fn a_secret_is_not_printed() {
 }
 
 #[test]
-fn in_memory_generation_writes_no_files() {
-    let mut case = Case::empty();
-    case.generate = Generate::InMemory;
-    assert_eq!(case.generate().made().len(), 18);
-    assert!(case.files().is_empty());
+fn certificate_without_the_key_of_its_ca_is_planned_and_not_signed() {
+    let case = Case::made();
+    let org = case.network.orgs.last().unwrap();
+    let peer = org.dir().join("peers").join(&org.nodes[0].common_name);
+    std::fs::remove_dir_all(case.dir.path().join(peer)).unwrap();
+    let before = case.files();
+
+    let store = Store::open(case.dir.path()).unwrap().begin();
+    let request = Request {
+        is_frozen: false,
+        private_keys: PrivateKeys::Unopened,
+        ..Request::new(&case.network, &store, &case.lock)
+    };
+    let material = provision(&request, &Silent, &mut Problems::new()).unwrap();
+    let public = material.public().org(org.id);
+    let planned = &public.nodes[0].certificate;
+    assert!(planned.signature().is_none() && planned.is_issued_by(&public.ca));
+    assert!(!planned.is_issued_by(&public.tlsca));
+    assert!(
+        !Certificate::parse(&planned.pem)
+            .unwrap()
+            .is_issued_by(&public.ca)
+    );
+    assert_eq!(case.files(), before);
 }
 
 #[test]

@@ -8,7 +8,6 @@ use super::*;
 use fabkube_model::diag::{Code, Silent};
 use fabkube_model::fs;
 use fabkube_model::network::{NodeId, NodeOus, sample};
-use fabkube_model::store::Keys;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -25,8 +24,8 @@ pub struct Case {
     dir: tempfile::TempDir,
     pub lock: Lock,
     pub pinned: Vec<Pinned>,
-    generate: Generate,
-    pub keys: Keys,
+
+    pub keys: PrivateKeys,
 }
 
 impl Case {
@@ -37,8 +36,8 @@ impl Case {
             dir: tempfile::tempdir().unwrap(),
             lock: Lock::default(),
             pinned: vec![],
-            generate: Generate::Missing,
-            keys: Keys::Needed,
+
+            keys: PrivateKeys::Required,
         }
     }
 
@@ -72,18 +71,15 @@ impl Case {
     }
 
     pub fn run(&self) -> (Result<Material, Stop>, Problems) {
-        let store = Store::with_keys(self.dir.path(), self.generate).unwrap();
-        let policy = Policy {
-            generate: self.generate,
-            keys: self.keys,
-        };
+        let store = Store::with_keys(self.dir.path()).unwrap();
         let request = Request {
             pinned: &self.pinned,
-            policy,
+            is_frozen: false,
+            private_keys: self.keys,
             ..Request::new(&self.network, &store, &self.lock)
         };
         let mut problems = Problems::new();
-        let result = check(&request, &mut problems).and_then(|checked| checked.generate(&Silent));
+        let result = provision(&request, &Silent, &mut problems);
         (result, problems)
     }
 

@@ -5,13 +5,9 @@ use time::{Duration, OffsetDateTime};
 
 /// Renews certificates, and returns them or the codes of the problems.
 fn renew(case: &Case, choice: &Choice<'_>) -> Result<Vec<Renewed>, Vec<Code>> {
-    let policy = Policy {
-        generate: Generate::Never,
-        keys: case.keys,
-    };
-    let store = Store::with_keys(case.dir.path(), Generate::Missing).unwrap();
+    let store = Store::with_keys(case.dir.path()).unwrap();
     let request = Request {
-        policy,
+        private_keys: case.keys,
         ..Request::new(&case.network, &store, &case.lock)
     };
     let mut problems = Problems::new();
@@ -156,13 +152,8 @@ fn admin_certificate_is_found_second_in_a_file() {
 
 #[test]
 fn fabkube_certificates_are_distinguished_from_cryptogen_ones() {
-    let issued = |case: &Case| {
-        issued(
-            &case.network,
-            &Store::with_keys(case.dir.path(), Generate::Never).unwrap(),
-        )
-        .unwrap()
-    };
+    let issued =
+        |case: &Case| issued(&case.network, &Store::with_keys(case.dir.path()).unwrap()).unwrap();
     assert_eq!(issued(&Case::empty()), None);
     let case = Case::made();
     assert_eq!(

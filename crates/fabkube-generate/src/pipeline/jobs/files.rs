@@ -5,7 +5,7 @@ use crate::channel::{self, AnchorsOf, Hosts, Start};
 use crate::crypto::MspFolder;
 use crate::desired::{Digests, joins};
 use crate::pipeline::Generated;
-use crate::pipeline::effects::{Effects, Packed};
+use crate::pipeline::bundle::{Content, Packed};
 use crate::render::{ConfigMapData, Object, Scripts};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::diag::{Place, Problem, Problems, Stop, first};
@@ -46,18 +46,16 @@ struct ChannelFiles {
 }
 
 impl<'a> ScriptFiles<'a> {
-    /// `starts` are in the order of the network's channels.
     pub fn new(
         generated: &'a Generated,
-        effects: &'a Effects<'_>,
-        starts: &[Start],
+        content: &'a Content,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
         let network = &generated.network;
-        let replaced = generated.previous.replacing.keys().next();
+        let replaced = generated.stores.old_lock.replacing.keys().next();
         let mut obstacle =
             replaced.map(|org| format!("a CA of {org} is being replaced: run `fabkube apply`"));
-        if !effects.is_packed {
+        if content.packing_problems.has_errors() {
             obstacle = Some("a chaincode could not be packed: `fabkube check` says why".to_owned());
         }
 
@@ -65,16 +63,15 @@ impl<'a> ScriptFiles<'a> {
             obstacle = Some("scripts accept only letters, digits and `-_.` in MSP IDs: set `fabkube.image`, or switch off `jobs.enabled` and run `fabkube apply`".to_owned());
         }
 
-        let bundle = &effects.bundle;
         let mut common = roots(generated)?;
         common.extend(collections(network));
         let mut channels = Vec::new();
         for (index, channel) in network.channels_with_anchor_peers().iter().enumerate() {
-            let mut own = ChannelFiles::new(generated, channel, &starts[index], problems)?;
+            let mut own = ChannelFiles::new(generated, channel, &content.starts[index], problems)?;
             let digests = Digests::new(
-                &bundle.desired.channels[index],
-                &bundle.desired,
-                &bundle.payload,
+                &content.desired.channels[index],
+                &content.desired,
+                &content.payload,
             );
             own.files.insert(
                 format!("{}.digests", channel.name),
@@ -94,12 +91,12 @@ impl<'a> ScriptFiles<'a> {
             generated,
             common,
             channels,
-            packages: effects
+            packages: content
                 .packages
                 .iter()
                 .map(|packed| packaged(network, packed))
                 .collect(),
-            archives: &bundle.payload.packages,
+            archives: &content.payload.packages,
             obstacle,
         })
     }
@@ -289,10 +286,10 @@ fn stale_start(channel: &Channel, start: &Start) -> String {
 fn nodes(network: &Network, namespace: &str, objects: &[Object]) -> String {
     let checksums: BTreeMap<_, _> = objects
         .iter()
-        .filter(|object| {
-            object.kind == "StatefulSet" && object.namespace.as_deref() == Some(namespace)
+        .filter(|Object { manifest, .. }| {
+            manifest.kind == "StatefulSet" && manifest.namespace.as_deref() == Some(namespace)
         })
-        .filter_map(|object| Some((&object.name, object.checksum.as_ref()?)))
+        .map(|object| (&object.manifest.name, &object.checksum))
         .collect();
     let mut nodes: Vec<_> = network.nodes().collect();
     nodes.sort_by_key(|node| node.role != Role::Orderer);
@@ -389,14 +386,15 @@ fn packaged(
     network: &Network,
     Packed {
         chaincode,
+        version,
         org,
         package,
-    }: &Packed<'_>,
+    }: &Packed,
 ) -> Packaged {
     Packaged {
         org: *org,
-        chaincode: chaincode.name.clone(),
-        version: chaincode.version.clone(),
+        chaincode: chaincode.clone(),
+        version: version.clone(),
         file: chaincodes::file_name(&package.file(&network.org(*org).msp_id)),
         id: package.id.clone(),
     }

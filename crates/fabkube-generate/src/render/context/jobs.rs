@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 const PART_SIZE: usize = 100 * 1024;
 
 /// What the scripts of a Job read.
-#[derive(Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
 pub struct Scripts {
     /// By name. The Job mounts all of them in one folder.
     pub config_maps: BTreeMap<String, ConfigMapData>,
@@ -23,8 +23,23 @@ pub struct Scripts {
     pub certificates: BTreeMap<String, &'static str>,
 }
 
+impl Scripts {
+    /// The same with empty files, whose contents the checksum covers.
+    pub fn without_contents(&self) -> Self {
+        let mut empty = self.clone();
+        for files in empty.config_maps.values_mut() {
+            files
+                .text
+                .values_mut()
+                .chain(files.binary.values_mut())
+                .for_each(String::clear);
+        }
+        empty
+    }
+}
+
 /// The files of a ConfigMap, by name.
-#[derive(Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
 pub struct ConfigMapData {
     pub text: BTreeMap<String, String>,
     /// In base64.
@@ -41,6 +56,7 @@ impl View<'_> {
             let (text, after) = rest.split_at(end.unwrap_or(rest.len()));
             let name = names::bundle_part(&agent.account, parts.len());
             parts.push(json!({"name": name, "text": text}));
+            self.supplied().add_entry("files.json", text);
             rest = after;
         }
         let admins: Vec<_> = agent
@@ -63,6 +79,12 @@ impl View<'_> {
 
     /// The scope of a Job: that of its agent, with the files of its scripts.
     pub fn job(&self, agent: &Agent, of_agent: &Scope, scripts: &Scripts) -> Scope {
+        self.supplied().add_entry("current", &agent.workload.name);
+        for files in scripts.config_maps.values() {
+            for (name, content) in files.text.iter().chain(&files.binary) {
+                self.supplied().add_entry(name, content);
+            }
+        }
         let mut own: Vec<_> = of_agent.variables.clone().into_iter().collect();
         own.extend([("agent", variable(agent)), ("scripts", variable(scripts))]);
         self.workload_scope(ScopeKind::Job, &agent.workload, own)

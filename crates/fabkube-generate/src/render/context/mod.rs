@@ -7,8 +7,8 @@ mod secrets;
 
 pub use jobs::{ConfigMapData, Scripts};
 
-use super::fill::Named;
 use super::scope::{Variable, Variables, variable};
+use super::supplied::Supplied;
 use super::{Scope, ScopeKind};
 use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
@@ -20,7 +20,7 @@ use fabkube_model::network::{
 use rayon::prelude::*;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// How secret and long values are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,12 +41,11 @@ pub struct Descriptions {
 }
 
 /// Builds a scope when it is needed.
-type LazyScope<'a> = Box<dyn FnOnce() -> Scope + Send + 'a>;
+type LazyScope<'a> = Box<dyn FnOnce(&View<'_>) -> Scope + Send + 'a>;
 
 /// The variable `network`, which every scope has. Omits what other scopes contain.
 fn network_variable(network: &Network) -> Variable {
     let Network {
-        stage: _,
         name,
         fabric_version,
         tls,
@@ -97,13 +96,14 @@ fn org_variable(org: &Org) -> Variable {
 
 /// Turns the model, keys and certificates into variables.
 pub struct View<'a> {
-    network: &'a Network,
+    pub(super) network: &'a Network,
     material: &'a Material,
     shown: Shown,
-    named: Mutex<Named>,
+    /// What the scope that is being built has got so far.
+    supplied: Mutex<Supplied>,
     network_variable: Variable,
     /// The variable `org` of each org.
-    orgs: Vec<Variable>,
+    orgs: Arc<[Variable]>,
 }
 
 impl<'a> View<'a> {
@@ -113,17 +113,24 @@ impl<'a> View<'a> {
             network,
             material,
             shown,
-            named: Mutex::default(),
+            supplied: Mutex::default(),
             network_variable: network_variable(network),
             orgs: network.orgs.par_iter().map(org_variable).collect(),
         }
     }
 
-    /// The secrets that its scopes have named.
-    pub(super) fn into_named(self) -> Named {
-        self.named
-            .into_inner()
-            .unwrap_or_else(PoisonError::into_inner)
+    /// A copy that has supplied nothing. Each view builds one scope at a time.
+    pub fn detached(&self) -> Self {
+        Self {
+            supplied: Mutex::default(),
+            network_variable: self.network_variable.clone(),
+            orgs: self.orgs.clone(),
+            ..*self
+        }
+    }
+
+    fn supplied(&self) -> MutexGuard<'_, Supplied> {
+        self.supplied.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Calls `each` for all scopes of the network in parallel, and returns the results in the order
@@ -138,41 +145,41 @@ impl<'a> View<'a> {
         let network = self.network;
         let mut scopes: Vec<LazyScope<'_>> = Vec::new();
         for namespace in &network.namespaces {
-            scopes.push(Box::new(move || self.namespace(namespace, artifacts)));
+            scopes.push(Box::new(move |view| view.namespace(namespace, artifacts)));
         }
         for org in &network.orgs {
-            scopes.push(Box::new(move || self.org(org)));
+            scopes.push(Box::new(move |view| view.org(org)));
         }
         for scope in network.orgs.iter().filter_map(|org| self.ca(org)) {
-            scopes.push(Box::new(|| scope));
+            scopes.push(Box::new(|_| scope));
         }
         for org in &network.orgs {
             if let Some(cli) = &org.cli {
-                scopes.push(Box::new(move || self.cli(org, cli)));
+                scopes.push(Box::new(move |view| view.cli(org, cli)));
             }
         }
         for org in &network.orgs {
             for scope in self.chaincodes(org, package_ids) {
-                scopes.push(Box::new(|| scope));
+                scopes.push(Box::new(|_| scope));
             }
         }
         for scope in network.orgs.iter().filter_map(|org| self.docker(org)) {
-            scopes.push(Box::new(|| scope));
+            scopes.push(Box::new(|_| scope));
         }
         for node in network.nodes() {
-            scopes.push(Box::new(move || self.node(node)));
+            scopes.push(Box::new(move |view| view.node(node)));
         }
         if let Some(kafka) = &network.kafka {
-            scopes.push(Box::new(move || self.zookeeper(kafka)));
-            scopes.push(Box::new(move || self.kafka(kafka)));
+            scopes.push(Box::new(move |view| view.zookeeper(kafka)));
+            scopes.push(Box::new(move |view| view.kafka(kafka)));
         }
-        scopes.push(Box::new(|| self.whole_network()));
+        scopes.push(Box::new(|view| view.whole_network()));
 
         scopes
             .into_par_iter()
             // By default, one thread can end up with a quarter of the scopes while the others wait.
             .with_max_len(4)
-            .map(|build| each(build()))
+            .map(|build| each(build(&self.detached())))
             .collect()
     }
 
@@ -185,6 +192,7 @@ impl<'a> View<'a> {
             name: name.to_owned(),
             namespace: namespace.to_owned(),
             variables,
+            supplied: std::mem::take(&mut self.supplied()),
         }
     }
 
@@ -288,8 +296,8 @@ impl<'a> View<'a> {
         let keys = self.material.user_keys(org.id, index);
         let address = profile::gateway_address(self.network, org, public).unwrap_or_default();
         let mut data = json!({
-            "address": self.public(address.as_bytes()),
-            "msp-id": self.public(org.msp_id.as_bytes()),
+            "address": self.public_text("address", &address),
+            "msp-id": self.public_text("msp-id", &org.msp_id),
             "ca.crt": self.public(&public.org(org.id).tls_roots()),
             "cert.pem": self.public(&own.certificate.pem),
             "key.pem": self.secret(keys.identity.as_ref()?),
@@ -340,7 +348,7 @@ impl<'a> View<'a> {
                 password.digest().as_bytes(),
             ]);
             let data = BTreeMap::from([
-                ("username", self.public(couchdb.user.as_bytes())),
+                ("username", self.public_text("username", &couchdb.user)),
                 ("password", self.secret(&password)),
             ]);
             variables.push(("couchdb", variable(json!({ "data": data }))));

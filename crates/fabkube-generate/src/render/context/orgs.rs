@@ -54,7 +54,9 @@ impl View<'_> {
         };
         let msp = &self.material.public().org(org.id).users[admin].msp;
         let keys = self.material.user_keys(org.id, admin);
-        json!({ "msp": { "items": self.msp(msp, Some(keys)).items } })
+        // Only the paths are used, so the key is not supplied to this scope.
+        let items = self.detached().msp(msp, Some(keys)).items;
+        json!({ "msp": { "items": items } })
     }
 
     /// The TLS root certificates of orgs, as `data` of a Secret.
@@ -103,7 +105,7 @@ impl View<'_> {
         ]);
 
         let login = BTreeMap::from([
-            ("username", self.public(ca.user.as_bytes())),
+            ("username", self.public_text("username", &ca.user)),
             ("password", self.secret(&password)),
         ]);
         let bootstrap = json!({ "data": login, "password": self.secret(&password) });

@@ -7,7 +7,6 @@ use base64::prelude::BASE64_STANDARD;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
-use std::sync::PoisonError;
 
 /// The content of a Secret, and how a pod mounts it as a folder.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -110,22 +109,26 @@ impl View<'_> {
         content
     }
 
+    /// A public file in base64.
     pub(super) fn public(&self, bytes: &[u8]) -> String {
         match self.shown {
             Shown::Placeholders => "<base64>".to_owned(),
-            Shown::Digests => BASE64_STANDARD.encode(bytes),
+            Shown::Digests => self.supplied().add_file(bytes),
         }
     }
 
-    /// The name of a secret. Templates never get its value.
+    /// The same for a short text under this key of a Secret.
+    pub(super) fn public_text(&self, key: &str, text: &str) -> String {
+        let encoded = BASE64_STANDARD.encode(text);
+        self.supplied().add_entry(key, &encoded);
+        encoded
+    }
+
+    /// The placeholder of a secret. Templates never get its value.
     pub(super) fn secret(&self, secret: &Secret) -> String {
         match self.shown {
             Shown::Placeholders => "<secret>".to_owned(),
-            Shown::Digests => self
-                .named
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .add(secret),
+            Shown::Digests => self.supplied().add_secret(secret),
         }
     }
 }

@@ -21,11 +21,13 @@ use sha2::{Digest, Sha256};
 pub struct Engine<'a> {
     environment: Environment<'static>,
     templates: &'a Templates,
+    /// For the digests of private values in Secrets.
+    salt: &'a [u8],
 }
 
 impl<'a> Engine<'a> {
     /// Each template is compiled when it is first used.
-    pub fn new(templates: &'a Templates) -> Result<Self, Stop> {
+    pub fn new(templates: &'a Templates, salt: &'a [u8]) -> Result<Self, Stop> {
         let mut environment = Environment::new();
         let syntax = SyntaxConfig::builder()
             .trim_blocks(true)
@@ -57,6 +59,7 @@ impl<'a> Engine<'a> {
         Ok(Self {
             environment,
             templates,
+            salt,
         })
     }
 
@@ -77,15 +80,6 @@ impl<'a> Engine<'a> {
             objects.extend(self.objects(template, scope, &variables, problems));
         }
 
-        let network = scope.variables.get("network");
-        let is_openshift = network
-            .and_then(|network| network.get_attr("openshift").ok())
-            .is_some_and(|openshift| openshift.is_true());
-        if is_openshift {
-            for object in &mut objects {
-                object.edit("securityContext", openshift::remove_ids);
-            }
-        }
         objects
     }
 
@@ -118,7 +112,16 @@ impl<'a> Engine<'a> {
             gitops::protect(&mut document, &template.name);
             metadata::add_common(&mut document, scope);
             gitops::keep_variables(&mut document);
-            match Object::new(&document, template.name.clone(), place(template, 0)) {
+            if scope.setting("openshift").is_true() {
+                openshift::remove_ids(&mut document);
+            }
+            match Object::new(
+                document,
+                &template.name,
+                place(template, 0),
+                &scope.supplied,
+                self.salt,
+            ) {
                 Ok(object) => objects.push(object),
                 Err(reason) => problems.push(not_an_object(template, scope, &reason)),
             }

@@ -1,8 +1,9 @@
 //! Tests that render a user's template.
 
 use super::*;
-use crate::render::ScopeKind;
 use crate::render::scope::variable;
+use crate::render::supplied::Supplied;
+use crate::render::{Manifest, ScopeKind};
 use serde_json::json;
 
 fn with_own(text: &str) -> Templates {
@@ -18,11 +19,12 @@ fn peer(value: serde_json::Value) -> Scope {
         name: "org1-peer0".into(),
         namespace: "fabric".into(),
         variables: [("peer", variable(value))].into(),
+        supplied: Supplied::default(),
     }
 }
 
 /// The objects that a user's template renders with a value, or the first problem.
-fn rendered(text: &str, value: &str) -> Result<Vec<Object>, String> {
+fn rendered(text: &str, value: &str) -> Result<Vec<Manifest>, String> {
     let templates = with_own(text);
     let mut problems = Problems::new();
     let first = |problems: &Problems| {
@@ -30,7 +32,7 @@ fn rendered(text: &str, value: &str) -> Result<Vec<Object>, String> {
         let line = problem.places[0].line().unwrap_or_default();
         format!("{} {line} {}", problem.code, problem.message)
     };
-    let engine = Engine::new(&templates).unwrap();
+    let engine = Engine::new(&templates, &[]).unwrap();
     engine.check(&mut problems);
     if !problems.is_empty() {
         return Err(first(&problems));
@@ -40,7 +42,7 @@ fn rendered(text: &str, value: &str) -> Result<Vec<Object>, String> {
     let variables = Value::from(scope.variables.clone());
     let objects = engine.objects(own, &scope, &variables, &mut problems);
     if problems.is_empty() {
-        Ok(objects)
+        Ok(objects.into_iter().map(|object| object.manifest).collect())
     } else {
         Err(first(&problems))
     }

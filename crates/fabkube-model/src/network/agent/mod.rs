@@ -29,20 +29,11 @@ pub struct Settings {
     /// Of fabkube, if the user has built one.
     pub image: Option<Image>,
     pub operator: Option<Operator>,
-    pub jobs: Jobs,
+    /// Whether the manifests have Jobs, and the administrators' keys for them.
+    pub has_jobs: bool,
     /// `operator.allow`.
     pub allowed: BTreeSet<String>,
     pub backups: Backups,
-}
-
-/// Whether the manifests have Jobs, and the administrators' keys for them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Jobs {
-    On,
-    /// By `jobs.enabled`, or because the operator replaces them.
-    Off,
-    /// The project is older than that setting, and does not have it.
-    Undecided,
 }
 
 /// What the operators of all namespaces have in common.
@@ -176,7 +167,7 @@ impl Network {
 
     /// One for each namespace with orgs, if the manifests have Jobs. Their names lack the digest.
     pub fn jobs(&self) -> Vec<Agent> {
-        if self.agents.jobs != Jobs::On {
+        if !self.agents.has_jobs {
             return Vec::new();
         }
         let scripts = Kind::Scripts {

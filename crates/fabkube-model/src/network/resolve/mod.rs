@@ -55,7 +55,6 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
     let orgs = orgs::build(cx, &plan);
     let network = Network {
         name: cx.network.clone(),
-        stage: cx.stage,
         fabric_version: cx.version,
         tls: cx.tls,
         has_mutual_tls: cx.has_mutual_tls(),

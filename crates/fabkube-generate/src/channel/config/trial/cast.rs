@@ -2,14 +2,15 @@
 
 use crate::channel::config::orgs::{msp_id_of, msp_of, msp_version, orgs_in, orgs_with_paths};
 use crate::channel::config::policy::{read_rule, resolve};
-use crate::crypto::{Certificate, ChannelMsp};
+use crate::crypto::{Certificate, ChannelMsp, OwnCertificates};
+use fabkube_model::memo::Memo;
 use fabkube_model::network::{PrincipalRole, Rule};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::msp::{
     MspPrincipal, MspRole, OrganizationUnit, PRINCIPAL_IDENTITY, PRINCIPAL_ORGANIZATION_UNIT,
     PRINCIPAL_ROLE, SerializedIdentity,
 };
-use fabric_proto::policies::{POLICY_SIGNATURE, SignaturePolicyEnvelope};
+use fabric_proto::policies::{POLICY_SIGNATURE, Policy, SignaturePolicyEnvelope};
 use prost::Message;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -76,7 +77,10 @@ pub(super) struct Cast<'a> {
     pub root: &'a ConfigGroup,
     /// The MSP IDs of the members of which the project has no identity.
     pub others: BTreeSet<String>,
+    pub certificates: &'a OwnCertificates<'a>,
     actors: Vec<Actor>,
+    /// By the name of a policy, which can have a part for each organization.
+    rules: Memo<String, Rc<Rule<Rc<Principal>>>>,
 }
 
 /// An organization in a configuration. It can be in several sections.
@@ -87,7 +91,11 @@ struct Member<'a> {
 }
 
 impl<'a> Cast<'a> {
-    pub fn new(root: &'a ConfigGroup, known: &[Identity]) -> Self {
+    pub fn new(
+        root: &'a ConfigGroup,
+        known: &[Identity],
+        certificates: &'a OwnCertificates<'a>,
+    ) -> Self {
         let mut members = BTreeMap::new();
         for (path, group) in orgs_with_paths(root) {
             let msp_id = msp_id_of(group).unwrap_or_default();
@@ -104,7 +112,9 @@ impl<'a> Cast<'a> {
         let mut cast = Self {
             root,
             others: BTreeSet::new(),
+            certificates,
             actors: Vec::new(),
+            rules: Memo::new(),
         };
         for (msp_id, member) in &members {
             cast.add_member(msp_id, member, known);
@@ -142,7 +152,7 @@ impl<'a> Cast<'a> {
             let certificates: Vec<_> = own
                 .iter()
                 .filter(|identity| identity.kind() == kind)
-                .flat_map(|identity| Certificate::parse(&identity.certificate))
+                .filter_map(|identity| self.certificates.get_or_parse(&identity.certificate))
                 .collect();
             // Somebody has the keys of the administrators that an MSP lists.
             let listed = match &config {
@@ -181,21 +191,19 @@ impl<'a> Cast<'a> {
     pub fn permits(&self, actor: &Actor, policies: &[&str]) -> bool {
         policies
             .iter()
-            .all(|policy| self.satisfies(&[actor], &[], policy))
+            .all(|policy| self.satisfies(&[actor], policy))
     }
 
-    /// Whether the signatures of `signers` satisfy a policy. `name` is absolute, or relative to the
-    /// group at `path`. Nothing satisfies one that is missing or invalid.
-    pub fn satisfies(&self, signers: &[&Actor], path: &[&str], name: &str) -> bool {
-        let rule = resolve(
-            self.root,
-            path,
-            name,
-            &|policy| match SignaturePolicyEnvelope::decode(&*policy.value) {
-                Ok(envelope) if policy.r#type == POLICY_SIGNATURE => rule_of(envelope),
-                _ => Rule::never(),
-            },
-        );
+    /// Whether the signatures of `signers` satisfy a policy. `name` is absolute, or relative to
+    /// `/Channel`. Nothing satisfies one that is missing or invalid.
+    pub fn satisfies(&self, signers: &[&Actor], name: &str) -> bool {
+        let read = |policy: &Policy| match SignaturePolicyEnvelope::decode(&*policy.value) {
+            Ok(envelope) if policy.r#type == POLICY_SIGNATURE => rule_of(&envelope),
+            _ => Rule::never(),
+        };
+        let rule = self
+            .rules
+            .get(name, || resolve(self.root, &[], name, &read).into());
         rule.lacks(signers, |actor, who| actor.is(who)).is_none()
     }
 }
@@ -234,24 +242,30 @@ fn assumed_roles(
 
 /// Whether the signatures of `signers` satisfy a signature policy.
 pub(super) fn signs(signers: &[&Actor], policy: &SignaturePolicyEnvelope) -> bool {
-    let rule = rule_of(policy.clone());
+    let rule = rule_of(policy);
     rule.lacks(signers, |actor, who| actor.is(who)).is_none()
 }
 
 /// The principals are shared, because a policy can name a huge one many times.
-fn rule_of(policy: SignaturePolicyEnvelope) -> Rule<Rc<MspPrincipal>> {
-    let principals: Vec<_> = policy.identities.into_iter().map(Rc::new).collect();
-    let rule = policy.rule.unwrap_or_default();
+fn rule_of(policy: &SignaturePolicyEnvelope) -> Rule<Rc<Principal>> {
+    let principals: Vec<_> = policy
+        .identities
+        .iter()
+        .map(Principal::decode)
+        .map(Rc::new)
+        .collect();
+    let rule = policy.rule.clone().unwrap_or_default();
     read_rule(&rule, &|i| principals.get(i).cloned()).unwrap_or_else(Rule::never)
 }
 
 impl Actor {
     /// A consenter of BFT, whose certificate the configuration has.
-    pub fn consenter(root: &ConfigGroup, msp_id: &str, pem: &[u8]) -> Self {
+    pub fn consenter(cast: &Cast<'_>, msp_id: &str, pem: &[u8]) -> Self {
+        let root = cast.root;
         let config = orgs_in(root, "Orderer")
             .filter_map(msp_of)
             .find(|config| config.name == msp_id);
-        let certificate = Certificate::parse(pem).ok();
+        let certificate = cast.certificates.get_or_parse(pem);
         let both = config.as_ref().zip(certificate.as_ref());
         let roles = both.map(|(config, certificate)| {
             ChannelMsp::new(config, msp_version(root)).roles(certificate)
@@ -275,28 +289,50 @@ impl Actor {
         self.exists_if != Assumption::Nothing
     }
 
-    fn is(&self, principal: &MspPrincipal) -> bool {
-        let bytes = principal.principal.as_slice();
+    fn is(&self, principal: &Principal) -> bool {
         let own = self.certificate.as_ref();
         let may_be_anyone = own.is_none() && self.exists_if == Assumption::Generous;
-        let fits = match principal.principal_classification {
-            PRINCIPAL_ROLE => MspRole::decode(bytes).is_ok_and(|wanted| {
+        let fits = match principal {
+            Principal::Role(wanted) => {
                 wanted.msp_identifier == self.msp_id
                     && self.roles.iter().any(|role| *role as i32 == wanted.role)
-            }),
-            PRINCIPAL_ORGANIZATION_UNIT => OrganizationUnit::decode(bytes).is_ok_and(|unit| {
+            }
+            Principal::Unit(unit) => {
                 let is_in_unit =
                     own.is_some_and(|own| own.units.contains(&unit.organizational_unit_identifier));
                 unit.msp_identifier == self.msp_id && (may_be_anyone || is_in_unit)
-            }),
-            PRINCIPAL_IDENTITY => SerializedIdentity::decode(bytes).is_ok_and(|identity| {
+            }
+            Principal::Identity(identity) => {
                 let is_same = |own: &Certificate| {
                     Certificate::parse(&identity.id_bytes).is_ok_and(|other| other.is_same_as(own))
                 };
                 identity.mspid == self.msp_id && (may_be_anyone || own.is_some_and(is_same))
-            }),
-            _ => may_be_anyone,
+            }
+            Principal::Other => may_be_anyone,
+            Principal::Invalid => false,
         };
         fits && self.is_valid()
+    }
+}
+
+/// A decoded [`MspPrincipal`].
+enum Principal {
+    Role(MspRole),
+    Unit(OrganizationUnit),
+    Identity(SerializedIdentity),
+    Other,
+    Invalid,
+}
+
+impl Principal {
+    fn decode(principal: &MspPrincipal) -> Self {
+        let bytes = principal.principal.as_slice();
+        let decoded = match principal.principal_classification {
+            PRINCIPAL_ROLE => MspRole::decode(bytes).map(Self::Role),
+            PRINCIPAL_ORGANIZATION_UNIT => OrganizationUnit::decode(bytes).map(Self::Unit),
+            PRINCIPAL_IDENTITY => SerializedIdentity::decode(bytes).map(Self::Identity),
+            _ => Ok(Self::Other),
+        };
+        decoded.unwrap_or(Self::Invalid)
     }
 }

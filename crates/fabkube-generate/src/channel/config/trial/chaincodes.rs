@@ -7,6 +7,7 @@ use super::duties::{
 };
 use crate::channel::config::consensus::is_bft;
 use crate::channel::config::policy::{accept_all, application_policy, find, signature_policy};
+use crate::crypto::OwnCertificates;
 use fabkube_model::diag::{Code, Problem, count, first};
 use fabkube_model::network::job::chaincodes::{Defined, defined};
 use fabkube_model::network::{
@@ -57,6 +58,7 @@ pub fn try_chaincodes(
     channel: &Channel,
     root: &ConfigGroup,
     identities: &[Identity],
+    certificates: &OwnCertificates<'_>,
 ) -> Vec<Problem> {
     let mut all = definitions(network, channel);
     all.retain(|defined| {
@@ -66,7 +68,7 @@ pub fn try_chaincodes(
         return Vec::new();
     }
     let root = with_able_partners(root, channel);
-    let cast = Cast::new(&root, identities);
+    let cast = Cast::new(&root, identities, certificates);
     // The channel has a warning for that, and an error would stand in the way of a revocation.
     let own = cast.actors(
         &[Kind::Orderer, Kind::Peer, Kind::Admin],
@@ -202,7 +204,7 @@ impl Trial<'_> {
 
         // Without this policy, any member will do (fabric `core/chaincode/lifecycle`).
         let policy = absolute(&["Application", &member.name], "Endorsement");
-        if !self.has(&policy) || self.cast.satisfies(&peers, &[], &policy) {
+        if !self.has(&policy) || self.cast.satisfies(&peers, &policy) {
             return Ok(());
         }
         Err(Obstacle {
@@ -246,7 +248,7 @@ impl Trial<'_> {
             Some(application) if !self.has(LIFECYCLE) => {
                 application.commit_rule().is_endorsed_by(&msp_ids(&peers))
             }
-            _ => self.cast.satisfies(&peers, &[], LIFECYCLE),
+            _ => self.cast.satisfies(&peers, LIFECYCLE),
         };
         if is_met {
             return Ok(());
@@ -272,7 +274,7 @@ impl Trial<'_> {
                 let path = application_policy(endorsement)
                     .channel_config_policy_reference
                     .unwrap_or_default();
-                let is_met = self.cast.satisfies(&peers, &[], &path);
+                let is_met = self.cast.satisfies(&peers, &path);
                 (path, is_met)
             }
         };

@@ -7,7 +7,7 @@ use crate::channel::config::consensus::{
 };
 use crate::channel::config::orgs::{all_orgs, msp_id_of, msp_of, orgs_in, sections};
 use crate::channel::config::policy::{find, read_policy};
-use crate::crypto::{Certificate, MspFolder, Usage};
+use crate::crypto::{MspFolder, Usage};
 use fabkube_model::network::{Policy, duration};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::configuration::OrdererAddresses;
@@ -148,13 +148,15 @@ impl Duties<'_> {
         if is_bft(root) {
             let actors: Vec<_> = consenters(root)
                 .iter()
-                .map(|consenter| Actor::consenter(root, &consenter.msp_id, &consenter.identity))
+                .map(|consenter| {
+                    Actor::consenter(self.cast, &consenter.msp_id, &consenter.identity)
+                })
                 .collect();
             let signers: Vec<_> = actors.iter().collect();
             let failure = format!(
                 "peers would accept no block: the consenters do not satisfy `{BLOCK_VALIDATION}`"
             );
-            let holds = self.cast.satisfies(&signers, &[], BLOCK_VALIDATION);
+            let holds = self.cast.satisfies(&signers, BLOCK_VALIDATION);
             self.add(Weight::Vital, "consenters", &failure, |_| holds);
         } else {
             let task = "sign blocks";
@@ -179,7 +181,11 @@ impl Duties<'_> {
             .map(|msp| MspFolder::of_channel(&msp))
             .collect();
         for consenter in &consenters {
-            let Ok(certificate) = Certificate::parse(&consenter.server_tls_cert) else {
+            let Some(certificate) = self
+                .cast
+                .certificates
+                .get_or_parse(&consenter.server_tls_cert)
+            else {
                 continue;
             };
             let name = &certificate.common_name;
@@ -300,7 +306,7 @@ impl Duties<'_> {
             "some settings could never change again: the administrators do not satisfy `{policy}`"
         );
         self.add(weight, &key, &failure, |assumption| {
-            cast.satisfies(&cast.actors(&[Kind::Admin], assumption), &[], policy)
+            cast.satisfies(&cast.actors(&[Kind::Admin], assumption), policy)
         });
     }
 
@@ -361,7 +367,7 @@ impl Duties<'_> {
             self.add(Weight::Vital, &key, &failure, |assumption| {
                 match &policy.signature_policy {
                     Some(policy) => signs(&peers(assumption), policy),
-                    None => cast.satisfies(&peers(assumption), &[], reference.unwrap_or_default()),
+                    None => cast.satisfies(&peers(assumption), reference.unwrap_or_default()),
                 }
             });
         }
@@ -373,7 +379,7 @@ impl Duties<'_> {
                 "chaincodes could not be defined or endorsed: the peers do not satisfy `{policy}`"
             );
             self.add(Weight::Useful, &key, &failure, |assumption| {
-                cast.satisfies(&peers(assumption), &[], policy)
+                cast.satisfies(&peers(assumption), policy)
             });
         }
     }

@@ -12,6 +12,7 @@ pub use cast::{Identity, Kind, Known};
 pub use chaincodes::{try_capabilities, try_chaincodes};
 pub use duties::ENDORSERS;
 
+use crate::crypto::OwnCertificates;
 use cast::{Assumption, Cast};
 use duties::Weight;
 use fabkube_model::diag::{Code, Place, Problem};
@@ -30,15 +31,24 @@ pub struct Objections {
     pub doubts: BTreeMap<String, String>,
 }
 
-/// Tries the change from `before` to `after`, or a new channel. What has failed before is not
-/// held against the change.
-pub fn objections(before: Option<&ConfigGroup>, after: &ConfigGroup, known: &Known) -> Objections {
+/// Tries the change from `before` to `after`. What has failed before is not held against it.
+pub fn objections(before: &ConfigGroup, after: &ConfigGroup, known: &Known) -> Objections {
+    try_config(Some(before), after, known, &OwnCertificates::default())
+}
+
+/// Tries a change, or a new channel if there is no `before`.
+pub fn try_config(
+    before: Option<&ConfigGroup>,
+    after: &ConfigGroup,
+    known: &Known,
+    certificates: &OwnCertificates<'_>,
+) -> Objections {
     let mut found = Objections::default();
     if before == Some(after) {
         return found;
     }
-    let old = before.map(|root| Cast::new(root, &known.identities));
-    let new = Cast::new(after, &known.identities);
+    let old = before.map(|root| Cast::new(root, &known.identities, certificates));
+    let new = Cast::new(after, &known.identities, certificates);
     let undo = Undo::new(before, after);
     // For the old configuration, the change itself takes the place of the undo.
     let former: BTreeMap<_, _> = old

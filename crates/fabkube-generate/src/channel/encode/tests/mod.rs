@@ -8,7 +8,7 @@ use crate::channel::*;
 use fabkube_model::diag::Problems;
 use fabkube_model::network::sample::{org_id, raft_two_orgs};
 use fabkube_model::network::{CertificateSource, MspSource, Network};
-use fabkube_model::store::{Generate, Store};
+use fabkube_model::store::Store;
 use fabric_proto::common::{Block, ChannelHeader, Envelope, Payload, SignatureHeader};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::configuration::Capabilities;
@@ -178,7 +178,7 @@ fn with_files(msp: &Path, certificate: &Path) -> Network {
 
 fn preflighted(network: &Network) -> Problems {
     let mut problems = Problems::new();
-    let keys = Store::open(&fixture().join("crypto-config"), Generate::Never).unwrap();
+    let keys = Store::open(&fixture().join("crypto-config")).unwrap();
     preflight(network, &keys, Hosts::AsWritten, &mut problems).unwrap();
     problems
 }

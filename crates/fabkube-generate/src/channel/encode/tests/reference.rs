@@ -8,7 +8,7 @@ use fabkube_model::diag::Problems;
 use fabkube_model::input;
 use fabkube_model::network::{Stage, resolve};
 use fabkube_model::project::{ChannelChoice, Project};
-use fabkube_model::store::{Generate, Store};
+use fabkube_model::store::Store;
 use fabric_proto::common::{Block, ChannelHeader, Envelope, Payload, SignatureHeader, Timestamp};
 use fabric_proto::configtx::{ConfigEnvelope, ConfigGroup, ConfigUpdate, ConfigUpdateEnvelope};
 use prost::Message;
@@ -46,10 +46,7 @@ fn references() -> Vec<Reference> {
 }
 
 fn entries(dir: &Path) -> Vec<PathBuf> {
-    let names = Store::open(dir, Generate::Never)
-        .unwrap()
-        .list(Path::new(""))
-        .unwrap();
+    let names = Store::open(dir).unwrap().list(Path::new("")).unwrap();
     names.into_iter().map(|name| dir.join(name)).collect()
 }
 

@@ -47,13 +47,13 @@ pub(super) fn updates_of(
     current: &Current,
 ) -> (Result<Vec<Update>, Stop>, Problems) {
     let mut problems = Problems::new();
-    let foreign = without_foreign(&mut network, Some(current), &mut problems).unwrap();
+    let local = local_parts(network.channels.clone(), Some(current), &mut problems).unwrap();
     let encoding = Encoding {
         network: &network,
         public,
         hosts: Hosts::AsWritten,
     };
-    let updates = wanted(encoding, foreign, &mut problems)
+    let updates = wanted(encoding, local, &mut problems)
         .and_then(|mut wanted| wanted.remove(0).target(current, &mut problems))
         .and_then(|target| current.updates_to(target, Form::Bare, &mut problems));
     (updates, problems)

@@ -223,8 +223,8 @@ fn only_an_administrator_asks_for_the_signatures_of_others() {
         hosts: Hosts::AsWritten,
     };
     let problems = &mut Problems::new();
-    let foreign = without_foreign(&mut network.clone(), Some(&current), problems).unwrap();
-    let wanted = &wanted(encoding, foreign, problems).unwrap()[0];
+    let local = local_parts(network.channels.clone(), Some(&current), problems).unwrap();
+    let wanted = &wanted(encoding, local, problems).unwrap()[0];
     let edit = Edit::State(ConsensusState::Maintenance);
     let update = current.update(wanted, &edit, problems).unwrap().unwrap();
 

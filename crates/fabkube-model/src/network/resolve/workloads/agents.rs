@@ -4,7 +4,7 @@ use super::monitoring;
 use crate::diag::{Code, Problem};
 use crate::input::values::BackupSettings;
 use crate::input::{self, given};
-use crate::network::agent::{Jobs, Operator, Settings, missing_image};
+use crate::network::agent::{Operator, Settings, missing_image};
 use crate::network::backup::{Backups, Schedule, Store};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
@@ -59,7 +59,7 @@ pub fn settings(cx: &Context<'_>) -> Settings {
     }
 
     Settings {
-        jobs: jobs(cx),
+        has_jobs: all.jobs.enabled != Some(false) && !all.operator.enabled.value,
         operator: match &image {
             Some(image) if enabled.value => Some(operator(cx, image.clone())),
             _ => None,
@@ -72,16 +72,6 @@ pub fn settings(cx: &Context<'_>) -> Settings {
             .collect(),
         backups: backups(cx, &all.backup),
         image,
-    }
-}
-
-fn jobs(cx: &Context<'_>) -> Jobs {
-    let all = &cx.inputs.values.settings;
-    match all.jobs.enabled {
-        _ if all.operator.enabled.value => Jobs::Off,
-        Some(false) => Jobs::Off,
-        None if cx.lock.predates_jobs() => Jobs::Undecided,
-        Some(true) | None => Jobs::On,
     }
 }
 

@@ -61,7 +61,7 @@ fn org(
         place: draft.place.clone(),
         labels: names::labels(&cx.network, "fabric", "org", Some(&draft.name)),
         secrets: names::org_secrets(&draft.name),
-        admin_secrets: AdminSecrets::None,
+        admin_secrets: AdminSecrets::Jobs,
         connection_profile: has_profile.then(|| names::connection_profile(&draft.name)),
         budget: budget(cx, draft),
         monitoring: monitoring::of_org(cx, draft, &nodes, service.as_ref(), fabric_ca.as_ref()),
@@ -81,8 +81,6 @@ fn org(
 
 fn admin_secrets(cx: &Context<'_>, plan: &Plan<'_>, org: &Org) -> AdminSecrets {
     let settings = &cx.inputs.values.settings;
-    let monitor = org.monitoring.service_monitor.as_ref();
-    let is_scraped_by_tls = monitor.is_some_and(|monitor| monitor.tls.is_some());
     let has_backups = given(&settings.backup.schedule)
         && plan
             .roster
@@ -95,10 +93,8 @@ fn admin_secrets(cx: &Context<'_>, plan: &Plan<'_>, org: &Org) -> AdminSecrets {
         || has_backups && agent::needs_admin_for_backups(org)
     {
         AdminSecrets::All
-    } else if is_scraped_by_tls {
-        AdminSecrets::Tls
     } else {
-        AdminSecrets::None
+        AdminSecrets::Jobs
     }
 }
 

@@ -1,73 +1,21 @@
-//! What the files do to channels and chaincodes, and the ConfigMaps that say so in words. Nothing
-//! reads these ConfigMaps: they put each edit into the diff of the manifests.
+//! The ConfigMaps that describe channels and chaincodes in words. Nothing reads them: they put each
+//! edit into the diff of the manifests.
 
-use super::{Generated, bundle};
-use crate::chaincode::{self, Package};
-use crate::desired::{self, Bundle};
+use super::Generated;
+use super::bundle::{Content, Packed};
+use crate::desired;
 use crate::render::Descriptions;
-use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::network::job::chaincodes::{Defined, defined};
-use fabkube_model::network::{Chaincode, Endorsement, Network, OrgId, names};
+use fabkube_model::network::{Endorsement, Network, names};
 use fabkube_model::yaml::{self, Mapping, Value};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The channels and chaincodes of a network, as the loop would get them.
-pub(super) struct Effects<'a> {
-    pub bundle: Bundle,
-    pub packages: Vec<Packed<'a>>,
-    /// Whether no package is missing. Nodes can be rendered without the sources of chaincodes.
-    pub is_packed: bool,
-}
-
-/// The package that an org installs for a version of a chaincode.
-pub(super) struct Packed<'a> {
-    pub chaincode: &'a Chaincode,
-    pub org: OrgId,
-    pub package: Package,
-}
-
-/// Packs all chaincodes that peers install, and reports those that cannot be packed.
-pub(super) fn pack<'a>(
-    generated: &'a Generated,
-    problems: &mut Problems,
-) -> Result<Vec<Packed<'a>>, Stop> {
-    let mut all = Vec::new();
-    for chaincode in generated.network.installed_chaincodes() {
-        for install in &chaincode.installs {
-            if let Some(package) =
-                chaincode::pack(chaincode, install, &generated.tls_chains, problems)?
-            {
-                all.push(Packed {
-                    chaincode,
-                    org: install.org,
-                    package,
-                });
-            }
-        }
-    }
-    Ok(all)
-}
-
-impl<'a> Effects<'a> {
-    pub fn new(generated: &'a Generated, problems: &mut Problems) -> Result<Self, Stop> {
-        let wallets = bundle::public_wallets(generated);
-        let mut bundle = bundle::without_packages(generated, &wallets, problems)?;
-        let mut found = Problems::new();
-        let packages = pack(generated, &mut found)?;
-        bundle::add_packages(&generated.network, &packages, &mut bundle);
-        Ok(Self {
-            bundle,
-            packages,
-            is_packed: !found.has_errors(),
-        })
-    }
-
+impl Content {
     /// A file of YAML for each channel and each chaincode.
-    pub fn in_words(&self, generated: &Generated) -> Descriptions {
+    pub fn descriptions(&self, generated: &Generated) -> Descriptions {
         let network = &generated.network;
         let channels = self
-            .bundle
             .desired
             .channels
             .iter()
@@ -87,7 +35,7 @@ impl<'a> Effects<'a> {
             let files = config_maps.entry(config_map).or_default();
             files.insert(format!("{name}.yaml"), yaml::to_text(&content));
         }
-        if let Some(key) = &self.bundle.desired.backup_key {
+        if let Some(key) = &self.desired.backup_key {
             let files = [("whoCanReadBackups".to_owned(), key.clone())];
             config_maps.insert(format!("{}-backup-config", network.name), files.into());
         }
@@ -108,7 +56,7 @@ impl<'a> Effects<'a> {
             .blocks
             .iter()
             .find(|block| block.channel == channel.name);
-        let members = self.bundle.desired.members(channel);
+        let members = self.desired.members(channel);
         map([
             (
                 "FirstBlock",
@@ -122,7 +70,7 @@ impl<'a> Effects<'a> {
             ),
             (
                 "Channel",
-                self.bundle.payload.configs[&channel.name].in_words().into(),
+                self.payload.configs[&channel.name].in_words().into(),
             ),
         ])
     }
@@ -144,7 +92,7 @@ impl<'a> Effects<'a> {
         let packages = self
             .packages
             .iter()
-            .filter(|packed| packed.chaincode.name == name)
+            .filter(|packed| packed.chaincode == name)
             .map(|Packed { org, package, .. }| {
                 let digest = hex::encode(Sha256::digest(&package.bytes));
                 format!(

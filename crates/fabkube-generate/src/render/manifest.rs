@@ -1,0 +1,178 @@
+//! A Kubernetes object with its name and namespace. Its text is canonical YAML.
+
+use fabkube_model::diag::Place;
+use fabkube_model::network::names;
+use fabkube_model::yaml::{self, Mapping, Value};
+use std::ops::Range;
+
+/// A Kubernetes object as text.
+#[derive(Clone, Debug)]
+pub struct Manifest {
+    pub kind: String,
+    pub name: String,
+    /// `None` for cluster-wide objects.
+    pub namespace: Option<String>,
+    /// The template that rendered it: `peer/statefulset.yaml.j2`.
+    pub template: String,
+    /// The same, for problems.
+    pub place: Place,
+    text: String,
+}
+
+impl Manifest {
+    /// Creates an object from a rendered document, or returns why it is not an object.
+    pub fn new(value: &Value, template: String, place: Place) -> Result<Self, String> {
+        let metadata = &value["metadata"];
+        field(value, "apiVersion").ok_or("it has no `apiVersion`")?;
+        let kind = field(value, "kind").ok_or("it has no `kind`")?;
+        let name = field(metadata, "name").ok_or("it has no `metadata.name`")?;
+        let namespace = field(metadata, "namespace");
+        if !kind.chars().all(|c| c.is_ascii_alphanumeric()) {
+            return Err(format!("`{kind}` is not a valid kind in Kubernetes"));
+        }
+        for name in namespace.iter().chain([&name]) {
+            check_name(name)?;
+        }
+        Ok(Self {
+            kind,
+            name,
+            namespace,
+            template,
+            place,
+
+            text: yaml::to_text(value),
+        })
+    }
+
+    /// Whether it is a Secret.
+    pub fn is_secret(&self) -> bool {
+        // A custom resource can have the same kind.
+        self.kind == "Secret" && self.text.lines().any(|line| line == "apiVersion: v1")
+    }
+
+    /// Whether it has pods that keep running.
+    pub fn is_workload(&self) -> bool {
+        matches!(&*self.kind, "StatefulSet" | "Deployment")
+    }
+
+    /// Adds the annotation [`names::MANIFEST_CHECKSUM`].
+    pub(super) fn add_checksum(&mut self, checksum: &str) {
+        let range = self.section("metadata:\n");
+        let metadata = &self.text[range.clone()];
+        // Parsing every object again would be slow, and most have no other annotations.
+        let annotated = if metadata.contains("\n  annotations:") {
+            let mut value = yaml::documents(metadata)
+                .unwrap_or_default()
+                .pop()
+                .unwrap_or_default();
+            super::metadata::annotate(&mut value, names::MANIFEST_CHECKSUM, checksum);
+            yaml::to_text(&value)
+        } else {
+            format!(
+                "{metadata}  annotations:\n    {}: {checksum}\n",
+                names::MANIFEST_CHECKSUM
+            )
+        };
+        self.text = [
+            &self.text[..range.start],
+            &annotated,
+            &self.text[range.end..],
+        ]
+        .concat();
+    }
+
+    /// The place of a top-level map in the canonical text: this line, and those below it.
+    fn section(&self, first_line: &str) -> Range<usize> {
+        let mut lines = self.text.split_inclusive('\n');
+        let start: usize = lines
+            .by_ref()
+            .take_while(|line| *line != first_line)
+            .map(str::len)
+            .sum();
+        let below: usize = lines
+            .take_while(|line| line.starts_with([' ', '\n']))
+            .map(str::len)
+            .sum();
+        start..self.text.len().min(start + first_line.len() + below)
+    }
+
+    /// Changes its fields. This is slow, because it parses the text again.
+    pub(super) fn edit(&mut self, change: impl FnOnce(&mut Value)) {
+        let mut value = self.value();
+        change(&mut value);
+        self.text = yaml::to_text(&value);
+    }
+
+    /// Adds a top-level field that it does not have yet, unless the field is empty.
+    pub(super) fn append(&mut self, field: &str, entries: Mapping) {
+        if !entries.is_empty() {
+            let fields = [(field.into(), entries.into())].into_iter().collect();
+            self.text = [&*self.text, &yaml::to_text(&Value::Mapping(fields))].concat();
+        }
+    }
+
+    /// Canonical YAML, ending with a newline.
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// The object as data, parsed on each call. Only the text is stored, because data takes ten
+    /// times as much memory.
+    pub fn value(&self) -> Value {
+        let mut documents = yaml::documents(&self.text).unwrap_or_default();
+        documents.pop().unwrap_or_default()
+    }
+}
+
+/// The text of a field, unless it is missing or empty.
+fn field(map: &Value, key: &str) -> Option<String> {
+    let text = map.get(key)?.as_str()?;
+    (!text.is_empty()).then(|| text.to_owned())
+}
+
+/// Checks characters that Kubernetes refuses in every name (apimachinery
+/// `pkg/api/validation/path/name.go`). They could also write files outside of the output folder.
+fn check_name(name: &str) -> Result<(), String> {
+    if name == "." || name == ".." || name.contains(['/', '%']) {
+        return Err(format!("`{name}` is not a valid name in Kubernetes"));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn object(text: &str) -> Result<Manifest, String> {
+        let document = yaml::documents(text).unwrap().remove(0);
+        Manifest::new(&document, "org/own.yaml.j2".to_owned(), Place::default())
+    }
+
+    #[test]
+    fn an_object_has_a_version_a_kind_and_a_name() {
+        let fine =
+            object("{apiVersion: v1, kind: Secret, metadata: {name: a, namespace: b}}").unwrap();
+        assert!(fine.is_secret() && fine.name == "a" && fine.namespace.as_deref() == Some("b"));
+        for wrong in [
+            "{kind: Secret, metadata: {name: a}}",
+            "{apiVersion: v1, metadata: {name: a}}",
+            "{apiVersion: v1, kind: Secret}",
+            "[]",
+        ] {
+            assert!(object(wrong).is_err(), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn object_name_cannot_escape_its_folder() {
+        for name in ["..", "../../evil", "a/b", "%2e"] {
+            assert!(
+                object(&format!(
+                    "{{apiVersion: v1, kind: Secret, metadata: {{name: \"{name}\"}}}}"
+                ))
+                .is_err(),
+                "{name}"
+            );
+        }
+    }
+}

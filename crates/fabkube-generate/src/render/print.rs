@@ -1,0 +1,122 @@
+//! Turns objects into manifests, in the form that `--secrets` selects.
+
+use super::redact::Redactor;
+use super::{Manifest, Object, external_secrets};
+use crate::crypto::PrivateKeys;
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::network::Network;
+use rayon::prelude::*;
+
+/// `kubectl apply` can fail above this size, because it stores a copy in an annotation of at most
+/// 256 KiB.
+const NOTED_SIZE: usize = 180 * 1024;
+/// Kubernetes refuses larger objects (etcd's request limit is 1.5 MiB, the data of a ConfigMap or
+/// Secret 1 MiB).
+const LARGEST_SIZE: usize = 1024 * 1024;
+
+/// How to output Secrets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Secrets {
+    Include,
+    /// All objects except Secrets.
+    Omit,
+    /// Only Secrets.
+    Only,
+    /// Replaces every secret value by a digest of public parts. The output is the same with and
+    /// without private keys.
+    Redact,
+    /// Replaces Secrets by ExternalSecrets.
+    External,
+}
+
+impl Secrets {
+    /// What this output needs of the private keys.
+    pub fn private_keys(self) -> PrivateKeys {
+        match self {
+            Secrets::Include | Secrets::Only => PrivateKeys::Required,
+            Secrets::Omit | Secrets::Redact | Secrets::External => PrivateKeys::Optional,
+        }
+    }
+}
+
+/// The manifests of some objects, in their order. Fails if a real Secret lacks a private key, or
+/// if an object is too large for Kubernetes.
+pub fn print(
+    mut objects: Vec<Object>,
+    secrets: Secrets,
+    network: &Network,
+    problems: &mut Problems,
+) -> Result<Vec<Manifest>, Stop> {
+    check_sizes(&objects, problems);
+    objects.retain(|object| match secrets {
+        Secrets::Include | Secrets::Redact | Secrets::External => true,
+        Secrets::Omit => !object.manifest.is_secret(),
+        Secrets::Only => object.manifest.is_secret(),
+    });
+
+    let redactor = Redactor::default();
+    let printed: Vec<_> = objects
+        .into_par_iter()
+        .map(|object| match secrets {
+            Secrets::Redact => Ok(redactor.redact(object)),
+            _ => for_cluster(object, secrets),
+        })
+        .collect();
+    let mut manifests = Vec::new();
+    for result in printed {
+        match result {
+            Ok(manifest) => manifests.push(manifest),
+            Err(problem) => problems.push(problem),
+        }
+    }
+    if secrets == Secrets::External {
+        external_secrets::replace(&mut manifests, &network.external_secrets, problems)?;
+    }
+    problems.stop_on_errors()?;
+    Ok(manifests)
+}
+
+fn for_cluster(object: Object, secrets: Secrets) -> Result<Manifest, Problem> {
+    let mut manifest = object.manifest;
+    if secrets == Secrets::External {
+        object.secret_data.redact(&mut manifest, str::to_owned);
+    } else {
+        object.secret_data.reveal(&mut manifest)?;
+    }
+    // A plan compares Secrets by their data, and never compares the objects of Jobs.
+    if !manifest.is_secret() && !manifest.template.starts_with("job/") {
+        manifest.add_checksum(&object.checksum);
+    }
+    Ok(manifest)
+}
+
+fn check_sizes(objects: &[Object], problems: &mut Problems) {
+    for object in objects {
+        let size = object.manifest.text().len() + object.secret_data.size;
+        if size <= NOTED_SIZE {
+            continue;
+        }
+        let Manifest {
+            kind,
+            name,
+            template,
+            place,
+            ..
+        } = &object.manifest;
+        let fact = format!("the {kind} `{name}` has {} KiB", size / 1024);
+        let problem = if size > LARGEST_SIZE {
+            let message = format!("{fact}, but Kubernetes accepts at most 1024");
+            let help = if template.starts_with("job/") {
+                "write `jobs: {enabled: false}` in values.yaml, and deploy with `fabkube apply`"
+            } else {
+                "make it smaller, or split it into several objects"
+            };
+            Problem::new(Code::ObjectTooLarge, message).help(help)
+        } else {
+            let message = format!("{fact}, so a plain `kubectl apply` may refuse it");
+            let help = "use `kubectl apply --server-side`, which accepts larger objects";
+            Problem::new(Code::LargeObject, message).help(help)
+        };
+        problems.push(problem.at(place));
+    }
+}

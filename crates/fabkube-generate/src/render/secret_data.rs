@@ -1,0 +1,156 @@
+//! The data of a Secret. Its values keep their types until the Secret is printed.
+
+use super::supplied::{Supplied, placeholders};
+use super::{Manifest, REDACTED};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::yaml::{Mapping, Value};
+use sha2::{Digest, Sha256};
+use zeroize::Zeroizing;
+
+const DATA: &str = "data";
+const STRING_DATA: &str = "stringData";
+
+/// The entries of `data`, and then those of `stringData`. It cannot be printed.
+#[derive(Clone, Default)]
+pub(super) struct SecretData {
+    entries: Vec<Entry>,
+    /// Of its values in bytes, without private keys.
+    pub size: usize,
+}
+
+#[derive(Clone)]
+struct Entry {
+    /// [`DATA`] or [`STRING_DATA`].
+    field: &'static str,
+    key: String,
+    value: SecretValue,
+}
+
+#[derive(Clone)]
+enum SecretValue {
+    /// A value that fabkube knows to be public, such as a certificate, in base64.
+    Public(String),
+    /// A key, a password, or whatever else a template has written.
+    Private {
+        /// What a review shows. It is the same with and without private keys.
+        redacted: String,
+        /// As its field needs it; `None` if a private key is not here.
+        real: Option<Zeroizing<String>>,
+    },
+}
+
+impl SecretData {
+    /// Takes the data out of a rendered Secret, or returns why Kubernetes would refuse it. With
+    /// `salt`, a reader of the manifests cannot guess a password from its digest.
+    pub fn take(secret: &mut Mapping, supplied: &Supplied, salt: &[u8]) -> Result<Self, String> {
+        let mut entries = Vec::new();
+        let mut size = 0;
+        for field in [DATA, STRING_DATA] {
+            let map = match secret.shift_remove(field) {
+                None | Some(Value::Null) => continue,
+                Some(Value::Mapping(map)) => map,
+                Some(_) => return Err(format!("its `{field}` is not a map")),
+            };
+            for (key, value) in map {
+                let key = key.as_str().unwrap_or_default().to_owned();
+                let text = match value {
+                    Value::String(text) => text,
+                    Value::Null => String::new(),
+                    _ => return Err(format!("`{key}` in its `{field}` is not a string")),
+                };
+                size += text.len();
+                let value = if field == DATA && supplied.is_public(&key, &text) {
+                    SecretValue::Public(text)
+                } else {
+                    SecretValue::private(field, &key, &text, supplied, salt)
+                };
+                entries.push(Entry { field, key, value });
+            }
+        }
+        Ok(Self { entries, size })
+    }
+
+    /// Adds the real values to the rest of their Secret. Fails if a private key is not here.
+    pub fn reveal(&self, secret: &mut Manifest) -> Result<(), Problem> {
+        for field in [DATA, STRING_DATA] {
+            let mut map = Mapping::new();
+            for Entry { key, value, .. } in self.entries.iter().filter(|entry| entry.field == field)
+            {
+                let text = match value {
+                    SecretValue::Public(encoded) => encoded,
+                    SecretValue::Private { real, .. } => {
+                        real.as_deref().ok_or_else(|| missing_key(secret, key))?
+                    }
+                };
+                map.insert(key.as_str().into(), text.as_str().into());
+            }
+            secret.append(field, map);
+        }
+        Ok(())
+    }
+
+    /// Adds only public values, as `show` turns their base64. All entries go into `data`, where
+    /// Kubernetes refuses a redacted value.
+    pub fn redact(&self, secret: &mut Manifest, show: impl Fn(&str) -> String) {
+        let mut map = Mapping::new();
+        for Entry { key, value, .. } in &self.entries {
+            let text = match value {
+                SecretValue::Public(encoded) => show(encoded),
+                SecretValue::Private { redacted, .. } => redacted.clone(),
+            };
+            map.insert(key.as_str().into(), text.into());
+        }
+        secret.append(DATA, map);
+    }
+}
+
+impl SecretValue {
+    fn private(field: &str, key: &str, text: &str, supplied: &Supplied, salt: &[u8]) -> Self {
+        let decoded = if field == DATA {
+            BASE64_STANDARD.decode(text).ok()
+        } else {
+            None
+        };
+        let decoded = decoded.and_then(|bytes| String::from_utf8(bytes).ok());
+        let content = decoded.as_deref().unwrap_or(text);
+
+        let contained: Vec<_> = placeholders(content).collect();
+        let real = if contained.is_empty() {
+            Some(text.to_owned())
+        } else if field == DATA {
+            supplied
+                .fill(key, content)
+                .map(|filled| BASE64_STANDARD.encode(filled))
+        } else {
+            supplied.fill(key, content)
+        };
+
+        let digest = Sha256::new_with_prefix(salt)
+            .chain_update(field)
+            .chain_update(text);
+        let own = format!("{REDACTED}{}", hex::encode(digest.finalize()));
+        let redacted = match contained[..] {
+            [] => own,
+            [only] if only == content => only.to_owned(),
+            // A reviewer must see where keys go.
+            _ => format!("{own}, which contains {}", contained.join(", ")),
+        };
+        Self::Private {
+            redacted,
+            real: real.map(Zeroizing::new),
+        }
+    }
+}
+
+fn missing_key(secret: &Manifest, key: &str) -> Problem {
+    let message = format!(
+        "no private key was found for `{key}` of the Secret `{}`",
+        secret.name
+    );
+    let help =
+        "run `fabkube crypto unseal -i KEY`; a template can only use the keys in its own variables";
+    Problem::new(Code::MissingPrivateKey, message)
+        .at(&secret.place)
+        .help(help)
+}

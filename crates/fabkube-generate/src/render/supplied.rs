@@ -1,0 +1,110 @@
+//! Templates write only text. This remembers which values fabkube has supplied to them, to
+//! recognize these in their output: public files, and placeholders for keys and passwords.
+
+use super::REDACTED;
+use crate::crypto::Secret;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use fabkube_model::yaml::{self, Value};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use zeroize::Zeroizing;
+
+/// A placeholder ends with [`Secret::digest`].
+const PLACEHOLDER_LENGTH: usize = REDACTED.len() + 64;
+
+/// The values that the templates of one scope have got.
+#[derive(Clone, Default)]
+pub(super) struct Supplied {
+    /// In base64.
+    public_files: BTreeSet<String>,
+    /// Values that count only under their own key, because a password can equal a short one.
+    public_entries: BTreeMap<String, Vec<String>>,
+    /// By placeholder; `None` if the private key is not here.
+    secrets: BTreeMap<String, Option<Zeroizing<String>>>,
+}
+
+impl Supplied {
+    /// Returns the file in base64.
+    pub fn add_file(&mut self, bytes: &[u8]) -> String {
+        let encoded = BASE64_STANDARD.encode(bytes);
+        self.public_files.insert(encoded.clone());
+        encoded
+    }
+
+    /// `value` is as in the data of a Secret or a ConfigMap.
+    pub fn add_entry(&mut self, key: &str, value: &str) {
+        self.public_entries
+            .entry(key.to_owned())
+            .or_default()
+            .push(value.to_owned());
+    }
+
+    /// Returns the secret's placeholder. It is not base64, so Kubernetes refuses it.
+    pub fn add_secret(&mut self, secret: &Secret) -> String {
+        let placeholder = format!("{REDACTED}{}", secret.digest());
+        let value = secret.expose().map(|value| value.to_owned().into());
+        self.secrets.insert(placeholder.clone(), value);
+        placeholder
+    }
+
+    /// Whether an entry in the data of an object is one of the public values, unchanged.
+    pub fn is_public(&self, key: &str, value: &str) -> bool {
+        self.public_files.contains(value) || self.has_entry(key, value)
+    }
+
+    /// Whether it comes from [`Self::add_entry`].
+    pub fn has_entry(&self, key: &str, value: &str) -> bool {
+        self.public_entries
+            .get(key)
+            .is_some_and(|all| all.iter().any(|known| known == value))
+    }
+
+    /// Whether a text contains the placeholder of one of its secrets.
+    pub fn has_secret_in(&self, text: &str) -> bool {
+        placeholders(text).any(|placeholder| self.secrets.contains_key(placeholder))
+    }
+
+    /// A file with the values of its placeholders; `None` if one of them has none.
+    pub fn fill(&self, file: &str, text: &str) -> Option<String> {
+        // In YAML, a value may need quotes that its placeholder does not.
+        if Path::new(file).extension().is_some_and(|end| end == "yaml")
+            && let Ok([document @ (Value::Mapping(_) | Value::Sequence(_))]) =
+                yaml::documents(text).as_deref_mut()
+        {
+            self.fill_yaml(document)?;
+            return Some(yaml::to_text(document));
+        }
+        self.fill_text(text)
+    }
+
+    fn fill_yaml(&self, value: &mut Value) -> Option<()> {
+        match value {
+            Value::String(text) => *text = self.fill_text(text)?,
+            Value::Sequence(items) => items.iter_mut().try_for_each(|item| self.fill_yaml(item))?,
+            Value::Mapping(fields) => fields
+                .values_mut()
+                .try_for_each(|field| self.fill_yaml(field))?,
+            _ => {}
+        }
+        Some(())
+    }
+
+    fn fill_text(&self, text: &str) -> Option<String> {
+        let mut filled = text.to_owned();
+        for placeholder in placeholders(text) {
+            filled = filled.replace(placeholder, self.secrets.get(placeholder)?.as_ref()?);
+        }
+        Some(filled)
+    }
+}
+
+/// The placeholders of keys and passwords in a text.
+pub(super) fn placeholders(text: &str) -> impl Iterator<Item = &str> {
+    memchr::memmem::find_iter(text.as_bytes(), REDACTED)
+        .filter_map(|start| text.get(start..start + PLACEHOLDER_LENGTH))
+        .filter(|found| {
+            found[REDACTED.len()..]
+                .bytes()
+                .all(|byte| byte.is_ascii_hexdigit())
+        })
+}

@@ -1,0 +1,206 @@
+//! Changes of a store that stay in memory until they are committed. Reads see them at once.
+
+use super::Store;
+use crate::fs::{self, Existing, Mode, NewFile, SecretBytes};
+use rayon::prelude::*;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, RwLock};
+
+#[derive(Debug, Default)]
+pub(super) struct Staged {
+    /// The result of the changes; `None` for a removed file.
+    pub files: BTreeMap<PathBuf, Option<Arc<File>>>,
+    /// In the order in which a killed run must have made them: a key before its certificate.
+    changes: Vec<Change>,
+    /// What was at each path before its first change; `None` for nothing.
+    before: BTreeMap<PathBuf, Option<SecretBytes>>,
+}
+
+#[derive(Debug)]
+pub(super) struct File {
+    /// Relative to its new folder, or else to the store.
+    path: PathBuf,
+    pub bytes: SecretBytes,
+    mode: Mode,
+}
+
+#[derive(Debug)]
+enum Change {
+    Write(Arc<File>, Existing),
+    AddFolder(PathBuf, Vec<Arc<File>>),
+    Remove(PathBuf),
+}
+
+impl File {
+    fn copy_of(file: NewFile<'_>) -> Arc<Self> {
+        Arc::new(Self {
+            path: file.path.to_owned(),
+            bytes: SecretBytes::copy_of(file.bytes),
+            mode: file.mode,
+        })
+    }
+
+    fn to_write(&self) -> NewFile<'_> {
+        NewFile {
+            path: &self.path,
+            bytes: self.bytes.expose(),
+            mode: self.mode,
+        }
+    }
+}
+
+impl Change {
+    /// The folder of the org that it changes; `None` for a file such as `.gitignore`.
+    fn org(&self) -> Option<PathBuf> {
+        let path = match self {
+            Self::Write(file, _) => &file.path,
+            Self::AddFolder(path, _) | Self::Remove(path) => path,
+        };
+        fs::is_in_key_tree(path).then(|| path.iter().take(2).collect())
+    }
+}
+
+impl Staged {
+    /// Whether a file or folder exists; `None` if only the disk can tell.
+    pub fn has(&self, path: &Path) -> Option<bool> {
+        if let Some(file) = self.files.get(path) {
+            return Some(file.is_some());
+        }
+        self.below(path).next().map(|_| true)
+    }
+
+    /// Applies the changes to the sorted names in a folder.
+    pub fn update_list(&self, dir: &Path, names: &mut Vec<String>) {
+        let added = self.below(dir).filter_map(|path| path.iter().next());
+        names.extend(added.map(|name| name.to_string_lossy().into_owned()));
+        names.sort();
+        names.dedup();
+        names.retain(|name| !matches!(self.files.get(&dir.join(name)), Some(None)));
+    }
+
+    /// Paths are sorted by component, so the content of a folder is one range.
+    fn below(&self, dir: &Path) -> impl Iterator<Item = &Path> {
+        let rest = self.files.range(dir.to_path_buf()..);
+        rest.map_while(move |(path, _)| path.strip_prefix(dir).ok())
+    }
+
+    pub fn add_folder(&mut self, dir: &Path, files: &[NewFile<'_>]) {
+        let files: Vec<_> = files.iter().copied().map(File::copy_of).collect();
+        for file in &files {
+            self.files.insert(dir.join(&file.path), Some(file.clone()));
+        }
+        self.before.insert(dir.to_owned(), None);
+        self.changes.push(Change::AddFolder(dir.to_owned(), files));
+    }
+}
+
+impl Store {
+    /// Keeps all further changes in memory, until [`Store::commit`].
+    pub fn begin(mut self) -> Self {
+        self.staged = Some(RwLock::default());
+        self
+    }
+
+    /// Whether changes stay in memory.
+    pub fn is_staging(&self) -> bool {
+        self.staged.is_some()
+    }
+
+    /// The files and folders that a commit would change, sorted.
+    pub fn staged_paths(&self) -> Vec<PathBuf> {
+        let paths = self
+            .staged()
+            .map(|staged| staged.before.keys().cloned().collect());
+        paths.unwrap_or_default()
+    }
+
+    pub(super) fn stage_file(
+        &self,
+        file: NewFile<'_>,
+        existing: Existing,
+    ) -> Result<(), fs::Error> {
+        file.mode.check(&self.path(file.path), file.bytes)?;
+        let before = match existing {
+            Existing::Fail => None,
+            Existing::Replace => self.read_secret(file.path)?,
+        };
+        if let Some(mut staged) = self.staged_mut() {
+            let file = File::copy_of(file);
+            staged.before.entry(file.path.clone()).or_insert(before);
+            staged.files.insert(file.path.clone(), Some(file.clone()));
+            staged.changes.push(Change::Write(file, existing));
+        }
+        Ok(())
+    }
+
+    pub(super) fn stage_removal(&self, path: &Path) -> Result<(), fs::Error> {
+        let before = self.read_secret(path)?;
+        if let Some(mut staged) = self.staged_mut() {
+            staged.before.entry(path.to_owned()).or_insert(before);
+            staged.files.insert(path.to_owned(), None);
+            staged.changes.push(Change::Remove(path.to_owned()));
+        }
+        Ok(())
+    }
+
+    /// A path at which a commit would meet something that this run has not read. Fails if the
+    /// changes cannot be written. Call it with the store's claim, before [`Store::commit`].
+    pub fn find_conflict(&self) -> Result<Option<PathBuf>, fs::Error> {
+        let Some(staged) = self.staged().filter(|staged| !staged.changes.is_empty()) else {
+            return Ok(None);
+        };
+        self.dir.try_writing()?;
+        for (path, before) in &staged.before {
+            self.dir.writable(path)?;
+            let is_unchanged = match before {
+                None => !self.dir.exists(path)?,
+                Some(before) => {
+                    let now = self.read_secret_from_disk(path)?;
+                    now.is_some_and(|now| now.expose() == before.expose())
+                }
+            };
+            if !is_unchanged {
+                return Ok(Some(self.path(path)));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Writes the staged changes in their order, those of different orgs in parallel, and flushes
+    /// them to the disk.
+    pub fn commit(&mut self) -> Result<(), fs::Error> {
+        let staged = self.staged.take().and_then(|lock| lock.into_inner().ok());
+        let changes = staged.unwrap_or_default().changes;
+        for batch in changes.chunk_by(|one, next| one.org().is_some() == next.org().is_some()) {
+            let mut by_org = BTreeMap::<_, Vec<_>>::new();
+            for change in batch {
+                by_org.entry(change.org()).or_default().push(change);
+            }
+            by_org.into_par_iter().try_for_each(|(_, changes)| {
+                changes.iter().try_for_each(|change| self.apply(change))
+            })?;
+        }
+        if !changes.is_empty() {
+            self.dir.close_scratch();
+            *self.has_written.get_mut() = false;
+            self.keep()?;
+        }
+        Ok(())
+    }
+
+    fn apply(&self, change: &Change) -> Result<(), fs::Error> {
+        if let Change::Remove(_) | Change::Write(_, Existing::Replace) = change {
+            // The copy of the old file must survive a power failure.
+            self.keep()?;
+        }
+        match change {
+            Change::Write(file, existing) => self.write(file.to_write(), *existing),
+            Change::AddFolder(dir, files) => {
+                let files: Vec<_> = files.iter().map(|file| file.to_write()).collect();
+                self.add_all(dir, &files).map(drop)
+            }
+            Change::Remove(path) => self.remove(path),
+        }
+    }
+}
