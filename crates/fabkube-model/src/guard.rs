@@ -48,7 +48,8 @@ const LAYERS: usize = 2;
 /// So many bytes at the end of a key's DER are usually a public coordinate.
 const TAIL: usize = 32;
 
-static FINDERS: LazyLock<[Finder<'static>; 10]> = LazyLock::new(|| BEGINNINGS.map(Finder::new));
+/// Finds what all [`BEGINNINGS`] start with.
+static VERSION: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new(b"\x02\x01"));
 
 /// Accepts text that was cut anywhere.
 const BASE64: GeneralPurpose = GeneralPurpose::new(
@@ -149,7 +150,11 @@ fn is_key(bytes: &[u8], run: &Range<usize>, layers: usize) -> bool {
 
 /// The keys in DER, without their headers. A key that was cut off ends with the bytes.
 fn ders(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
-    let starts = FINDERS.iter().flat_map(|finder| finder.find_iter(bytes));
+    let starts = VERSION.find_iter(bytes).filter(|&start| {
+        BEGINNINGS
+            .iter()
+            .any(|known| bytes[start..].starts_with(known))
+    });
     starts.filter_map(|start| {
         let length = match bytes[..start] {
             [.., 0x30, 0x82, high, low] => u16::from_be_bytes([high, low]),
@@ -161,7 +166,8 @@ fn ders(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
 }
 
 fn is_base64(byte: u8) -> bool {
-    matches!(byte, b'A'..=b'Z' | b'a'..=b'z' | b'0'..=b'9' | b'+' | b'/')
+    // Without branches, because the processor cannot predict the characters of base64.
+    byte.is_ascii_alphanumeric() | (byte == b'+') | (byte == b'/')
 }
 
 /// The length of the white space or the escaped line break at the start; 0 if there is none.
@@ -211,11 +217,11 @@ fn base64_runs(bytes: &[u8]) -> impl Iterator<Item = Range<usize>> {
 fn decodings(run: &[u8]) -> impl Iterator<Item = Zeroizing<Vec<u8>>> + use<> {
     let mut text = Zeroizing::new(Vec::with_capacity(run.len()));
     let mut rest = run;
-    while let [first, ..] = rest {
-        if gap(rest) == 0 {
-            text.push(*first);
-        }
-        rest = &rest[gap(rest).max(1)..];
+    while !rest.is_empty() {
+        let length = rest.iter().position(|&byte| !is_base64(byte));
+        let (word, after) = rest.split_at(length.unwrap_or(rest.len()));
+        text.extend_from_slice(word);
+        rest = after.get(gap(after).max(1)..).unwrap_or_default();
     }
 
     (0..4).filter_map(move |skipped| {

@@ -101,7 +101,24 @@ impl MspFolder {
     /// Reads the folder `below` of a store, without its private keys. Missing folders count as
     /// empty.
     pub fn read(store: &Store, below: &Path, problems: &mut Problems) -> Result<Self, Stop> {
-        Self::read_folders(store, below, Some(problems), |_| true)
+        Self::default().read_similar(store, below, problems)
+    }
+
+    /// Like [`MspFolder::read`]. The MSP of a node or a user mostly has the files of its org's,
+    /// which are not parsed and checked again.
+    pub(super) fn read_similar(
+        &self,
+        store: &Store,
+        below: &Path,
+        problems: &mut Problems,
+    ) -> Result<Self, Stop> {
+        self.read_folders(store, below, Some(problems), |_| true)
+    }
+
+    /// Its readable certificate of a CA or an administrator with exactly these bytes.
+    pub(super) fn find(&self, bytes: &[u8]) -> Option<&Certificate> {
+        let (_, file) = self.certificates().find(|(_, file)| file.bytes == bytes)?;
+        file.certificate().ok()
     }
 
     /// Reads a folder that configtx.yaml names. It can be anywhere, so only certificates and
@@ -120,16 +137,17 @@ impl MspFolder {
 
     /// Like [`MspFolder::read`], but without reporting problems.
     pub fn read_unchecked(store: &Store, below: &Path) -> Result<Self, Stop> {
-        Self::read_folders(store, below, None, |_| true)
+        Self::default().read_folders(store, below, None, |_| true)
     }
 
     /// Reads only what defines administrators: `admincerts` and `config.yaml`. Reports no problems.
     pub fn read_administration(store: &Store, below: &Path) -> Result<Self, Stop> {
-        Self::read_folders(store, below, None, |folder| folder == "admincerts")
+        Self::default().read_folders(store, below, None, |folder| folder == "admincerts")
     }
 
     /// Reads `config.yaml`, and the files of the folders that are wanted.
     fn read_folders(
+        &self,
         store: &Store,
         below: &Path,
         mut problems: Option<&mut Problems>,
@@ -147,7 +165,10 @@ impl MspFolder {
             *files = read_files(store.list(&dir)?, read, PemFile::new)?;
             if let Some(problems) = problems.as_deref_mut() {
                 for file in &*files {
-                    file.check(store, &dir, problems);
+                    match self.find(&file.bytes) {
+                        Some(known) => drop(file.certificate.set(Ok(known.clone()))),
+                        None => file.check(store, &dir, problems),
+                    }
                 }
             } else {
                 files.retain(|file| !guard::holds_key(&file.bytes));

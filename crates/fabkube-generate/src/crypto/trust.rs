@@ -170,11 +170,14 @@ impl<'a> ChannelMsp<'a> {
             return BTreeSet::new();
         };
         let is_in = |unit: &FabricOuIdentifier| {
-            let certifier = key_fingerprint(&unit.certificate);
+            let is_certifier = |pem: &[u8]| {
+                pem == issuer.pem
+                    || key_fingerprint(pem).is_none_or(|key| key == issuer.key_fingerprint)
+            };
             certificate
                 .units
                 .contains(&unit.organizational_unit_identifier)
-                && certifier.is_none_or(|key| key == issuer.key_fingerprint)
+                && is_certifier(&unit.certificate)
         };
         let of_units = self.node_ous.iter().filter(|(_, unit)| is_in(unit));
         let mut roles: BTreeSet<_> = of_units.map(|(role, _)| *role).collect();

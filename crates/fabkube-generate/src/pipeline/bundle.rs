@@ -4,7 +4,7 @@ use super::Generated;
 use crate::chaincode::{self, Package};
 use crate::channel::{self, Current, Encoding, Faults, Hosts, Signable, Start, Wanted};
 use crate::crypto::{FormerCa, Material, OwnCertificates, Revocations, Wallet};
-use crate::desired::{Bundle, Desired, Key, Payload, WorkloadSettings, digest};
+use crate::desired::{Bundle, Desired, Digests, Key, Payload, WorkloadSettings, digest};
 use crate::render::{Manifest, Object};
 use fabkube_model::diag::{Problem, Problems, Severity, Stop};
 use fabkube_model::guard;
@@ -18,6 +18,8 @@ pub(super) struct Content {
     pub payload: Payload,
     /// In the order of the network's channels.
     pub starts: Vec<Start>,
+    /// In the same order.
+    pub digests: Vec<Digests>,
     pub packages: Vec<Packed>,
     /// Its errors say why packages are missing.
     pub packing_problems: Problems,
@@ -43,8 +45,14 @@ impl Content {
                 .map(|Packed { package, .. }| (package.id.clone(), package.bytes.clone()))
                 .collect(),
         };
+        let desired = desired(generated, &public_wallets(generated), &packages);
         Ok(Self {
-            desired: desired(generated, &public_wallets(generated), &packages),
+            digests: desired
+                .channels
+                .iter()
+                .map(|channel| Digests::new(channel, &desired, &payload))
+                .collect(),
+            desired,
             starts: starts(&generated.network, &payload, problems)?,
             payload,
             packages,

@@ -26,6 +26,9 @@ pub(super) fn write_value(out: &mut Output, _: &mut State, value: &Value) -> Res
     } else {
         let json = serde_json::to_string(value)
             .map_err(|e| Error::new(ErrorKind::BadSerialization, e.to_string()))?;
+        if json.is_ascii() && !json.contains('\x7f') {
+            return Ok(out.write_str(&json)?);
+        }
         // JSON allows some characters that YAML refuses or reads as line ends.
         let mut written = 0;
         for (at, c) in json.char_indices().filter(|(_, c)| !yaml::is_printable(*c)) {

@@ -1,6 +1,7 @@
 //! Annotations that keep Argo CD, Flux and Helm from harming a network. They are added to the output
 //! of all templates, including the user's, before it becomes text.
 
+use super::final_text::Document;
 use super::metadata::annotate;
 use fabkube_model::yaml::Value;
 
@@ -26,18 +27,27 @@ pub(super) fn protect(object: &mut Value, template: &str) {
 }
 
 /// Keeps Flux from changing the text of an object. Call it when the object is complete.
-pub(super) fn keep_variables(object: &mut Value) {
-    if has_variables(object) {
-        annotate(object, "kustomize.toolkit.fluxcd.io/substitute", "disabled");
+pub(super) fn keep_variables(document: &mut Document) {
+    if has_variables(&document.fields) || has_variable(&document.final_text) {
+        annotate(
+            &mut document.fields,
+            "kustomize.toolkit.fluxcd.io/substitute",
+            "disabled",
+        );
     }
 }
 
-/// Flux replaces `${name}`, and turns `$$` into `$`. It leaves `$name` and `$(name)`.
 fn has_variables(value: &Value) -> bool {
     match value {
-        Value::String(text) => text.contains("${") || text.contains("$$"),
+        Value::String(text) => has_variable(text),
         Value::Sequence(items) => items.iter().any(has_variables),
         Value::Mapping(fields) => fields.values().any(has_variables),
         _ => false,
     }
+}
+
+/// Flux replaces `${name}`, and turns `$$` into `$`. It leaves `$name` and `$(name)`.
+fn has_variable(text: &str) -> bool {
+    memchr::memchr_iter(b'$', text.as_bytes())
+        .any(|index| text[index + 1..].starts_with(['{', '$']))
 }

@@ -107,8 +107,14 @@ impl Manifest {
     pub(super) fn append(&mut self, field: &str, entries: Mapping) {
         if !entries.is_empty() {
             let fields = [(field.into(), entries.into())].into_iter().collect();
-            self.text = [&*self.text, &yaml::to_text(&Value::Mapping(fields))].concat();
+            self.append_text(&yaml::to_text(&Value::Mapping(fields)));
         }
+    }
+
+    /// The same for fields in canonical YAML.
+    pub(super) fn append_text(&mut self, fields: &str) {
+        // Unlike `push_str`, this reserves no spare memory.
+        self.text = [&self.text, fields].concat();
     }
 
     /// Canonical YAML, ending with a newline.

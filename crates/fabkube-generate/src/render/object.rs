@@ -1,6 +1,7 @@
 //! The objects of a build. Every form of output selects from them, and prints them.
 
 use super::Manifest;
+use super::final_text::Document;
 use super::secret_data::SecretData;
 use super::supplied::Supplied;
 use fabkube_model::diag::Place;
@@ -28,27 +29,32 @@ impl Object {
     /// Creates an object from a rendered document, or returns why it is not an object. See
     /// [`SecretData::take`] for `salt`.
     pub(super) fn new(
-        mut document: Value,
+        document: Document,
         template: &str,
         place: Place,
         supplied: &Supplied,
         salt: &[u8],
     ) -> Result<Self, String> {
+        let Document {
+            mut fields,
+            final_text,
+        } = document;
         // A custom resource can have the same kind, and other readers.
-        let is_core = document["apiVersion"] == "v1";
+        let is_core = fields["apiVersion"] == "v1";
         let mut secret_data = SecretData::default();
         if is_core
-            && document["kind"] == "Secret"
-            && let Value::Mapping(fields) = &mut document
+            && fields["kind"] == "Secret"
+            && let Value::Mapping(secret) = &mut fields
         {
-            secret_data = SecretData::take(fields, supplied, salt)?;
+            secret_data = SecretData::take(secret, supplied, salt)?;
         }
         let mut supplied_files = Vec::new();
-        if is_core && document["kind"] == "ConfigMap" {
-            supplied_files = find_supplied(&document, supplied)?;
+        if is_core && fields["kind"] == "ConfigMap" {
+            supplied_files = find_supplied(&fields, supplied)?;
         }
 
-        let manifest = Manifest::new(&document, template.to_owned(), place)?;
+        let mut manifest = Manifest::new(&fields, template.to_owned(), place)?;
+        manifest.append_text(&final_text);
         let digest = Sha256::digest(manifest.text());
         Ok(Self {
             manifest,

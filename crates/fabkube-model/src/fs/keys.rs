@@ -3,6 +3,7 @@
 
 use super::error::{Reason, Result, dangling};
 use super::{Dir, SecretBytes, TEMPORARY, links};
+use rayon::prelude::*;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -59,27 +60,35 @@ impl Dir {
         if links::shared_tree(self.real()).is_none() {
             return Ok(());
         }
-        let mut found = Vec::new();
-        let mut pending = vec![PathBuf::new()];
-        while let Some(below) = pending.pop() {
-            // An unreadable folder is reported by the code that needs it.
-            for entry in fs::read_dir(self.real().join(&below))
-                .into_iter()
-                .flatten()
-                .flatten()
-            {
-                match entry.file_type() {
-                    Ok(kind) if kind.is_dir() => pending.push(below.join(entry.file_name())),
-                    Ok(kind) if kind.is_symlink() => found.push(below.join(entry.file_name())),
-                    _ => {}
-                }
-            }
-        }
+        let found = self.links_in(Path::new(""));
         let first = found.iter().filter(|link| !self.is_of_mount(link)).min();
         let Some(link) = first.map(|link| self.path(link)) else {
             return Ok(());
         };
         Err(dangling(&link).unwrap_or_else(|| Reason::LinkAmongKeys.at(&link)))
+    }
+
+    /// An unreadable folder is reported by the code that needs it.
+    fn links_in(&self, below: &Path) -> Vec<PathBuf> {
+        let mut links = Vec::new();
+        let mut folders = Vec::new();
+        for entry in fs::read_dir(self.real().join(below))
+            .into_iter()
+            .flatten()
+            .flatten()
+        {
+            match entry.file_type() {
+                Ok(kind) if kind.is_dir() => folders.push(below.join(entry.file_name())),
+                Ok(kind) if kind.is_symlink() => links.push(below.join(entry.file_name())),
+                _ => {}
+            }
+        }
+        links.par_extend(
+            folders
+                .par_iter()
+                .flat_map_iter(|folder| self.links_in(folder)),
+        );
+        links
     }
 
     /// Kubernetes mounts a Secret as `NAME -> ..data/NAME` and `..data -> ..DATE`. These links give

@@ -189,7 +189,7 @@ fn read_org(org: &Org, store: &Store) -> Result<Read<FoundOrg>, Stop> {
     let members: Vec<_> = Member::all(org).collect();
     let members: Vec<Read<FoundMember>> = members
         .into_par_iter()
-        .map(|member| read_member(org, member, store))
+        .map(|member| read_member_of(&found.msp, org, member, store))
         .collect::<Result<_, Stop>>()?;
     found.members = members
         .into_iter()
@@ -201,7 +201,7 @@ fn read_org(org: &Org, store: &Store) -> Result<Read<FoundOrg>, Stop> {
 /// An org without its members.
 pub(super) fn read_authorities(org: &Org, store: &Store) -> Result<Read<FoundOrg>, Stop> {
     let mut reader = Reader::new(store);
-    let msp = reader.msp(&layout::org_msp(org))?;
+    let msp = reader.msp(&layout::org_msp(org), &MspFolder::default())?;
     let mut found = FoundOrg {
         ca: reader.authority(org, Usage::Identity, &msp)?,
         tlsca: reader.authority(org, Usage::Tls, &msp)?,
@@ -234,9 +234,18 @@ pub(super) fn read_member(
     member: Member<'_>,
     store: &Store,
 ) -> Result<Read<FoundMember>, Stop> {
+    read_member_of(&MspFolder::default(), org, member, store)
+}
+
+fn read_member_of(
+    org_msp: &MspFolder,
+    org: &Org,
+    member: Member<'_>,
+    store: &Store,
+) -> Result<Read<FoundMember>, Stop> {
     let mut reader = Reader::new(store);
     let found = if store.has(&layout::member_dir(org, member))? {
-        reader.member(org, member)?
+        reader.member(org_msp, org, member)?
     } else {
         FoundMember::nothing(org, member)
     };
@@ -273,8 +282,8 @@ impl<'a> Reader<'a> {
             .collect())
     }
 
-    fn msp(&mut self, dir: &Path) -> Result<MspFolder, Stop> {
-        let msp = MspFolder::read(self.store, dir, &mut self.problems)?;
+    fn msp(&mut self, dir: &Path, similar: &MspFolder) -> Result<MspFolder, Stop> {
+        let msp = similar.read_similar(self.store, dir, &mut self.problems)?;
         for (folder, file) in msp.certificates() {
             if let Err(reason) = file.certificate() {
                 self.unreadable(&dir.join(folder).join(&file.name), reason);
@@ -349,9 +358,14 @@ impl<'a> Reader<'a> {
         Ok(FoundAuthority { pair, above })
     }
 
-    fn member(&mut self, org: &Org, member: Member<'_>) -> Result<FoundMember, Stop> {
+    fn member(
+        &mut self,
+        org_msp: &MspFolder,
+        org: &Org,
+        member: Member<'_>,
+    ) -> Result<FoundMember, Stop> {
         let dir = layout::member_msp(org, member);
-        let msp = self.msp(&dir)?;
+        let msp = self.msp(&dir, org_msp)?;
         let signcert = msp
             .signcerts
             .first()
@@ -377,9 +391,15 @@ impl<'a> Reader<'a> {
             expected,
             key,
         };
-        let tls_ca = self.public(&layout::tls_ca(org, member))?;
-        if let Some(Err(reason)) = tls_ca.as_deref().map(Certificate::parse) {
-            self.unreadable(&layout::tls_ca(org, member), &reason);
+        let path = layout::tls_ca(org, member);
+        let tls_ca = self.store.read(&path)?;
+        if let Some(bytes) = &tls_ca
+            && org_msp.find(bytes).is_none()
+        {
+            msp::check_public(self.store, &path, bytes, &mut self.problems);
+            if let Err(reason) = Certificate::parse(bytes) {
+                self.unreadable(&path, &reason);
+            }
         }
         Ok(FoundMember {
             msp,

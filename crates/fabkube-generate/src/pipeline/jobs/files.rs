@@ -3,7 +3,7 @@
 use super::replace_command;
 use crate::channel::{self, AnchorsOf, Hosts, Start};
 use crate::crypto::MspFolder;
-use crate::desired::{Digests, joins};
+use crate::desired::joins;
 use crate::pipeline::Generated;
 use crate::pipeline::bundle::{Content, Packed};
 use crate::render::{ConfigMapData, Object, Scripts};
@@ -68,14 +68,9 @@ impl<'a> ScriptFiles<'a> {
         let mut channels = Vec::new();
         for (index, channel) in network.channels_with_anchor_peers().iter().enumerate() {
             let mut own = ChannelFiles::new(generated, channel, &content.starts[index], problems)?;
-            let digests = Digests::new(
-                &content.desired.channels[index],
-                &content.desired,
-                &content.payload,
-            );
             own.files.insert(
                 format!("{}.digests", channel.name),
-                digests.to_string().into(),
+                content.digests[index].to_string().into(),
             );
             channels.push(own);
         }

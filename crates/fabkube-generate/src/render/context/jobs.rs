@@ -24,9 +24,10 @@ pub struct Scripts {
 }
 
 impl Scripts {
-    /// The same with empty files, whose contents the checksum covers.
+    /// The same without what its checksum covers.
     pub fn without_contents(&self) -> Self {
         let mut empty = self.clone();
+        empty.certificates.clear();
         for files in empty.config_maps.values_mut() {
             files
                 .text
