@@ -1,6 +1,6 @@
 //! The ledger browser, with the blocks that `tests/cluster/ledger record` has saved.
 
-use crate::forgery::block_after;
+use crate::support::forgery::block_after;
 use crate::support::root;
 use fabkube_live::ledger::{
     Error, Failure, Index, Ledger, Selection, Source, Summary, Transaction,

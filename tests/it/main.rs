@@ -1,4 +1,5 @@
-//! Integration tests, built as one binary. Unit tests are next to the modules they cover.
+//! Integration tests, built as one binary: a file or folder for each command, and one for each
+//! subject that concerns them all. Unit tests are next to the modules they cover.
 
 #![allow(
     clippy::unwrap_used,
@@ -15,84 +16,28 @@
 #[macro_use]
 mod support;
 
-mod agents;
-mod alarms;
-mod applications;
-mod authorities;
-mod block;
-mod chains;
-mod branches;
-mod builds;
-mod chaincodes;
-mod channels;
-mod chart;
-mod ci;
+mod apply;
+mod chaincode;
+mod channel;
+mod check;
 mod cli;
-mod cli_pods;
 mod client;
 mod cluster;
 mod conformance;
-mod coredns;
-mod cryptogen;
-mod diagnostics;
+mod crypto;
 mod docs;
-mod fabric_config;
-mod fabric_ca;
-mod forgery;
-mod gateway;
-mod environments;
-mod exposure;
-mod external_secrets;
 mod generated;
-mod gitops;
+mod git;
 mod graph;
-mod growth;
 mod hostile;
-mod hosts_file;
 mod images;
+mod import;
 mod init;
-mod inspect;
-mod job_scripts;
-mod jobs;
-mod keys;
-mod kind;
-mod reference;
-mod restarts;
-mod review;
-mod revocations;
-mod runs;
 mod layers;
-mod namespaces;
-mod network_policies;
-mod nulls;
-mod networks;
 mod ledger;
-mod live;
-mod lockouts;
-mod merges;
-mod messages;
-mod new_cas;
-mod node_ous;
-mod node_ports;
-mod objects;
-mod openshift;
-mod operations;
-mod pages;
-mod parties;
-mod platform;
-mod pods;
-mod previews;
 mod profile;
 mod properties;
-mod samples;
-mod sealing;
+mod render;
 mod schema;
 mod schemas;
-mod scripts;
-mod state_databases;
-mod text;
-mod trust;
 mod ui;
-mod updates;
-mod variants;
-mod versions;

@@ -1,7 +1,7 @@
 //! Connection profiles, as printed by `profile` and as rendered into manifests.
 
+use crate::render::values::{changes, expect, parsed, render, sample};
 use crate::support::Project;
-use crate::variants::{changes, expect, parsed, render, sample};
 use serde_json::{Value, json};
 
 /// The connection profile, with peer and orderer root certificates replaced by `PEM`.

@@ -1,7 +1,7 @@
 //! The pages of `fabkube ui`, with recorded blocks and an invented status.
 
-use crate::forgery::{Forgery, field, peer, put};
 use crate::ledger::{Recorded, ledger};
+use crate::support::forgery::{Forgery, field, peer, put};
 use crate::support::{Project, root};
 use fabkube_generate::graph::{Graph, Lane, NodeBox, OrgBox};
 use fabkube_live::reconcile::history::Entry;

@@ -3,7 +3,7 @@
 use super::cluster::{Cluster, host, ports};
 use super::pod::{Pod, write_files};
 use super::process::FABRIC_PATIENCE;
-use crate::objects::{IntOrString, KeyToPath};
+use crate::support::objects::{IntOrString, KeyToPath};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

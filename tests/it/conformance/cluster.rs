@@ -5,7 +5,7 @@ use super::manifests::{Manifests, name_of, namespace_of};
 use super::net::{self, Listener, Tls};
 use super::pod::{Pod, write_files};
 use super::process::{Processes, Sandbox};
-use crate::objects::{IntOrString, Probe, Service, ServicePort, StatefulSet};
+use crate::support::objects::{IntOrString, Probe, Service, ServicePort, StatefulSet};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::net::Ipv4Addr;

@@ -8,7 +8,7 @@ use super::network::{join_orderers, leave_couchdb_out, no_secret_is_logged};
 use super::operations::metrics;
 use super::pod::write_files;
 use super::programs::{passed, programs_from, programs_of_fabric_ca};
-use crate::authorities::{P384, company_ca};
+use crate::crypto::authorities::{P384, company_ca};
 use crate::support::{Project, files};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

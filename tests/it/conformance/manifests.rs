@@ -1,7 +1,9 @@
 //! The rendered manifests as typed objects, looked up by kind and name. `pod` turns them into pods.
 
-use crate::objects::{ByteString, ConfigMap, EndpointSlice, Object, Secret, Service, StatefulSet};
 use crate::support::Project;
+use crate::support::objects::{
+    ByteString, ConfigMap, EndpointSlice, Object, Secret, Service, StatefulSet,
+};
 use fabkube_model::yaml;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;

@@ -41,7 +41,7 @@ mod system_channel;
 mod trial;
 mod updates;
 
-use crate::authorities::{P384, company_ca};
+use crate::crypto::authorities::{P384, company_ca};
 use crate::support::{Project, copy_tree, root};
 use client::CHANNEL;
 use cluster::Cluster;

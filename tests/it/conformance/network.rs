@@ -6,7 +6,7 @@ use super::cluster::Cluster;
 use super::operations;
 use super::pod::Pod;
 use super::programs::say;
-use crate::objects::Container;
+use crate::support::objects::Container;
 
 /// CouchDB is not part of Fabric, so peers use their built-in database instead.
 pub fn leave_couchdb_out(cluster: &mut Cluster, case: &str) {

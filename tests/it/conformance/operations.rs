@@ -9,7 +9,7 @@ use super::network::leader_metrics;
 use super::pod::Pod;
 use super::programs::{programs_from, say};
 use super::up;
-use crate::objects::IntOrString;
+use crate::support::objects::IntOrString;
 use crate::support::{Project, has_extension};
 use serde_json::Value;
 use std::collections::BTreeSet;

@@ -8,7 +8,7 @@ use super::manifests::Manifests;
 use super::net;
 use super::network::{leave_couchdb_out, no_secret_is_logged};
 use super::programs::{ccaas_builder, passed, programs_from};
-use crate::parties::by_common_names;
+use crate::import::parties::by_common_names;
 use crate::support::{Project, root, unlines};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;

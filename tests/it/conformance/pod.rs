@@ -4,7 +4,7 @@
 
 use super::manifests::{Manifests, name_of};
 use super::process::{Access, Invocation};
-use crate::objects::{
+use crate::support::objects::{
     Container, DownwardAPIVolumeSource, EnvVar, IntOrString, KeyToPath, PodSpec, Probe,
     StatefulSet, Volume, VolumeMount,
 };

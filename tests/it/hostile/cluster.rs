@@ -1,6 +1,6 @@
 //! What an editor of ConfigMaps can and cannot do.
 
-use crate::live::{routed_server, run_in};
+use crate::apply::{routed_server, run_in};
 use crate::support::{Project, has_extension};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::network::names;
@@ -12,7 +12,7 @@ fn no_script_comes_from_a_config_map() {
     // The Jobs check their files, as `job_scripts` shows.
     let command = "render --set jobs.enabled=false,addressing=domain,cli.enabled=true";
     let manifests = project.stdout(command);
-    for map in crate::cluster::Cluster::read(&manifests).of_kind("ConfigMap") {
+    for map in crate::support::cluster::Cluster::read(&manifests).of_kind("ConfigMap") {
         for (name, _) in map["data"].as_object().into_iter().flatten() {
             assert!(!has_extension(name, "sh"), "{name}");
         }

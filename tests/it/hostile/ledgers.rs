@@ -1,8 +1,8 @@
 //! What a partner can put into a ledger. `conformance::odd_transactions` asks real peers.
 
-use crate::forgery::{Forgery, Impostor, field, pair, peer, put};
 use crate::ledger::{Recorded, history, ledger_of, state};
 use crate::support::Project;
+use crate::support::forgery::{Forgery, Impostor, field, pair, peer, put};
 use fabkube_generate::crypto::SigningIdentity;
 use fabkube_live::ledger::{Identity, Index, Ledger, Transaction};
 use fabkube_model::diag::Silent;

@@ -1,7 +1,7 @@
 //! Builds and renders the networks that the properties are checked on.
 
-use crate::cluster::Cluster;
 use crate::generated;
+use crate::support::cluster::Cluster;
 use crate::support::{Project, unlines};
 use fabkube_generate::cluster_config::{Hosts, Outside, rewrites};
 use fabkube_generate::pipeline::{self, Build, Mode, Options};

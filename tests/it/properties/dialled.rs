@@ -1,7 +1,7 @@
 //! Every address resolves to a listener whose certificate covers the host name.
 
 use super::case::Case;
-use crate::cluster::{container_port, environment, services_of_monitor};
+use crate::support::cluster::{container_port, environment, services_of_monitor};
 use fabkube_model::network::EnvVar;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -18,7 +18,7 @@ fn addresses_in_blocks(case: &Case) {
     let Case { name, cluster, .. } = case;
     assert!(!case.made.generated.artifacts.blocks.is_empty());
     for block in &case.made.generated.artifacts.blocks {
-        let addresses = crate::block::addresses(&block.bytes);
+        let addresses = crate::support::block::addresses(&block.bytes);
         assert!(!addresses.is_empty());
         for dialled in addresses
             .iter()

@@ -1,7 +1,7 @@
 //! Object names and namespaces.
 
 use super::case::Case;
-use crate::cluster::entries;
+use crate::support::cluster::entries;
 use fabkube_model::network::Role;
 use serde_json::Value;
 use std::collections::BTreeSet;

@@ -1,7 +1,7 @@
 //! Everything an object refers to exists: objects, keys, ports, volumes and files.
 
 use super::case::Case;
-use crate::cluster::{containers, entries, services_of_monitor};
+use crate::support::cluster::{containers, entries, services_of_monitor};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,7 @@
 //! Checks pods against the Kubernetes Pod Security Standards and fabkube's own guarantees.
 
 use super::case::Case;
-use crate::cluster::{containers, entries};
+use crate::support::cluster::{containers, entries};
 use crate::support::{read, root};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;

@@ -1,7 +1,7 @@
 //! Every selector matches exactly the intended pods or Services.
 
 use super::case::Case;
-use crate::cluster::{Cluster, entries, selects, services_of_monitor};
+use crate::support::cluster::{Cluster, entries, selects, services_of_monitor};
 use fabkube_model::network::{Network, Node, Role};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,4 +1,4 @@
-//! Tests new keys and certificates. `tests/it/cryptogen.rs` compares them with those of cryptogen.
+//! Tests new keys and certificates. `tests/it/crypto` compares them with those of cryptogen.
 
 use super::*;
 use crate::crypto::plan::{Member, Usage};

@@ -1,0 +1,4 @@
+//! `fabkube chaincode`, and the chaincodes of network.yaml.
+
+mod builds;
+mod packages;

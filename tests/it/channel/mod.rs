@@ -1,0 +1,6 @@
+//! `fabkube channel`.
+
+mod artifacts;
+mod inspect;
+mod lockouts;
+mod update;

@@ -1,0 +1,4 @@
+//! `fabkube check`, and the problems that all commands report.
+
+mod diagnostics;
+mod formats;

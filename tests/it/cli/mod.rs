@@ -1,0 +1,5 @@
+//! What all commands have in common.
+
+mod environments;
+mod platform;
+mod usage;

@@ -1,0 +1,4 @@
+//! `fabkube cluster`.
+
+mod coredns;
+mod kind;

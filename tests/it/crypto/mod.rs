@@ -1,0 +1,10 @@
+//! `fabkube crypto`.
+
+pub mod authorities;
+mod certificates;
+mod chains;
+mod cryptogen;
+mod new_cas;
+mod node_ous;
+mod revoke;
+mod seal;

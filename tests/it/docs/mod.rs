@@ -1,0 +1,5 @@
+//! The documentation matches the program.
+
+mod commands;
+mod reference;
+mod restarts;

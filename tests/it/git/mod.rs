@@ -1,0 +1,5 @@
+//! Projects that several people keep in git.
+
+mod branches;
+mod ci;
+mod merges;

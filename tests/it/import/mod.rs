@@ -1,0 +1,4 @@
+//! `fabkube export` and `fabkube import`.
+
+pub mod parties;
+mod trust;

@@ -1,0 +1,360 @@
+//! Manifests of the pods that run fabkube: the operator, flows and scheduled backups.
+//! `tests/cluster` runs them.
+
+use crate::properties::restricted::violations;
+use crate::support::cluster::Cluster;
+use crate::support::{OWN_IMAGE, Project, compare_with_file, root};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+const OPERATOR: &[&str] = &["render", "--set", "operator.enabled=true"];
+const BACKUP: &[&str] = &[
+    "render",
+    "--set",
+    "backup.schedule=@daily,backup.claim=backups,jobs.enabled=false",
+];
+
+fn stream(project: &Project, command: &[&str], options: &[&str]) -> String {
+    project
+        .run(&[command, options, OWN_IMAGE].concat())
+        .ok()
+        .stdout
+}
+
+fn printed(project: &Project, command: &[&str], options: &[&str]) -> Cluster {
+    Cluster::read(&stream(project, command, options))
+}
+
+fn name(object: &Value) -> &str {
+    object["metadata"]["name"].as_str().unwrap()
+}
+
+/// The ConfigMaps that hold the parts of a bundle.
+fn parts(cluster: &Cluster) -> Vec<&Value> {
+    let all = cluster.of_kind("ConfigMap");
+    all.filter(|map| map["data"]["files.json"].is_string())
+        .collect()
+}
+
+fn bundle(cluster: &Cluster) -> String {
+    let parts = parts(cluster).into_iter();
+    parts
+        .map(|part| part["data"]["files.json"].as_str().unwrap())
+        .collect()
+}
+
+fn checksum(cluster: &Cluster) -> &str {
+    parts(cluster)[0]["metadata"]["annotations"]["checksum/files"]
+        .as_str()
+        .unwrap()
+}
+
+/// `schemas` checks the fields of the golden files.
+#[test]
+fn manifests_match_golden_files_and_pods_are_restricted() {
+    let monitoring = "monitoring.serviceMonitor.enabled=true,monitoring.prometheusRule.\
+                      enabled=true,networkPolicies.enabled=true";
+    let pod = "/spec/template/spec";
+    let workflow = ["flow", "chaincodes", "--chaincode", "audit", "--run", "1"];
+    for (golden, sample, command, path) in [
+        (
+            "operator",
+            "namespaces",
+            &*[OPERATOR, &["--set", monitoring]].concat(),
+            pod,
+        ),
+        (
+            "backup",
+            "namespaces",
+            BACKUP,
+            "/spec/jobTemplate/spec/template/spec",
+        ),
+        ("job", "chaincode", &["render"], pod),
+        ("workflow", "chaincode", &workflow, "/spec/templates/0"),
+    ] {
+        let project = Project::other_sample_with_stores(sample);
+        project.add_backup_key();
+        let stream = stream(&project, command, &[]);
+        let is_own = |text: &&str| {
+            let object: Value = serde_yaml::from_str(text).unwrap();
+            let component = object["metadata"]["labels"]["app.kubernetes.io/component"].as_str();
+            matches!(component, Some("operator" | "backup" | "flow"))
+                && object["kind"] != "ConfigMap"
+        };
+        let own = stream
+            .split("---\n")
+            .filter(is_own)
+            .collect::<Vec<_>>()
+            .join("---\n");
+        // The checksum changes whenever any manifest of the network does.
+        let cluster = Cluster::read(&stream);
+        let mut own = own.replace(checksum(&cluster), "CHECKSUM");
+        for job in cluster.of_kind("Job") {
+            own = own.replace(name(job), "job-with-digest");
+        }
+        compare_with_file(
+            &root().join(format!("tests/golden/agents/{golden}.yaml")),
+            &own,
+        );
+
+        let objects = Cluster::read(&own).objects;
+        let (object, pod) = objects
+            .iter()
+            .find_map(|object| Some((object, object.pointer(path)?)))
+            .unwrap();
+        let mut pod = pod.clone();
+        if object["kind"] == "Workflow" {
+            pod["containers"] = json!([pod["container"]]);
+            pod["securityContext"] = object["spec"]["securityContext"].clone();
+            assert!(
+                !object.to_string().contains("{{"),
+                "Argo would interpret double braces as a parameter"
+            );
+        }
+        assert!(pod["containers"][0].is_object(), "{golden}");
+        assert_eq!(violations(&pod, "restricted"), [""; 0], "{golden}");
+    }
+}
+
+#[test]
+fn the_bundle_neither_contains_nor_needs_private_keys() {
+    let project = Project::other_sample_with_stores("chaincode");
+    let cluster = printed(&project, OPERATOR, &[]);
+    let text = bundle(&cluster);
+    assert!(text.contains("CERTIFICATE") && !text.contains("PRIVATE KEY"));
+
+    for (path, bytes) in project.tree("crypto-config") {
+        let key = String::from_utf8(bytes).unwrap();
+        if key.contains("PRIVATE KEY") {
+            assert!(
+                !text.contains(key.lines().nth(2).unwrap()),
+                "{}",
+                path.display()
+            );
+            project.remove(&format!("crypto-config/{}", path.display()));
+        }
+    }
+    let without_keys = printed(&project, OPERATOR, &["--frozen", "--secrets", "omit"]);
+    assert!(parts(&without_keys) == parts(&cluster));
+}
+
+/// Otherwise, the operator would not restart, and `kubectl rollout status` would not wait.
+#[test]
+fn checksum_changes_with_node_settings() {
+    let project = Project::sample_with_stores();
+    let [first, same, other] = ["1Gi", "1Gi", "2Gi"].map(|memory| {
+        let set = format!("peer.resources.limits.memory={memory}");
+        let cluster = printed(&project, OPERATOR, &["--set", &set]);
+        let operator = cluster.of_kind("Deployment").next().unwrap();
+        assert!(
+            operator["spec"]["template"]
+                .to_string()
+                .contains(checksum(&cluster))
+        );
+        checksum(&cluster).to_owned()
+    });
+    assert!(first == same && first != other, "{first} {same} {other}");
+}
+
+#[test]
+fn operator_gets_only_keys_of_its_namespace_and_no_ca_keys() {
+    let project = Project::other_sample_with_stores("namespaces");
+    let cluster = printed(&project, OPERATOR, &["--set", "ca.enabled=true"]);
+    let is_of_ca =
+        |secret: &&Value| secret["metadata"]["labels"]["app.kubernetes.io/component"] == "ca";
+    let of_cas: Vec<_> = cluster
+        .of_kind("Secret")
+        .filter(is_of_ca)
+        .map(name)
+        .collect();
+    assert!(of_cas.len() >= 2, "{of_cas:?}");
+
+    let rules = cluster
+        .of_kind("Role")
+        .flat_map(|role| role["rules"].as_array().unwrap());
+    let rules: Vec<_> = rules
+        .filter(|rule| rule["resources"].to_string().contains("secrets"))
+        .collect();
+    assert_eq!(rules.len(), 2);
+    for rule in rules {
+        // A rule without `resourceNames` applies to all Secrets.
+        let names = rule["resourceNames"].as_array().unwrap();
+        assert!(
+            !names.is_empty() && rule["verbs"] == json!(["get"]),
+            "{rule}"
+        );
+        assert!(
+            names
+                .iter()
+                .all(|secret| !of_cas.contains(&secret.as_str().unwrap())),
+            "{rule}"
+        );
+    }
+
+    for (namespace, org) in [("ord", "orderer"), ("org1", "org1")] {
+        let operator = cluster
+            .find_in(namespace, "Deployment", "apart-operator")
+            .unwrap();
+        let volumes = operator["spec"]["template"]["spec"]["volumes"]
+            .as_array()
+            .unwrap();
+        let mounted: Vec<_> = volumes
+            .iter()
+            .map(|volume| volume["secret"]["secretName"].as_str().unwrap())
+            .collect();
+        assert_eq!(
+            mounted,
+            [format!("{org}-admin-msp"), format!("{org}-admin-tls")]
+        );
+        assert!(
+            mounted
+                .iter()
+                .all(|secret| cluster.find(operator, "Secret", secret).is_some())
+        );
+    }
+}
+
+#[test]
+fn admin_keys_are_rendered_only_when_needed() {
+    let project = Project::sample_with_stores();
+    let admins = |command: &[&str]| -> BTreeSet<String> {
+        let cluster = printed(&project, command, &[]);
+        let names = cluster.of_kind("Secret").map(name);
+        names
+            .filter(|secret| secret.contains("-admin-"))
+            .map(String::from)
+            .collect()
+    };
+    assert_eq!(
+        admins(&["render", "--set", "jobs.enabled=false"]),
+        BTreeSet::new()
+    );
+    assert_eq!(admins(BACKUP), BTreeSet::new());
+
+    let all = ["orderer", "org1", "org2"]
+        .map(|org| ["msp", "tls"].map(|folder| format!("{org}-admin-{folder}")));
+    for command in [
+        &["render"][..],
+        &["render", "--set", "jobs.enabled=false,cli.enabled=true"],
+        &[
+            "render",
+            "--set",
+            "jobs.enabled=false,administrators.secrets=true",
+        ],
+        &["flow", "channels"],
+        OPERATOR,
+    ] {
+        assert_eq!(
+            admins(command),
+            all.concat().into_iter().collect::<BTreeSet<_>>(),
+            "{command:?}"
+        );
+    }
+}
+
+#[test]
+fn operator_replaces_the_jobs() {
+    let cluster = printed(
+        &Project::sample_with_stores(),
+        OPERATOR,
+        &["--set", "jobs.enabled=true"],
+    );
+    assert_eq!(
+        ["Job", "Deployment"].map(|kind| cluster.of_kind(kind).count()),
+        [0, 1]
+    );
+}
+
+/// `kubectl apply` copies each object into an annotation, which is limited to 256 KiB.
+#[test]
+fn a_large_bundle_is_split() {
+    let cluster = printed(&large_network(), OPERATOR, &["--secrets", "omit"]);
+    let parts = parts(&cluster);
+    assert!(parts.len() > 2, "{}", parts.len());
+    for part in parts {
+        assert!(part.to_string().len() < 256 * 1024, "{}", name(part));
+    }
+    let whole: Value = serde_json::from_str(&bundle(&cluster)).unwrap();
+    assert!(whole.to_string().contains("org20-peer2"));
+}
+
+/// 20 orgs in 10 channels.
+pub fn large_network() -> Project {
+    let orgs = 20;
+    let channels = 10;
+    let project = Project::empty();
+    let list =
+        |one: &dyn Fn(usize) -> String, count: usize| (1..=count).map(one).collect::<String>();
+    let org = |i| {
+        format!(
+            "  - {{Name: Org{i}, Domain: org{i}.example.com, EnableNodeOUs: true, Template: \
+             {{Count: 3}}}}\n"
+        )
+    };
+    project.write(
+        "crypto-config.yaml",
+        &format!(
+            "OrdererOrgs:\n  \
+             - {{Name: Orderer, Domain: example.com, EnableNodeOUs: true, Specs: [{{Hostname: \
+             o}}]}}\nPeerOrgs:\n{}",
+            list(&org, orgs)
+        ),
+    );
+    let policies = |more: &str| {
+        format!(
+            "{{Readers: {{Type: ImplicitMeta, Rule: ANY Readers}}, Writers: {{Type: ImplicitMeta, \
+             Rule: ANY Writers}}, Admins: {{Type: ImplicitMeta, Rule: MAJORITY Admins}}{more}}}"
+        )
+    };
+    let signed = |msp: &str| {
+        let rule = |role: &str| format!("{{Type: Signature, Rule: \"OR('{msp}.{role}')\"}}");
+        format!(
+            "{{Readers: {}, Writers: {}, Admins: {}, Endorsement: {}}}",
+            rule("member"),
+            rule("member"),
+            rule("admin"),
+            rule("peer")
+        )
+    };
+    let member = |i| {
+        format!(
+            "  - &Org{i}\n    Name: Org{i}\n    ID: Org{i}MSP\n    \
+             MSPDir: crypto-config/peerOrganizations/org{i}.example.com/msp\n    \
+             Policies: {}\n    AnchorPeers: [{{Host: peer0.org{i}.example.com, Port: 7051}}]\n",
+            signed(&format!("Org{i}MSP"))
+        )
+    };
+    let tls =
+        "crypto-config/ordererOrganizations/example.com/orderers/o.example.com/tls/server.crt";
+    let all = (1..=orgs)
+        .map(|i| format!("*Org{i}"))
+        .collect::<Vec<_>>()
+        .join(", ");
+    let block_validation = ", BlockValidation: {Type: ImplicitMeta, Rule: ANY Writers}";
+    let endorsement = ", Endorsement: {Type: ImplicitMeta, Rule: MAJORITY Endorsement}, \
+                       LifecycleEndorsement: {Type: ImplicitMeta, Rule: MAJORITY Endorsement}";
+    let profile = |i| {
+        format!(
+            "  channel{i}:\n    Policies: {}\n    Capabilities: {{V2_0: true}}\n    Orderer:\n      OrdererType: etcdraft\n      EtcdRaft: {{Consenters: [{{Host: o.example.com, Port: 7050, ClientTLSCert: {tls}, ServerTLSCert: {tls}}}]}}\n      Organizations: [*Orderer]\n      Policies: {}\n      Capabilities: {{V2_0: true}}\n    Application:\n      Organizations: [{all}]\n      Policies: {}\n      Capabilities: {{V2_0: true}}\n",
+            policies(""),
+            policies(block_validation),
+            policies(endorsement)
+        )
+    };
+    let orderer = format!(
+        "  - &Orderer\n    Name: Orderer\n    ID: OrdererMSP\n    \
+         MSPDir: crypto-config/ordererOrganizations/example.com/msp\n    Policies: {}\n    \
+         OrdererEndpoints: [o.example.com:7050]\n",
+        signed("OrdererMSP")
+    );
+    project.write(
+        "configtx.yaml",
+        &format!(
+            "Organizations:\n{orderer}{}Profiles:\n{}",
+            list(&member, orgs),
+            list(&profile, channels)
+        ),
+    );
+    project.ok("channel genesis");
+    project
+}

@@ -1,0 +1,201 @@
+//! Growing a network adds objects and leaves existing ones unchanged.
+
+use crate::render::values::{changes, expect, parsed, render};
+use crate::support::Project;
+
+/// Applies `change` to the deployed sample and returns the added objects and changed lines in the
+/// output of `render`.
+fn grown(change: impl Fn(&Project)) -> String {
+    let project = Project::sample_with_stores();
+    let before = (
+        render(&project, &[]),
+        project.tree("crypto-config"),
+        project.tree("channel-artifacts"),
+    );
+    change(&project);
+    let after = parsed(&project.stdout("render --secrets omit"));
+    for (old, new) in [
+        (before.1, project.tree("crypto-config")),
+        (before.2, project.tree("channel-artifacts")),
+    ] {
+        assert!(
+            old.iter().all(|(path, bytes)| new.get(path) == Some(bytes)),
+            "a key or a block has changed"
+        );
+    }
+    changes(&before.0, &after)
+}
+
+#[test]
+fn adding_a_peer_changes_no_existing_object() {
+    let change = |project: &Project| {
+        project.replace(
+            "crypto-config.yaml",
+            "      Count: 2\n    Users:",
+            "      Count: 3\n    Users:",
+        );
+    };
+    expect(
+        &grown(change),
+        "
+        ServiceAccount/org1-peer2 ServiceAccount/org2-peer2 ConfigMap/org1-peer2 \
+         ConfigMap/org2-peer2 Service/org1-peer2 Service/org2-peer2 StatefulSet/org1-peer2 \
+         StatefulSet/org2-peer2
+        (new)
+        ",
+    );
+}
+
+/// Every peer's configuration names a gossip bootstrap peer.
+#[test]
+fn prepending_a_peer_keeps_the_bootstrap_peer() {
+    let change = |project: &Project| {
+        project.replace(
+            "crypto-config.yaml",
+            "    Template:\n",
+            "    Specs: [{Hostname: alpha}]\n    Template:\n",
+        );
+    };
+    expect(
+        &grown(change),
+        "
+        ServiceAccount/org1-alpha ServiceAccount/org2-alpha ConfigMap/org1-alpha \
+         ConfigMap/org2-alpha Service/org1-alpha Service/org2-alpha StatefulSet/org1-alpha \
+         StatefulSet/org2-alpha
+        (new)
+        ",
+    );
+}
+
+/// A loopback anchor peer refers to the first peer. Adding a peer must not cause a channel update.
+#[test]
+fn adding_a_peer_keeps_anchor_peers() {
+    let project = Project::sample_with_stores();
+    project.ok("render");
+    project.replace(
+        "configtx.yaml",
+        "Host: peer0.org1.example.com",
+        "Host: 127.0.0.1",
+    );
+    project.replace(
+        "crypto-config.yaml",
+        "    Template:\n",
+        "    Specs: [{Hostname: alpha}]\n    Template:\n",
+    );
+    let said = project.stderr("render");
+    assert_contains!(said, "`127.0.0.1:7051` as `peer0.org1.example.com`");
+    assert_lacks!(said, "channel mychannel");
+}
+
+#[test]
+fn adding_an_orderer_changes_no_existing_object() {
+    let change = |project: &Project| {
+        project.replace(
+            "crypto-config.yaml",
+            "      - Hostname: orderer2\n",
+            "      - Hostname: orderer2\n      - Hostname: orderer3\n",
+        );
+    };
+    expect(
+        &grown(change),
+        "
+        ServiceAccount/orderer-orderer3 Service/orderer-orderer3 StatefulSet/orderer-orderer3
+        (new)
+        ",
+    );
+}
+
+#[test]
+fn adding_an_org_changes_no_existing_object() {
+    let change = |project: &Project| {
+        let org = "  - Name: Org3\n    Domain: org3.example.com\n    EnableNodeOUs: true\n    \
+                   Template: {Count: 1}\n";
+        project.append("crypto-config.yaml", org);
+    };
+    expect(
+        &grown(change),
+        "
+        ServiceAccount/org3-peer0 ConfigMap/org3-peer0 Service/org3-peer-gateway-svc \
+         Service/org3-peer0 StatefulSet/org3-peer0
+        (new)
+        ",
+    );
+}
+
+#[test]
+fn adding_a_channel_and_a_chaincode_restarts_no_node() {
+    let change = |project: &Project| {
+        let more = "    - name: second\n      profile: TwoOrgs\n  chaincodes:\n    \
+                    - {name: basic, image: 'a/b:1', channels: [{name: mychannel}]}\n";
+        project.append("network.yaml", more);
+    };
+    expect(
+        &grown(change),
+        "
+        ConfigMap/org1-peer0 ConfigMap/org1-peer1 ConfigMap/org2-peer0 ConfigMap/org2-peer1
+        + lifecycle/chaincodes
+        ServiceAccount/org1-cc-basic-1-0 ServiceAccount/org2-cc-basic-1-0 \
+         Service/org1-cc-basic-1-0 Service/org2-cc-basic-1-0 Deployment/org1-cc-basic-1-0 \
+         Deployment/org2-cc-basic-1-0
+        (new)
+        ",
+    );
+}
+
+#[test]
+fn removed_nodes_are_no_longer_rendered() {
+    let project = Project::sample();
+    let rendered = || {
+        let ran = project.ok("render --secrets omit");
+        (parsed(&ran.stdout), ran.stderr)
+    };
+    let before = rendered().0;
+    let keys = project.tree("crypto-config");
+    // Remove one peer of Org1 and all of Org2.
+    let orgs = project.read("crypto-config.yaml");
+    let (others, _) = orgs.split_once("  - Name: Org2").unwrap();
+    project.write(
+        "crypto-config.yaml",
+        &others.replace("Count: 2", "Count: 1"),
+    );
+    project.replace("network.yaml", "[Org1, Org2]", "[Org1]");
+
+    let after = rendered().0;
+    expect(
+        &changes(&before, &after),
+        "
+        PodDisruptionBudget/org1-peers PodDisruptionBudget/org2-peers ServiceAccount/org1-peer1 \
+         ServiceAccount/org2-peer0 ServiceAccount/org2-peer1 ConfigMap/org1-peer1 \
+         ConfigMap/org2-peer0 ConfigMap/org2-peer1 Service/org2-peer-gateway-svc \
+         Service/org1-peer1 Service/org2-peer0 Service/org2-peer1 StatefulSet/org1-peer1 \
+         StatefulSet/org2-peer0 StatefulSet/org2-peer1
+        (gone)
+        ",
+    );
+    let again = rendered().0;
+    assert_eq!((again, project.tree("crypto-config")), (after, keys));
+}
+
+#[test]
+fn removed_orderers_are_left_to_apply() {
+    let project = Project::sample_with_stores();
+    let (_, peers) = project
+        .read("crypto-config.yaml")
+        .split_once("PeerOrgs:")
+        .map(|(a, b)| (a.to_owned(), b.to_owned()))
+        .unwrap();
+    project.write("crypto-config.yaml", &format!("PeerOrgs:{peers}"));
+    let said = project.stderr("render --secrets omit");
+    assert_contains!(said, "note[FK1010]");
+}
+
+/// The user has to delete the old nodes and their volumes.
+#[test]
+fn renaming_an_org_causes_a_warning() {
+    let project = Project::sample_with_stores();
+    project.replace("crypto-config.yaml", "Name: Org2", "Name: Second");
+    project.replace("network.yaml", "Org2", "Second");
+    let said = project.stderr("render");
+    assert_contains!(said, "warning[FK0903]");
+    assert_contains!(said, "`orgs: {org2.example.com: {name: org2}}`");
+}

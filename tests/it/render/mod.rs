@@ -1,0 +1,35 @@
+//! `fabkube render`.
+
+pub mod agents;
+mod alerts;
+mod applications;
+mod cli_pods;
+mod concurrency;
+pub mod exposure;
+mod external_secrets;
+mod fabric_ca;
+mod fabric_config;
+mod fabric_versions;
+mod gateway;
+mod gitops;
+mod growth;
+mod helm;
+mod hosts_file;
+mod job_scripts;
+mod jobs;
+mod monitoring;
+mod namespaces;
+pub mod network_policies;
+mod node_ports;
+mod nulls;
+mod openshift;
+mod pods;
+mod previews;
+mod quoting;
+mod redaction;
+mod samples;
+pub mod scripts;
+mod state_databases;
+mod third_party;
+mod topology;
+pub mod values;

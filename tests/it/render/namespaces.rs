@@ -1,0 +1,212 @@
+//! Per-org namespaces: their effect on manifests, blocks and certificates.
+
+use crate::render::values::{changes, expect, parsed};
+use crate::support::{Project, without_lines};
+
+/// Renders the sample with fresh keys, and drops the checksums that depend on them.
+fn rendered(values: &str) -> (Project, String) {
+    let project = Project::sample().with_values(values);
+    let stream = project.stdout("render --secrets omit -f own.yaml");
+    (project, without_lines(&stream, "checksum/material:"))
+}
+
+#[test]
+fn objects_and_addresses_use_per_org_namespaces() {
+    let (_, usual) = rendered("{}");
+    let (project, other) =
+        rendered("namespaces: {mode: per-org, of: {Orderer: ord, org2.example.com: 2nd}}");
+    expect(
+        &changes(&parsed(&usual), &parsed(&other)),
+        "
+        Namespace/fabric
+        (gone)
+        PodDisruptionBudget/sample-orderers ServiceAccount/orderer-orderer0 \
+         ServiceAccount/orderer-orderer1 ServiceAccount/orderer-orderer2 \
+         Service/orderer-orderer-svc Service/orderer-orderer0 Service/orderer-orderer1 \
+         Service/orderer-orderer2
+        - namespace: fabric
+        + namespace: ord
+        PodDisruptionBudget/org1-peers ServiceAccount/org1-peer0 ServiceAccount/org1-peer1 \
+         ConfigMap/org1-peer0 ConfigMap/org1-peer1 Service/org1-peer-gateway-svc \
+         Service/org1-peer0 Service/org1-peer1
+        - namespace: fabric
+        + namespace: org1
+        PodDisruptionBudget/org2-peers ServiceAccount/org2-peer0 ServiceAccount/org2-peer1 \
+         ConfigMap/org2-peer0 ConfigMap/org2-peer1 Service/org2-peer-gateway-svc \
+         Service/org2-peer0 Service/org2-peer1
+        - namespace: fabric
+        + namespace: 2nd
+        StatefulSet/orderer-orderer0 StatefulSet/orderer-orderer1 StatefulSet/orderer-orderer2
+        - namespace: fabric
+        + namespace: ord
+        + namespaceSelector: {}
+        StatefulSet/org1-peer0
+        - namespace: fabric
+        + namespace: org1
+        - value: org1-peer0.fabric.svc.cluster.local:7051
+        + value: org1-peer0.org1.svc.cluster.local:7051
+        - value: org1-peer0.fabric.svc.cluster.local:7052
+        + value: org1-peer0.org1.svc.cluster.local:7052
+        - value: org1-peer0.fabric.svc.cluster.local:7051
+        + value: org1-peer0.org1.svc.cluster.local:7051
+        - value: org1-peer0.fabric.svc.cluster.local:7051
+        + value: org1-peer0.org1.svc.cluster.local:7051
+        - - org1-peer0.fabric.svc.cluster.local
+        + - org1-peer0.org1.svc.cluster.local
+        StatefulSet/org1-peer1
+        - namespace: fabric
+        + namespace: org1
+        - value: org1-peer1.fabric.svc.cluster.local:7051
+        + value: org1-peer1.org1.svc.cluster.local:7051
+        - value: org1-peer1.fabric.svc.cluster.local:7052
+        + value: org1-peer1.org1.svc.cluster.local:7052
+        - value: org1-peer0.fabric.svc.cluster.local:7051
+        + value: org1-peer0.org1.svc.cluster.local:7051
+        - value: org1-peer1.fabric.svc.cluster.local:7051
+        + value: org1-peer1.org1.svc.cluster.local:7051
+        - - org1-peer1.fabric.svc.cluster.local
+        + - org1-peer1.org1.svc.cluster.local
+        StatefulSet/org2-peer0
+        - namespace: fabric
+        + namespace: 2nd
+        - value: org2-peer0.fabric.svc.cluster.local:7051
+        + value: org2-peer0.2nd.svc.cluster.local:7051
+        - value: org2-peer0.fabric.svc.cluster.local:7052
+        + value: org2-peer0.2nd.svc.cluster.local:7052
+        - value: org2-peer0.fabric.svc.cluster.local:7051
+        + value: org2-peer0.2nd.svc.cluster.local:7051
+        - value: org2-peer0.fabric.svc.cluster.local:7051
+        + value: org2-peer0.2nd.svc.cluster.local:7051
+        - - org2-peer0.fabric.svc.cluster.local
+        + - org2-peer0.2nd.svc.cluster.local
+        StatefulSet/org2-peer1
+        - namespace: fabric
+        + namespace: 2nd
+        - value: org2-peer1.fabric.svc.cluster.local:7051
+        + value: org2-peer1.2nd.svc.cluster.local:7051
+        - value: org2-peer1.fabric.svc.cluster.local:7052
+        + value: org2-peer1.2nd.svc.cluster.local:7052
+        - value: org2-peer0.fabric.svc.cluster.local:7051
+        + value: org2-peer0.2nd.svc.cluster.local:7051
+        - value: org2-peer1.fabric.svc.cluster.local:7051
+        + value: org2-peer1.2nd.svc.cluster.local:7051
+        - - org2-peer1.fabric.svc.cluster.local
+        + - org2-peer1.2nd.svc.cluster.local
+        Namespace/ord Namespace/org1 Namespace/2nd
+        (new)
+        ",
+    );
+    let hosts = crate::support::block::addresses_in(&project, "channel-artifacts/mychannel.block");
+    for host in [
+        "orderer-orderer2.ord.svc.cluster.local:7050",
+        "org1-peer0.org1.svc.cluster.local:7051",
+    ] {
+        assert!(hosts.contains(&host.to_owned()), "{hosts:?}");
+    }
+    assert!(
+        hosts.iter().all(|host| !host.contains(".fabric.")),
+        "{hosts:?}"
+    );
+}
+
+#[test]
+fn show_marks_namespaces_that_fabkube_does_not_create() {
+    let shown = |args: &[&str]| {
+        Project::sample()
+            .run(&[&["show"], args].concat())
+            .ok()
+            .stdout
+    };
+    let line = "namespace default for orderer, org1, org2 (not created by fabkube, needs Pod \
+                Security restricted, 1 of 3";
+    assert!(shown(&["-n", "default"]).contains(line));
+    let line = "namespace fabric for orderer, org1, org2 (not created by fabkube, needs Pod \
+                Security privileged, 1 of 3";
+    assert!(shown(&["--set", "namespaces.create=false,chaincode.runtime=dind"]).contains(line));
+}
+
+#[test]
+fn orgs_can_share_a_namespace_unless_their_names_collide() {
+    let project = Project::sample();
+    let renamed = "orgs: {org1.example.com: {name: bank}, org2.example.com: {name: bank}}\n";
+    project.write(
+        "own.yaml",
+        &format!(
+            "{renamed}namespaces: {{mode: per-org, of: {{Org1: one, Org2: two, Orderer: one}}}}"
+        ),
+    );
+    let shown = project.stdout("show -f own.yaml");
+    assert_contains!(
+        shown,
+        "namespace one for orderer, bank (Pod Security restricted, 1 of 3 orderers can be \
+             evicted at once)\n"
+    );
+    assert_contains!(
+        shown,
+        "org1.example.com  bank-peer0.one.svc.cluster.local:7051"
+    );
+    assert_contains!(
+        shown,
+        "org2.example.com  bank-peer0.two.svc.cluster.local:7051"
+    );
+    let variables = project.stdout("show -o json -f own.yaml");
+    let variables: serde_json::Value = serde_json::from_str(&variables).unwrap();
+    let named = |kind: &str| {
+        variables[kind]
+            .as_object()
+            .unwrap()
+            .keys()
+            .cloned()
+            .collect::<Vec<String>>()
+    };
+    assert_eq!(
+        named("peer"),
+        [
+            "one/bank-peer0",
+            "one/bank-peer1",
+            "two/bank-peer0",
+            "two/bank-peer1"
+        ]
+    );
+    assert_eq!(named("org"), ["orderer", "one/bank", "two/bank"]);
+
+    project.write(
+        "own.yaml",
+        &format!("{renamed}namespaces: {{mode: per-org}}"),
+    );
+    assert_contains!(project.refusal("show -f own.yaml"), "FK0214");
+}
+
+#[test]
+fn moving_peers_needs_new_sans_and_keeps_the_genesis_block() {
+    let project = Project::sample_with_stores();
+    project.replace(
+        "values.yaml",
+        "network:\n",
+        "namespaces: {mode: per-org}\nnetwork:\n",
+    );
+    assert_contains!(project.refusal("render"), "FK0906");
+    project.replace("values.yaml", "per-org", "per-org, of: {Orderer: fabric}");
+    assert_contains!(project.stderr("render"), "crypto renew --missing-sans");
+    let block = project.tree("channel-artifacts");
+    project.ok("crypto renew --missing-sans");
+    let ran = project.ok("render --frozen --secrets omit");
+    let update = [
+        "channel",
+        "update",
+        "--from",
+        "channel-artifacts/mychannel.block",
+    ];
+    let update = project.run(&update).ok();
+    let said = update.stdout + &update.stderr;
+    assert_contains!(said, "AnchorPeers");
+    assert_lacks!(ran.stderr, "FK0313");
+    assert!(project.tree("channel-artifacts") == block);
+}
+
+#[test]
+fn system_namespace_is_not_created_or_labelled() {
+    let project = Project::sample();
+    let manifests = project.stdout("render -n kube-system");
+    assert!(manifests.contains("namespace: kube-system") && !manifests.contains("kind: Namespace"));
+}

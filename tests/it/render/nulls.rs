@@ -1,0 +1,289 @@
+//! Overrides every values.yaml setting with an empty value and with null. `input/values/nulls`
+//! covers the value that remains after a null.
+
+use crate::render::values::{self, expect, with_values};
+use crate::support::{Project, read, root};
+use fabkube_generate::pipeline;
+use fabkube_model::diag::{Problems, Severity};
+use fabkube_model::input::schema::schema;
+use fabkube_model::input::values::DEFAULTS_NAME;
+use fabkube_model::network::Stage;
+use rayon::prelude::*;
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// The resolved network, before rendering, and its diagnostics.
+#[derive(Debug, PartialEq)]
+struct Resolved {
+    network: Option<Value>,
+    said: Vec<String>,
+}
+
+/// Resolves a sample with an extra values file. Every error must point to a line in a user file.
+fn resolved(sample: &str, values: &str, more: &str) -> Resolved {
+    let folder = if sample.is_empty() {
+        Project::sample()
+    } else {
+        Project::copy_of(&root().join("samples").join(sample))
+    };
+    folder.write("values.yaml", values);
+    folder.write("more.yaml", more);
+    let mut project = fabkube_model::project::Project::in_dir(folder.path());
+    project.values = vec![folder.path().join("more.yaml")];
+    let mut problems = Problems::new();
+    let network = pipeline::network(&project, &mut problems).ok();
+    for problem in problems
+        .iter()
+        .filter(|problem| problem.severity == Severity::Error)
+    {
+        let is_placed = problem
+            .places
+            .iter()
+            .any(|place| place.line().is_some() && place.name() != DEFAULTS_NAME);
+        assert!(is_placed, "{more}: {problem}");
+    }
+    let said = problems
+        .iter()
+        .map(|problem| format!("{} {}", problem.code, problem.message))
+        .collect();
+    Resolved {
+        network: network.map(|network| serde_json::to_value(&network).unwrap()),
+        said,
+    }
+}
+
+/// The path of every section and setting, including those of one org and one node.
+fn paths(org: &str, node: &str) -> Vec<Vec<String>> {
+    fn below(
+        schema: &Value,
+        path: &[String],
+        (org, node): (&str, &str),
+        found: &mut Vec<Vec<String>>,
+    ) {
+        for (key, schema) in schema["properties"].as_object().into_iter().flatten() {
+            let path = [path, std::slice::from_ref(key)].concat();
+            let one = match key.as_str() {
+                "orgs" => Some(org),
+                "nodes" => Some(node),
+                _ => None,
+            };
+            match one {
+                Some(one) => {
+                    let path = [path.as_slice(), &[one.to_owned()]].concat();
+                    below(&schema["additionalProperties"], &path, (org, node), found);
+                    found.push(path);
+                }
+                None => below(schema, &path, (org, node), found),
+            }
+            found.push(path);
+        }
+    }
+    let mut found = Vec::new();
+    below(&schema().unwrap(), &[], (org, node), &mut found);
+    found
+}
+
+/// A values file that sets all of these paths to the same value.
+fn file(paths: &[&[String]], value: &str) -> String {
+    let mut below: BTreeMap<&str, Vec<&[String]>> = BTreeMap::new();
+    for (key, rest) in paths.iter().filter_map(|path| path.split_first()) {
+        below.entry(key).or_default().push(rest);
+    }
+    if below.is_empty() {
+        return value.to_owned();
+    }
+    let entries: Vec<String> = below
+        .iter()
+        .map(|(key, rest)| format!("{key}: {}", file(rest, value)))
+        .collect();
+    format!("{{{}}}", entries.join(", "))
+}
+
+/// Removes a setting from the file. Returns the file unchanged if the setting is absent.
+fn without(values: &str, path: &[String]) -> String {
+    let mut tree: serde_yaml::Value = serde_yaml::from_str(values).unwrap();
+    let (last, above) = path.split_last().unwrap();
+    let section = above
+        .iter()
+        .try_fold(&mut tree, |tree, key| tree.get_mut(key.as_str()));
+    if section
+        .and_then(serde_yaml::Value::as_mapping_mut)
+        .and_then(|map| map.remove(last.as_str()))
+        .is_none()
+    {
+        return values.to_owned();
+    }
+    serde_yaml::to_string(&tree).unwrap()
+}
+
+#[test]
+fn empty_value_is_ignored_and_null_unsets() {
+    // Test every setting on the main sample, Kafka's on `kafka`, and the explicit ones on
+    // `production`.
+    for (sample, org, node) in [
+        ("", "org1.example.com", "peer0"),
+        ("kafka", "org1.example.com", "peer0"),
+        ("production", "org2.example.com", "peer1"),
+    ] {
+        let values = read(&root().join("samples").join(sample).join("values.yaml"));
+        let as_it_is = resolved(sample, &values, "");
+        assert!(as_it_is.network.is_some(), "{as_it_is:?}");
+        let mut paths = paths(org, node);
+        paths.retain(|path| match sample {
+            "kafka" => ["kafka", "zookeeper"].contains(&path[0].as_str()),
+            "production" => without(&values, path) != values,
+            _ => true,
+        });
+        let (said, unsaid): (Vec<&[String]>, Vec<&[String]>) = paths
+            .iter()
+            .map(Vec::as_slice)
+            .partition(|path| without(&values, path) != values);
+        // Set all paths of one depth at once, so a section is never set together with its keys.
+        let deepest = paths.iter().map(Vec::len).max().unwrap();
+        (1..=deepest).into_par_iter().for_each(|depth| {
+            let at_depth = |paths: &[&[String]], value| {
+                let mut paths = paths.to_vec();
+                paths.retain(|path| path.len() == depth);
+                file(&paths, value)
+            };
+            let all = [said.as_slice(), &unsaid].concat();
+            for nothing in [at_depth(&all, ""), at_depth(&unsaid, "null")] {
+                assert!(
+                    resolved(sample, &values, &nothing) == as_it_is,
+                    "{sample}: {nothing}"
+                );
+            }
+        });
+        said.into_par_iter().for_each(|path| {
+            let null = file(&[path], "null");
+            let found = resolved(sample, &values, &null);
+            let taken_back = resolved(sample, &without(&values, path), "");
+            assert!(
+                found == taken_back,
+                "{sample}: {null}\n{:#?}\n{:#?}",
+                found.said,
+                taken_back.said
+            );
+        });
+    }
+}
+
+/// Compares the rendered manifests, with all sections and their keys empty at once.
+#[test]
+fn empty_keys_change_no_manifest() {
+    let folder = Project::sample_with_stores();
+    let empty = schema().unwrap();
+    let mut text = String::new();
+    for (section, schema) in empty["properties"].as_object().unwrap() {
+        text += &format!("{section}:\n");
+        for (key, _) in schema["properties"].as_object().into_iter().flatten() {
+            text += &format!("  {key}:\n");
+        }
+    }
+    folder.write("empty.yaml", &text);
+    assert_eq!(
+        &values::render(&folder, &["-f", "empty.yaml"]),
+        values::sample()
+    );
+}
+
+#[test]
+fn null_removes_an_inherited_map_entry() {
+    expect(
+        &with_values(
+            "
+            defaults: {nodeSelector: {os: linux}}
+            orderer: {nodeSelector: {os: ~}}
+            peer: {nodeSelector: {disk: ssd}, config: {chaincode: {executetimeout: 60s}}, \
+             resources: {requests: {cpu: ~}}}
+            orgs:
+              org1.example.com:
+                peer: {nodeSelector: {disk: ~}}
+                nodes: {peer1: {nodeSelector: {os: null, disk: hdd}, config: {chaincode: ~}, \
+             storage: {size: ~}}}
+              org2.example.com:
+                peer: {nodeSelector: {os: , disk: }}
+            ",
+        ),
+        "
+        ConfigMap/org1-peer0 ConfigMap/org2-peer0 ConfigMap/org2-peer1
+        - endorsementTimeout: 30s
+        + endorsementTimeout: 1m0s
+        - executetimeout: 30s
+        + executetimeout: 60s
+        StatefulSet/org1-peer0
+        - checksum/config
+        + checksum/config
+        + nodeSelector:
+        + os: linux
+        StatefulSet/org1-peer1
+        + nodeSelector:
+        + disk: hdd
+        - cpu: 100m
+        StatefulSet/org2-peer0 StatefulSet/org2-peer1
+        - checksum/config
+        + checksum/config
+        + nodeSelector:
+        + disk: ssd
+        + os: linux
+        - cpu: 100m
+        ",
+    );
+}
+
+#[test]
+fn null_on_the_command_line_unsets_file_values() {
+    let folder = Project::sample_with_stores();
+    folder.write("more.yaml", "peer: {storage: {size: 5Gi}}");
+    let set = "peer.storage.size=null,orgs.org1\\.example\\.com.nodes.peer0.resources=null,\
+               couchdb.resources.requests.cpu=null";
+    expect(
+        &values::changes(
+            values::sample(),
+            &values::render(
+                &folder,
+                &["-f", "values.yaml", "-f", "more.yaml", "--set", set],
+            ),
+        ),
+        "
+        StatefulSet/org1-peer0
+        - cpu: 50m
+        - cpu: 250m
+        - memory: 512Mi
+        + cpu: 100m
+        + memory: 256Mi
+        StatefulSet/org1-peer1 StatefulSet/org2-peer0 StatefulSet/org2-peer1
+        - cpu: 50m
+        ",
+    );
+}
+
+#[test]
+fn empty_keys_in_network_yaml_are_ignored() {
+    let folder = Project::sample_with_stores();
+    let network = folder.read("network.yaml");
+    folder.write(
+        "values.yaml",
+        &format!("{}tlsEnabled: \n", folder.read("values.yaml")),
+    );
+    assert_eq!(&values::render(&folder, &[]), values::sample());
+    // Empty keys neither override values.yaml nor conflict with it.
+    let values = folder.read("values.yaml").replace("network:\n", "");
+    let section = network.replace("network:\n", "");
+    folder.write("values.yaml", &format!("network:\n{section}{values}"));
+    folder.write("network.yaml", "tlsEnabled:\nnetwork:\n  channels:\n");
+    let ran = folder.ok("render --frozen --secrets omit");
+    assert_eq!(&values::parsed(&ran.stdout), values::sample());
+    assert_lacks!(ran.stderr, "FK0112");
+    folder.write("network.yaml", "network:\n  channels: null\n");
+    assert_contains!(folder.fabkube("check").stdout, "FK0112");
+}
+
+/// Starting from a copy of the defaults must not cause warnings about settings with no effect.
+#[test]
+fn copied_defaults_cause_no_warnings() {
+    let folder = Project::sample_with_stores();
+    folder.write("all.yaml", &folder.stdout("values"));
+    let said = folder.stdout("check -f all.yaml");
+    assert!(said.starts_with("no problem"), "{said}");
+}

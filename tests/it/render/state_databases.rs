@@ -1,0 +1,98 @@
+//! How the choice of state database changes the manifests.
+
+use crate::render::values::{expect, parsed, with_values};
+use crate::support::{Project, unlines};
+
+/// A diff without its removed lines.
+fn without_removals(changes: &str) -> String {
+    unlines(changes.lines().filter(|line| !line.starts_with("- ")))
+}
+
+/// One node's objects, as text.
+fn of_node(node: &str, values: &str) -> String {
+    let project = Project::sample_with_stores().with_values(values);
+    let stream = project.stdout("render --frozen --accept-immutable -f own.yaml");
+    let of_node = |(name, _): &(String, String)| name.contains(&format!("/{node}"));
+    parsed(&stream)
+        .into_iter()
+        .filter(of_node)
+        .map(|(_, text)| text)
+        .collect()
+}
+
+#[test]
+fn a_peer_with_leveldb_has_no_couchdb() {
+    let values = "orgs: {org2.example.com: {nodes: {peer1: {stateDatabase: leveldb}}}}";
+    expect(
+        &without_removals(&with_values(values)),
+        "
+        ConfigMap/org2-peer1
+        StatefulSet/org2-peer1
+        + checksum/config
+        + checksum/material
+        + value: goleveldb
+        ",
+    );
+    let text = of_node("org2-peer1", values)
+        .to_lowercase()
+        .replace("couchdbconfig:", "");
+    assert_contains!(text, "kind: secret");
+    assert_lacks!(text, "couchdb");
+}
+
+const EXTERNAL: &str = "
+    orgs:
+      org2.example.com:
+        peer: {stateDatabase: external}
+        couchdb: {external: {existingSecret: couchdb-admin}}
+        nodes:
+          peer0: {couchdb: {external: {address: 'couchdb0.example.com:5984'}}}
+          peer1: {couchdb: {external: {address: 'couchdb1.example.com:5984', existingSecret: \
+                        other}}}
+";
+
+#[test]
+fn external_couchdb_uses_an_existing_secret() {
+    expect(
+        &without_removals(&with_values(EXTERNAL)),
+        "
+        ConfigMap/org2-peer0 ConfigMap/org2-peer1
+        StatefulSet/org2-peer0
+        + checksum/config
+        + checksum/material
+        + - rebuild-on-request
+        + value: couchdb0.example.com:5984
+        + name: couchdb-admin
+        + name: couchdb-admin
+        StatefulSet/org2-peer1
+        + checksum/config
+        + checksum/material
+        + - rebuild-on-request
+        + value: couchdb1.example.com:5984
+        + name: other
+        + name: other
+        ",
+    );
+    let text = of_node("org2-peer0", EXTERNAL);
+    assert_lacks!(text, "name: org2-peer0-couchdb");
+    assert_lacks!(text, "library/couchdb");
+}
+
+#[test]
+fn node_can_override_the_state_database() {
+    let all = with_values(
+        "{peer: {stateDatabase: leveldb}, orgs: {org1.example.com: {nodes: {peer0: \
+         {stateDatabase: couchdb}}}}}",
+    );
+    assert_contains!(all, "org1-peer1");
+    assert_lacks!(all, "org1-peer0");
+}
+
+#[test]
+fn a_peer_empties_an_external_couchdb_only_on_request() {
+    let external =
+        "{stateDatabase: external, couchdb: {external: {address: 'db:5984', existingSecret: db}}}";
+    let values = format!("orgs: {{org2.example.com: {{nodes: {{peer1: {external}}}}}}}");
+    assert!(of_node("org2-peer0", &values).contains("- rebuild-if-empty\n"));
+    assert!(of_node("org2-peer1", &values).contains("- rebuild-on-request\n"));
+}

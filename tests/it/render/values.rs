@@ -1,0 +1,337 @@
+//! How settings in values.yaml change the sample's manifests. `topology` covers the other input
+//! files.
+
+use crate::schemas;
+use crate::support::{Project, unlines, without_lines};
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+use std::sync::OnceLock;
+
+/// The objects of a YAML stream, in order: `Kind/name` and text.
+pub type Objects = Vec<(String, String)>;
+
+/// Leaves out the Jobs, descriptions and checksums of manifests, which change with everything else.
+pub fn parsed(stream: &str) -> Objects {
+    let name = |text: &str| {
+        let value: serde_yaml::Value = serde_yaml::from_str(text).unwrap();
+        format!(
+            "{}/{}",
+            value["kind"].as_str().unwrap(),
+            value["metadata"]["name"].as_str().unwrap()
+        )
+    };
+    // Split at document separators, but not at the dashes that end a PEM header.
+    let stream = format!("\n{}", stream.trim_end());
+    stream
+        .split("\n---\n")
+        .filter(|text| !text.is_empty() && !text.contains("\n    fabkube/job: "))
+        .filter(|text| !text.contains("# Source: descriptions/"))
+        .map(|text| (name(text), without_checksum(text)))
+        .collect()
+}
+
+fn without_checksum(text: &str) -> String {
+    let text = text.replace("  annotations:\n    checksum/manifest", "checksum/manifest");
+    without_lines(&text, "checksum/manifest")
+}
+
+/// The text of the object `Kind/name`.
+pub fn find<'a>(objects: &'a Objects, name: &str) -> &'a str {
+    let found = objects.iter().find(|(known, _)| known == name);
+    &found.unwrap_or_else(|| panic!("no {name}")).1
+}
+
+/// The objects without the lines that contain `part`.
+pub fn objects_without(objects: &Objects, part: &str) -> Objects {
+    objects
+        .iter()
+        .map(|(name, text)| (name.clone(), without_lines(text, part)))
+        .collect()
+}
+
+/// The unmodified sample, without Secrets.
+pub fn sample() -> &'static Objects {
+    static SAMPLE: OnceLock<Objects> = OnceLock::new();
+    SAMPLE.get_or_init(|| render(&Project::sample_with_stores(), &[]))
+}
+
+pub fn render(project: &Project, more: &[&str]) -> Objects {
+    let command = ["render", "--frozen", "--accept-immutable", "--secrets=omit"];
+    parsed(&project.run(&[&command, more].concat()).ok().stdout)
+}
+
+/// The changed lines of each object. Objects with identical changes are grouped.
+pub fn changes(old: &Objects, new: &Objects) -> String {
+    let (before, after): (BTreeMap<_, _>, BTreeMap<_, _>) =
+        (old.iter().cloned().collect(), new.iter().cloned().collect());
+    let mut changes: Vec<(Vec<&str>, String)> = Vec::new();
+    for name in old
+        .iter()
+        .chain(new.iter().filter(|(name, _)| !before.contains_key(name)))
+        .map(|(name, _)| name)
+    {
+        let lines = match (before.get(name), after.get(name)) {
+            (Some(_), None) => "(gone)\n".to_owned(),
+            (None, _) => "(new)\n".to_owned(),
+            (Some(old), Some(new)) => difference(old, new),
+        };
+        match changes.iter_mut().find(|(_, known)| *known == lines) {
+            _ if lines.is_empty() => {}
+            Some((names, _)) => names.push(name),
+            None => changes.push((vec![name], lines)),
+        }
+    }
+    changes
+        .into_iter()
+        .fold(String::new(), |mut text, (names, lines)| {
+            let _ = write!(text, "{}\n{lines}", names.join(" "));
+            text
+        })
+}
+
+fn difference(old: &str, new: &str) -> String {
+    let diff = similar::TextDiff::from_lines(old, new);
+    let lines = diff
+        .iter_all_changes()
+        .filter(|change| change.tag() != similar::ChangeTag::Equal);
+    unlines(lines.map(|change| format!("{} {}", change.tag(), change.value().trim())))
+}
+
+/// The changes that these values cause in the sample. Also checks every object against its schema.
+pub fn with_values(values: &str) -> String {
+    let project = Project::sample_with_stores().with_values(values);
+    let objects = render(&project, &["-f", "own.yaml"]);
+    for (name, text) in &objects {
+        schemas::check(&serde_yaml::from_str(text).unwrap())
+            .unwrap_or_else(|reason| panic!("{name}: {reason}"));
+    }
+    // Only the fact that a checksum changed matters, not its value.
+    let changes = changes(sample(), &objects);
+    unlines(changes.lines().map(|line| match line.split_once(": \"") {
+        Some((key, _)) if key.contains("checksum/") => key,
+        _ => line,
+    }))
+}
+
+#[track_caller]
+pub fn expect(actual: &str, expected: &str) {
+    let expected = unlines(expected.trim().lines().map(str::trim));
+    assert!(expected == actual, "expected\n{expected}\nactual\n{actual}");
+}
+
+#[test]
+fn unmodified_sample_has_no_changes() {
+    expect(
+        &changes(sample(), &render(&Project::sample_with_stores(), &[])),
+        "",
+    );
+}
+
+#[test]
+fn storage_size_resolves_from_component_to_org_to_node() {
+    expect(
+        &with_values(
+            "
+            peer: {storage: {size: 6Gi, className: slow}}
+            orgs:
+              org1.example.com: {peer: {storage: {size: 7Gi}}, nodes: {peer1: {storage: \
+             {className: fast}}}}
+            ",
+        ),
+        "
+        StatefulSet/org1-peer0
+        - storage: 10Gi
+        + storage: 7Gi
+        + storageClassName: slow
+        StatefulSet/org1-peer1
+        - storage: 10Gi
+        + storage: 7Gi
+        + storageClassName: fast
+        StatefulSet/org2-peer0 StatefulSet/org2-peer1
+        - storage: 10Gi
+        + storage: 6Gi
+        + storageClassName: slow
+        ",
+    );
+}
+
+#[test]
+fn node_selectors_merge_and_tolerations_replace() {
+    expect(
+        &with_values(
+            "
+            defaults: {nodeSelector: {os: linux, disk: any}, tolerations: [{key: all, operator: \
+             Exists}]}
+            orderer: {nodeSelector: {disk: ssd}}
+            orgs:
+              org1.example.com: {peer: {tolerations: [{key: org1, operator: Exists}]}, nodes: \
+             {peer1: {nodeSelector: {zone: b}}}}
+            ",
+        ),
+        "
+        StatefulSet/orderer-orderer0 StatefulSet/orderer-orderer1 StatefulSet/orderer-orderer2
+        + nodeSelector:
+        + disk: ssd
+        + os: linux
+        + tolerations:
+        + - key: all
+        + operator: Exists
+        StatefulSet/org1-peer0
+        + nodeSelector:
+        + disk: any
+        + os: linux
+        + tolerations:
+        + - key: org1
+        + operator: Exists
+        StatefulSet/org1-peer1
+        + nodeSelector:
+        + disk: any
+        + os: linux
+        + zone: b
+        + tolerations:
+        + - key: org1
+        + operator: Exists
+        StatefulSet/org2-peer0 StatefulSet/org2-peer1
+        + nodeSelector:
+        + disk: any
+        + os: linux
+        + tolerations:
+        + - key: all
+        + operator: Exists
+        ",
+    );
+}
+
+#[test]
+fn resources_are_overridden_key_by_key() {
+    expect(
+        &with_values(
+            "
+            couchdb: {resources: {limits: {memory: 1Gi}}}
+            orgs:
+              org2.example.com: {couchdb: {resources: {requests: {cpu: 1}}}, nodes: {peer0: \
+             {couchdb: {storage: {size: 50Gi}}}}}
+              example.com: {nodes: {orderer2: {resources: {requests: {memory: 2Gi}}}}}
+            ",
+        ),
+        r#"
+        StatefulSet/orderer-orderer2
+        - memory: 256Mi
+        + memory: 2Gi
+        StatefulSet/org1-peer0 StatefulSet/org1-peer1
+        + limits:
+        + memory: 1Gi
+        StatefulSet/org2-peer0
+        - cpu: 50m
+        + cpu: "1"
+        + limits:
+        + memory: 1Gi
+        - storage: 10Gi
+        + storage: 50Gi
+        StatefulSet/org2-peer1
+        - cpu: 50m
+        + cpu: "1"
+        + limits:
+        + memory: 1Gi
+        "#,
+    );
+}
+
+#[test]
+fn image_registry_tag_digest_and_pull_secrets_are_applied() {
+    expect(
+        &with_values(
+            "
+            image: {registry: registry.example.com/mirror, pullPolicy: Always, pullSecrets: \
+             [regcred, other]}
+            peer: {image: {tag: 2.5.15}}
+            orderer: {image: {registry: ghcr.io, tag: \
+             'sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef'}}
+            couchdb:
+              image: {registry: '', repository: mycouch, digest: \
+             'sha256:abcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcd'}
+            ",
+        ),
+        "
+        StatefulSet/orderer-orderer0 StatefulSet/orderer-orderer1 StatefulSet/orderer-orderer2
+        + imagePullSecrets:
+        + - name: regcred
+        + - name: other
+        - image: docker.io/hyperledger/fabric-orderer:2.5.16
+        - imagePullPolicy: IfNotPresent
+        + image: \
+         ghcr.io/hyperledger/fabric-orderer@sha256:\
+         0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef
+        + imagePullPolicy: Always
+        StatefulSet/org1-peer0 StatefulSet/org1-peer1 StatefulSet/org2-peer0 StatefulSet/org2-peer1
+        + imagePullSecrets:
+        + - name: regcred
+        + - name: other
+        - image: docker.io/library/couchdb:3.4.2
+        - imagePullPolicy: IfNotPresent
+        + image: \
+         registry.example.com/mirror/mycouch@sha256:\
+         abcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcd
+        + imagePullPolicy: Always
+        - value: \"+Q 65536 +sbwt none +sbwtdcpu none +sbwtdio none\"
+        + value: \"+Q 65536 +sbwt none\"
+        - image: docker.io/hyperledger/fabric-peer:2.5.16
+        - imagePullPolicy: IfNotPresent
+        + image: registry.example.com/mirror/hyperledger/fabric-peer:2.5.15
+        + imagePullPolicy: Always
+        ",
+    );
+}
+
+#[test]
+fn orderers_can_use_rolling_updates() {
+    expect(
+        &with_values("orderer: {rollout: rolling, logSpec: debug}"),
+        "
+        StatefulSet/orderer-orderer0 StatefulSet/orderer-orderer1 StatefulSet/orderer-orderer2
+        - type: OnDelete
+        + type: RollingUpdate
+        - value: info:comm.grpc.server=warning
+        + value: debug
+        ",
+    );
+}
+
+#[test]
+fn namespace_creation_can_be_disabled() {
+    expect(
+        &with_values("namespaces: {create: false}"),
+        "Namespace/fabric\n(gone)",
+    );
+}
+
+#[test]
+fn set_overrides_files_and_fabric_version_is_the_default_tag() {
+    let project = Project::sample_with_stores();
+    let args = [
+        "--set",
+        "peer.storage.size=8Gi,orgs.org1\\.example\\.com.nodes.peer0.logSpec=debug",
+        "--fabric-version",
+        "2.5.10",
+    ];
+    expect(
+        &changes(sample(), &render(&project, &args)),
+        "
+        StatefulSet/orderer-orderer0 StatefulSet/orderer-orderer1 StatefulSet/orderer-orderer2
+        - image: docker.io/hyperledger/fabric-orderer:2.5.16
+        + image: docker.io/hyperledger/fabric-orderer:2.5.10
+        StatefulSet/org1-peer0
+        - image: docker.io/hyperledger/fabric-peer:2.5.16
+        + image: docker.io/hyperledger/fabric-peer:2.5.10
+        - value: info:comm.grpc.server,endorser,gateway=warning
+        + value: debug
+        - storage: 10Gi
+        + storage: 8Gi
+        StatefulSet/org1-peer1 StatefulSet/org2-peer0 StatefulSet/org2-peer1
+        - image: docker.io/hyperledger/fabric-peer:2.5.16
+        + image: docker.io/hyperledger/fabric-peer:2.5.10
+        - storage: 10Gi
+        + storage: 8Gi
+        ",
+    );
+}
