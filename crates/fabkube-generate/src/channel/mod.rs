@@ -1,16 +1,16 @@
 //! Channel configurations: genesis blocks, config updates and their signatures. `network` defines
 //! the channels; `crypto` provides the public parts of keys.
 //!
-//! Each part uses only those before it: `file`, `config`, `inspect`, `encode`, `update`, `stored`.
+//! Each module uses only those above it.
 
-mod config;
-mod encode;
 mod file;
+mod config;
 mod inspect;
+mod encode;
+mod update;
 mod stored;
 #[cfg(test)]
 mod testing;
-mod update;
 
 pub use config::membership::Membership;
 pub use config::orgs::KnownRoots;
