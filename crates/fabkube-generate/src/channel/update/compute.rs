@@ -3,7 +3,7 @@
 
 use super::changes::{self, Change};
 use super::current::{Current, Target};
-use super::{checks, normalize, steps};
+use super::{checks, normalize, order};
 use crate::channel::config::trial::{Known, Places};
 use crate::channel::config::{block, delta};
 use crate::channel::file::file_bytes;
@@ -76,7 +76,7 @@ impl Current {
 
         let mut updates = Vec::new();
         let mut group = self.group.clone();
-        for step in steps::steps(&self.group, target.group) {
+        for step in order::steps(&self.group, target.group) {
             let Some(update) = delta::config_update(&self.channel, &group, &step) else {
                 continue;
             };

@@ -12,7 +12,7 @@ pub mod wanted;
 mod checks;
 mod foreign;
 pub(super) mod start;
-pub(super) mod steps;
+pub(super) mod order;
 mod words;
 
 #[cfg(test)]

@@ -99,6 +99,16 @@ impl SettingKey {
         self.is_value("Endpoints") || self.is_value("OrdererAddresses")
     }
 
+    /// Whether it is an entry in the list of consenters.
+    pub fn is_consenter(&self) -> bool {
+        matches!(self.part, Part::Consenter(_))
+    }
+
+    /// Whether it is the group of an ordering organization, or of all of them.
+    pub fn is_ordering_org(&self) -> bool {
+        self.part == Part::Group && self.group.first().is_some_and(|name| name == "Orderer")
+    }
+
     /// Whether it is a value with this name.
     pub fn is_value(&self, name: &str) -> bool {
         matches!(&self.part, Part::Value(key) if key == name)
@@ -249,19 +259,15 @@ impl Current {
         }
 
         let state = consensus::of_channel(&self.group).unwrap_or_default().state;
-        let mut running = settings(&self.group);
         let mut membership = Membership::of_group(&self.group);
         let replaced = replaced_keys(&self.group, &target.group);
         for (new, old) in &replaced {
-            if let Some(setting) = running.remove(&consenter_key(old.clone())) {
-                running.insert(consenter_key(new.clone()), setting);
-            }
             for key in membership.consenters.iter_mut().filter(|key| *key == old) {
                 key.clone_from(new);
             }
         }
         Ok(Comparison {
-            running,
+            running: running_settings(&self.group, &target.group),
             wanted: settings(&target.group),
             membership,
             replaced: replaced.into_keys().collect(),
@@ -319,6 +325,17 @@ fn addresses_by_key(group: &ConfigGroup) -> BTreeMap<String, String> {
 
 fn consenter_key(tls_key: String) -> SettingKey {
     SettingKey::new(&["Orderer"], Part::Consenter(tls_key))
+}
+
+/// The settings of `current`, with each consenter under the TLS key that it has in `target`.
+pub(super) fn running_settings(current: &ConfigGroup, target: &ConfigGroup) -> Settings {
+    let mut running = settings(current);
+    for (new, old) in replaced_keys(current, target) {
+        if let Some(setting) = running.remove(&consenter_key(old)) {
+            running.insert(consenter_key(new), setting);
+        }
+    }
+    running
 }
 
 pub(super) fn settings(root: &ConfigGroup) -> Settings {

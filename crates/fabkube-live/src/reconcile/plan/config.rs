@@ -2,19 +2,19 @@
 
 use super::difference::{Difference, is_consenter_of};
 use super::draft::Draft;
-use super::groups::{Group, Groups};
+use super::groups::Groups;
 use super::planner::Planner;
 use super::view::View;
 use crate::reconcile::action::{Effect, Step};
 use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::record::Origin;
-use fabkube_generate::channel::{ConsensusState, Edit, Part};
+use fabkube_generate::channel::{ConsensusState, Edit, Part, UpdateGroup};
 use fabkube_generate::desired::Node;
 use fabkube_model::diag::{Code, Problem, first};
 use std::collections::BTreeSet;
 
 impl<'a> Planner<'a> {
-    /// Plans the updates of a channel, in the order of their [`Group`]s. `lost` is the result of
+    /// Plans the updates of a channel, in the order of their groups. `lost` is the result of
     /// [`Self::lost_orderers`].
     pub(super) fn config(&self, view: &View<'a>, lost: &[&'a Node], out: &mut Draft<'a>) {
         let Some(comparison) = view.comparison else {
@@ -79,24 +79,26 @@ impl<'a> Planner<'a> {
         let mut steps = Vec::new();
         for (group, differences) in groups {
             match group {
-                Group::Revocations | Group::OwnSettings | Group::SharedSettings => {
-                    out.is_changing |= group != Group::SharedSettings;
+                UpdateGroup::Revocations
+                | UpdateGroup::OwnSettings
+                | UpdateGroup::SharedSettings => {
+                    out.is_changing |= group != UpdateGroup::SharedSettings;
                     let must_wait = differences
                         .iter()
                         .any(|difference| self.awaits_restarts(view, difference));
                     steps.push(self.update(view, &differences).later_if(must_wait));
                 }
-                Group::Consensus if view.is_migrating() => {
+                UpdateGroup::Consensus if view.is_migrating() => {
                     out.is_changing = true;
                     let must_wait = !steps.is_empty();
                     for step in self.begin_migration(view, &differences, out) {
                         steps.push(step.later_if(must_wait));
                     }
                 }
-                Group::Consensus => {
+                UpdateGroup::Consensus => {
                     steps.extend(self.consenter_updates(view, &differences, lost, out));
                 }
-                Group::AfterConsensus => steps.push(self.update(view, &differences).later()),
+                UpdateGroup::AfterConsensus => steps.push(self.update(view, &differences).later()),
             }
         }
         steps
@@ -232,7 +234,7 @@ impl<'a> Planner<'a> {
 fn doubts(view: &View<'_>, differences: &[&Difference<'_>]) -> Vec<Hazard> {
     let change: String = differences
         .iter()
-        .filter(|difference| !difference.is_consenter() && difference.revoking().is_none())
+        .filter(|difference| !difference.key.is_consenter() && difference.revoking().is_none())
         .filter_map(|difference| difference.wanted.or(difference.running))
         .map(|setting| &*setting.digest)
         .collect();

@@ -15,7 +15,7 @@ use super::planner::{Planner, Presence};
 use super::view::View;
 use crate::reconcile::action::{Effect, Step, Wait};
 use crate::reconcile::quorum::Vote;
-use fabkube_generate::channel::ConsenterChange;
+use fabkube_generate::channel::Operation;
 use fabkube_generate::desired::{Key, Node};
 use fabkube_model::diag::{Code, Problem, first};
 
@@ -25,7 +25,7 @@ struct Turn {
     /// Those that do not work come first: changing them costs no vote. One that fabkube cannot ask
     /// counts as working, which is the cautious assumption.
     is_working: bool,
-    change: ConsenterChange,
+    change: Operation,
     /// The leader comes last, so that there is only one election.
     leads: bool,
 }
@@ -209,12 +209,12 @@ impl<'a> Planner<'a> {
 
             let mut step = self.update(view, &[difference]);
             step.details.clear();
-            let verb = if turn.change == ConsenterChange::Add {
+            let verb = if turn.change == Operation::Add {
                 step.effect = Effect::Add;
                 step.interrupts = quorum.size == 1 && Some(difference.key) == first_added;
                 step = step.after(self.wait_to_add(node, view, out));
                 "add"
-            } else if turn.change == ConsenterChange::Remove {
+            } else if turn.change == Operation::Remove {
                 step.effect = Effect::Remove;
                 // The leader may be one that the files no longer have.
                 step.interrupts = turn.leads || node.is_none();
@@ -253,11 +253,7 @@ impl<'a> Planner<'a> {
         let ledger = node.and_then(|node| self.ordering(node, view));
         Turn {
             is_working: node.is_none() || ledger.is_some(),
-            change: match (difference.running, difference.wanted) {
-                (None, _) => ConsenterChange::Add,
-                (_, None) => ConsenterChange::Remove,
-                _ => ConsenterChange::Replace,
-            },
+            change: difference.operation(),
             leads: ledger.is_some_and(|ledger| ledger.is_leader == Some(true)),
         }
     }

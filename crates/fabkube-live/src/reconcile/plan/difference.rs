@@ -2,7 +2,7 @@
 
 use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::record::Origin;
-use fabkube_generate::channel::{Part, Setting, SettingHazard, SettingKey};
+use fabkube_generate::channel::{Operation, Part, Setting, SettingHazard, SettingKey};
 use fabkube_generate::desired::{Node, Org};
 use fabkube_model::diag::first;
 use fabkube_model::network::Rule;
@@ -19,12 +19,8 @@ pub(super) struct Difference<'a> {
 }
 
 impl<'a> Difference<'a> {
-    pub fn is_consenter(&self) -> bool {
-        matches!(self.key.part, Part::Consenter(_))
-    }
-
-    pub fn removes_ordering_org(&self) -> bool {
-        self.key.part == Part::Group && self.key.group[0] == "Orderer" && self.wanted.is_none()
+    pub fn operation(&self) -> Operation {
+        Operation::between(self.running, self.wanted)
     }
 
     /// The address of a consenter: the running one, unless the consenter is new.
@@ -35,7 +31,7 @@ impl<'a> Difference<'a> {
 
     /// A line for each fact that differs.
     pub fn lines(&self) -> Vec<String> {
-        let key = if self.is_consenter() {
+        let key = if self.key.is_consenter() {
             format!("consenter {}", self.address())
         } else {
             self.key.to_string()

@@ -23,7 +23,7 @@ fn consensus(settings: &Settings) -> Option<&str> {
 fn consenters(settings: &Settings) -> Vec<&SettingKey> {
     settings
         .keys()
-        .filter(|key| matches!(key.part, Part::Consenter(_)))
+        .filter(|key| key.is_consenter())
         .collect::<Vec<_>>()
 }
 
@@ -31,13 +31,6 @@ fn consenters(settings: &Settings) -> Vec<&SettingKey> {
 fn types(comparison: &Comparison) -> Option<(&str, &str)> {
     let both = consensus(&comparison.running).zip(consensus(&comparison.wanted));
     both.filter(|(old, new)| old != new)
-}
-
-/// Whether a setting changes together with the consensus type.
-pub(super) fn is_part(key: &SettingKey) -> bool {
-    key.is_value("ConsensusType")
-        || key.is_value("KafkaBrokers")
-        || matches!(&key.part, Part::Policy(name) if name == "BlockValidation")
 }
 
 impl View<'_> {

@@ -287,26 +287,18 @@ fn adding_a_bft_consenter_updates_the_validation_policy() {
     edit_consenters(&mut known, |consenters| {
         consenters.remove(1);
         consenters[0].identity.splice(0..0, *b"# older\n");
-        consenters[2].port = 9999;
     });
     let (lines, bytes, _) = update(bft(), BFT, &running(known.clone()));
     let of_consenters: Vec<&String> = lines
         .iter()
         .filter(|line| line.contains(" consenter "))
         .collect();
-    let [comes, moves] = of_consenters[..] else {
+    let [comes] = of_consenters[..] else {
         panic!("{lines:?}")
     };
     let text = "+ /Channel/Orderer Orderers consenter 2 orderer.beta.example.org:7050, \
                 BetaOrdererMSP, identity orderer.beta.example.org (expires ";
     assert!(comes.starts_with(text), "{comes}");
-    assert!(
-        moves.starts_with(
-            "  /Channel/Orderer Orderers consenter 4 orderer.delta.example.org:9999, \
-             DeltaOrdererMSP, "
-        ),
-        "{moves}"
-    );
     let (is, wanted, mapping) = block_validation(&bytes, &known);
     assert_eq!(is, Some(wanted));
     let ids: Vec<u32> = mapping.iter().map(|consenter| consenter.id).collect();
@@ -323,7 +315,10 @@ fn bft_consenters_are_added_and_removed_one_at_a_time() {
     let mut known = files.clone();
     edit_consenters(&mut known, |consenters| {
         consenters.drain(1..3);
-        consenters[0].id = 9;
+        consenters[0].port = 9999;
+        consenters[1].id = 9;
+        consenters[1].host = "leaving.example.org".into();
+        consenters[1].server_tls_cert = vec![1];
     });
     let public = public_in(&bft(), &fixture_of(BFT));
     let (updates, problems) = updates_of(bft(), &public, &running(known.clone()));
@@ -334,7 +329,18 @@ fn bft_consenters_are_added_and_removed_one_at_a_time() {
         assert_eq!(is, Some(wanted));
         sizes.push(mapping.len());
     }
-    assert_eq!(sizes, [3, 4, 5, 4]);
+    assert_eq!(sizes, [3, 4, 5, 5, 4]);
+}
+
+#[test]
+fn a_bft_id_moves_to_another_node_in_one_update() {
+    let mut known = encoded(&bft(), BFT);
+    edit_consenters(&mut known, |consenters| {
+        consenters[1].host = "leaving.example.org".into();
+        consenters[1].server_tls_cert = vec![1];
+    });
+    let (_, bytes, _) = update(bft(), BFT, &running(known.clone()));
+    assert_eq!(block_validation(&bytes, &known).2.len(), 4);
 }
 
 #[test]

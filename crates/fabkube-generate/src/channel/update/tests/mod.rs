@@ -191,8 +191,8 @@ fn consenters_are_added_and_removed_one_at_a_time() {
     // The channel lacks two of the three consenters. It has two others, one of them at an address
     // that stays.
     edit_consenters(&mut known, |consenters| {
-        consenters[1].client_tls_cert = certificate(1);
-        consenters[2].client_tls_cert = certificate(2);
+        consenters[1].server_tls_cert = certificate(1);
+        consenters[2].server_tls_cert = certificate(2);
         consenters[2].host = "leaving.example.com".into();
     });
     at(&mut known, &["Orderer"])

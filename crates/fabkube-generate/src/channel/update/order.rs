@@ -1,0 +1,158 @@
+//! The order in which a channel's settings change, for `plan` and for `channel update`.
+//!
+//! Raft only accepts one consenter at a time (fabric `orderer/consensus/etcdraft/membership.go`).
+//! BFT accepts any number, but a channel stops if too many of them do not run yet.
+
+use super::edit::edited;
+use super::settings::{Part, Setting, SettingKey, running_settings, settings};
+use crate::channel::config::consensus::{consenters, is_bft, orderer_type, replace_consenters};
+use fabric_proto::configtx::ConfigGroup;
+use std::collections::BTreeSet;
+
+/// Differences that are applied together, in the order of their updates. An update that has to
+/// wait does not hold up those of later groups, except where a group says so.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum UpdateGroup {
+    /// Revocations that this run can sign and apply now. They come first, because a stolen key
+    /// works until the channel has its revocation.
+    Revocations,
+    /// All other settings that this run can sign. They have an update of their own, so that they
+    /// do not wait for other companies.
+    OwnSettings,
+    /// Settings that also need the signatures of others.
+    SharedSettings,
+    /// Consenters, with one update for each, because Fabric changes only one at a time. They come
+    /// after the settings, which add the organization and the CAs of a new consenter. A new
+    /// consensus type is a single update instead, and waits for all earlier groups.
+    Consensus,
+    /// Settings that wait until the consenters have changed. Peers must not get the address of an
+    /// orderer that cannot serve them yet, and consenters must leave before their org does.
+    AfterConsensus,
+}
+
+/// What happens to a setting. Consenters change in this order, which keeps the most votes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Operation {
+    Add,
+    Replace,
+    Remove,
+}
+
+impl Operation {
+    /// The operation for a setting that differs.
+    pub fn between(running: Option<&Setting>, wanted: Option<&Setting>) -> Self {
+        match (running, wanted) {
+            (None, _) => Self::Add,
+            (_, None) => Self::Remove,
+            _ => Self::Replace,
+        }
+    }
+}
+
+/// All differences that a channel is to get. The group of each one depends on the others.
+pub struct UpdateOrder<'a> {
+    pub differences: Vec<(&'a SettingKey, Operation)>,
+    /// Whether the channel gets another consensus type.
+    pub is_migration: bool,
+}
+
+impl UpdateOrder<'_> {
+    /// The group of a difference. Only `plan` knows who can sign, so it divides
+    /// [`UpdateGroup::OwnSettings`] further.
+    pub fn group_of(&self, key: &SettingKey, operation: Operation) -> UpdateGroup {
+        let removes_org = key.is_ordering_org() && operation == Operation::Remove;
+        if self.is_consensus(key) {
+            UpdateGroup::Consensus
+        } else if removes_org && self.changes(|key| self.is_consensus(key))
+            || key.lists_orderers() && self.defers_addresses()
+        {
+            UpdateGroup::AfterConsensus
+        } else {
+            UpdateGroup::OwnSettings
+        }
+    }
+
+    fn keys_in(&self, group: UpdateGroup) -> Vec<SettingKey> {
+        self.differences
+            .iter()
+            .filter(|(key, operation)| self.group_of(key, *operation) == group)
+            .map(|&(key, _)| key.clone())
+            .collect()
+    }
+
+    fn changes(&self, is_meant: impl Fn(&SettingKey) -> bool) -> bool {
+        self.differences.iter().any(|(key, _)| is_meant(key))
+    }
+
+    fn is_consensus(&self, key: &SettingKey) -> bool {
+        key.is_consenter() || self.is_migration && is_part_of_migration(key)
+    }
+
+    /// Whether a consenter is added, and the orderers' addresses can wait for that.
+    fn defers_addresses(&self) -> bool {
+        let adds_consenter = self
+            .differences
+            .iter()
+            .any(|(key, operation)| key.is_consenter() && *operation == Operation::Add);
+        // The capability of Fabric 3 requires new addresses in the same update.
+        adds_consenter && !self.is_migration && !self.changes(|key| key.is_value("Capabilities"))
+    }
+}
+
+/// Whether a setting changes together with the consensus type.
+fn is_part_of_migration(key: &SettingKey) -> bool {
+    key.is_value("ConsensusType")
+        || key.is_value("KafkaBrokers")
+        || matches!(&key.part, Part::Policy(name) if name == "BlockValidation")
+}
+
+/// The configurations from `current` to `target`, with one for each consenter that differs. People
+/// sign these by hand, so earlier groups share the first update, and later groups the last.
+pub(super) fn steps(current: &ConfigGroup, target: ConfigGroup) -> Vec<ConfigGroup> {
+    if orderer_type(current) != orderer_type(&target) {
+        return vec![target];
+    }
+    let running = running_settings(current, &target);
+    let wanted = settings(&target);
+    let mut differences = Vec::new();
+    for key in running.keys().chain(wanted.keys()).collect::<BTreeSet<_>>() {
+        let old = running.get(key);
+        let new = wanted.get(key);
+        if old.map(|old| &old.digest) != new.map(|new| &new.digest) {
+            differences.push((key, Operation::between(old, new)));
+        }
+    }
+    differences.sort_by_key(|&(key, operation)| {
+        let setting = running.get(key).or(wanted.get(key));
+        (operation, setting.map(|setting| setting.fact("address")))
+    });
+    let order = UpdateOrder {
+        differences,
+        is_migration: false,
+    };
+
+    let mut step = edited(
+        &target,
+        current,
+        &order.keys_in(UpdateGroup::AfterConsensus),
+    );
+    replace_consenters(&mut step, consenters(current));
+    let mut steps = Vec::new();
+    for key in order.keys_in(UpdateGroup::Consensus) {
+        step = edited(&step, &target, &[key]);
+        // A consenter that takes over the ID of another one has to change together with it.
+        if !has_duplicate_ids(&step) {
+            steps.push(step.clone());
+        }
+    }
+    // The target already has the last list of consenters.
+    steps.pop();
+    steps.push(target);
+    steps
+}
+
+fn has_duplicate_ids(config: &ConfigGroup) -> bool {
+    let all = consenters(config);
+    let ids: BTreeSet<_> = all.iter().map(|consenter| consenter.id).collect();
+    is_bft(config) && ids.len() < all.len()
+}
