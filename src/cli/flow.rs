@@ -32,9 +32,6 @@ pub enum Command {
 
 #[derive(Debug, clap::Args)]
 pub struct Options {
-    /// Earlier versions had a choice
-    #[arg(long, hide = true, value_parser = ["argo"])]
-    engine: Option<String>,
     /// A suffix for the names of Workflows (default: the current time)
     #[arg(long, value_name = "NAME", value_parser = mark)]
     run: Option<String>,

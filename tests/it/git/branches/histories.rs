@@ -2,7 +2,7 @@
 //! and `FABKUBE_GIT_SEED` the seed of the first one.
 
 use super::{
-    CHECK, NEW_KEYS, OLD_RULES, assert_keys_are_ignored, clone, commit, git, keys, repository,
+    CHECK, NEW_KEYS, OWN_RULES, assert_keys_are_ignored, clone, commit, git, keys, repository,
     seal, try_git, unseal,
 };
 use crate::support::{Project, Ran};
@@ -212,7 +212,7 @@ fn play(seed: u64) {
     };
     let first = repository();
     if random.below(2) == 0 {
-        first.write("crypto-config/.gitignore", OLD_RULES);
+        first.write("crypto-config/.gitignore", OWN_RULES);
     }
     // Some histories generate or seal their first keys on several branches.
     if random.below(8) > 0 {

@@ -11,8 +11,8 @@ const ORG: &str = "crypto-config/peerOrganizations/org1.example.com";
 const NEW_KEYS: &str = "crypto renew --new-key --org Org1";
 const CHECK: &str = "check --deny-warnings";
 
-/// What earlier versions wrote into `crypto-config/.gitignore`, which git then tracked.
-const OLD_RULES: &str = "*_sk\n*.key\n*-key.pem\n.fabkube-*\n";
+/// A user's own `crypto-config/.gitignore`, which git tracks because it does not list itself.
+const OWN_RULES: &str = "*_sk\n*.key\n*-key.pem\n.fabkube-*\n";
 
 fn try_git(project: &Project, line: &str) -> Ran {
     let mut git = Command::new("git");
@@ -103,10 +103,10 @@ fn assert_keys_are_ignored(project: &Project) {
 #[test]
 #[ignore = "needs git"]
 fn generated_and_unsealed_keys_are_ignored_in_every_commit_with_git() {
-    for is_old in [false, true] {
+    for has_own_rules in [false, true] {
         let project = repository();
-        if is_old {
-            project.write("crypto-config/.gitignore", OLD_RULES);
+        if has_own_rules {
+            project.write("crypto-config/.gitignore", OWN_RULES);
         }
         save(&project);
         let colleague = clone(&project);
@@ -126,13 +126,13 @@ fn generated_and_unsealed_keys_are_ignored_in_every_commit_with_git() {
 #[test]
 #[ignore = "needs git"]
 fn existing_keys_of_an_environment_are_ignored_in_every_commit_with_git() {
-    for is_old in [false, true] {
+    for has_own_rules in [false, true] {
         let project = repository();
         project.write("environments/prod/values.yaml", "{}\n");
         project.ok("render -e prod --output-dir out");
         project.remove(".git/info/exclude");
-        if is_old {
-            project.write("environments/prod/crypto-config/.gitignore", OLD_RULES);
+        if has_own_rules {
+            project.write("environments/prod/crypto-config/.gitignore", OWN_RULES);
             project.ok("render -e prod");
         }
         commit(&project);
