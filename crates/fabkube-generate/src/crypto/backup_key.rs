@@ -125,7 +125,7 @@ pub(super) fn recipient_of(file: &[u8]) -> Option<String> {
 /// `backup.pub`, which age can read as a file of recipients.
 pub(super) struct PublicFile {
     pub recipient: String,
-    /// Each with the [`digest`] of the key that has derived it, which older files lack.
+    /// Each with the [`digest`] of the key that has derived it.
     proofs: BTreeMap<String, String>,
 }
 
@@ -153,8 +153,7 @@ impl PublicFile {
         }
         let proofs = text
             .lines()
-            .filter_map(|line| line.trim_end().strip_prefix(PROOF));
-        let proofs = proofs.map(|line| line.split_once(' ').unwrap_or((line, "")));
+            .filter_map(|line| line.trim_end().strip_prefix(PROOF)?.split_once(' '));
         Ok(key.map(|key| Self {
             recipient: key.to_string(),
             proofs: proofs
@@ -182,11 +181,7 @@ impl PublicFile {
             .members_of(org)
             .find(|(member, _)| member.is_admin())?;
         let own = digest(&found.identity.fingerprint()?);
-        if self
-            .proofs
-            .values()
-            .any(|key| key.is_empty() || *key == own)
-        {
+        if self.proofs.values().any(|key| *key == own) {
             return None;
         }
         let message = format!(
@@ -249,7 +244,7 @@ impl PublicFile {
         let proofs = self
             .proofs
             .iter()
-            .map(|(proof, key)| format!("{PROOF}{proof} {key}").trim_end().to_owned() + "\n");
+            .map(|(proof, key)| format!("{PROOF}{proof} {key}\n"));
         let text = format!("{HEADER}{}{}\n", proofs.collect::<String>(), self.recipient);
         store.replace(layout::BACKUP_PUBLIC.as_ref(), text.as_bytes())?;
         Ok(store.keep()?)

@@ -27,18 +27,9 @@ impl Index {
     ) -> Result<Fit<'a>, Problem> {
         self.check_network(desired)?;
         let goes_back = super::has_orderers(desired, self);
-        let recorded = self
-            .records
-            .iter()
-            .filter_map(|record| record.fabric_version.as_ref());
-        let saved = self
-            .fabric_version
-            .iter()
-            .chain(recorded)
-            .find_map(|text| text.parse::<FabricVersion>().ok());
         // Only peers of Fabric 2 can skip the stages of an upgrade.
         let wanted = desired.version;
-        if let Some(saved) = saved
+        if let Ok(saved) = self.fabric_version.parse::<FabricVersion>()
             && ((saved.major, saved.minor) > (wanted.major, wanted.minor)
                 || saved.major < wanted.major && (goes_back || saved.major < 2))
         {

@@ -31,11 +31,9 @@ pub struct Index {
     pub blocks: BTreeMap<String, String>,
     /// See [`super::log_users`].
     pub log_users: BTreeMap<String, BTreeSet<String>>,
-    /// The version of Fabric that the nodes ran. Older backups have it only in their records.
-    #[serde(default)]
-    pub fabric_version: Option<String>,
-    /// By name. Older backups have none.
-    #[serde(default)]
+    /// The version of Fabric that the nodes ran.
+    pub fabric_version: String,
+    /// By name. A channel is missing if its configuration could not be read.
     pub channels: BTreeMap<String, SavedChannel>,
     pub records: Vec<Record>,
     pub volumes: Vec<Volume>,
@@ -78,15 +76,13 @@ pub struct Part {
 pub struct IndexFile {
     format: u32,
     /// The public key for which the backup is encrypted. It only explains a refusal.
-    #[serde(default)]
     key: String,
     /// The name of the backup. Otherwise, the store could pass off an old one as a new one.
-    #[serde(default)]
     name: String,
     /// The HMAC of `name` and `index`.
     checksum: String,
     /// Encrypted, in base64.
-    index: serde_json::Value,
+    index: String,
 }
 
 impl IndexFile {
@@ -135,7 +131,7 @@ impl IndexFile {
     }
 
     fn decrypt(&self, key: Option<&BackupKey>) -> Option<Vec<u8>> {
-        let file = BASE64_STANDARD.decode(self.index.as_str()?).ok()?;
+        let file = BASE64_STANDARD.decode(&self.index).ok()?;
         let mut json = Vec::new();
         key?.decrypt(&file).ok()?.read_to_end(&mut json).ok()?;
         Some(json)
@@ -187,7 +183,7 @@ impl Index {
         let versions = desired
             .managed_nodes()
             .filter_map(|node| observed.version(node));
-        self.fabric_version = Some(versions.max().unwrap_or(desired.version).to_string());
+        self.fabric_version = versions.max().unwrap_or(desired.version).to_string();
         let channels = observed.channels.iter().filter_map(|(name, found)| {
             let membership = observed.membership(name)?;
             let saved = SavedChannel {
@@ -208,7 +204,7 @@ impl Index {
             key: key.recipient(),
             name: self.name.clone(),
             checksum: String::new(),
-            index: BASE64_STANDARD.encode(encrypted).into(),
+            index: BASE64_STANDARD.encode(encrypted),
         };
         file.checksum = key.tag(&file.authenticated());
         Ok(serde_json::to_vec(&file)?)
