@@ -328,6 +328,9 @@ fn bft_consenters_are_added_and_removed_one_at_a_time() {
         let (is, wanted, mapping) = block_validation(&update.bytes, &known);
         assert_eq!(is, Some(wanted));
         sizes.push(mapping.len());
+        // An update that only moves a consenter keeps the policy of the previous one.
+        let policies = &mut at(&mut known, &["Orderer"]).policies;
+        policies.get_mut("BlockValidation").unwrap().policy = is;
     }
     assert_eq!(sizes, [3, 4, 5, 5, 4]);
 }
