@@ -1,7 +1,7 @@
 //! `fabkube backup`. Only `trust` is part of the generator.
 
+use super::live;
 use super::project_args::ProjectArgs;
-use super::{live, report};
 use fabkube_generate::crypto::Recipient;
 use fabkube_generate::pipeline;
 
@@ -26,7 +26,7 @@ impl Command {
             Self::Trust { key } => {
                 let project = &args.project(None);
                 args.reported(|problems| pipeline::trust_backup_key(project, key, problems))?;
-                report::next(&["commit `backup.pub`".to_owned()]);
+                args.reporter.next(&["commit `backup.pub`".to_owned()]);
                 Ok(())
             }
         }

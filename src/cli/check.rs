@@ -1,9 +1,10 @@
 //! `fabkube check`: reports the problems that `render` would find, without writing anything.
 
 use super::formats::{self, Format};
+use super::print;
 use super::project_args::ProjectArgs;
+use super::report::Reporter;
 use super::template_args::TemplateArgs;
-use super::{print, report};
 use fabkube_generate::pipeline;
 use fabkube_model::diag::{Problem, Problems, Stop};
 use fabkube_model::project::Project;
@@ -76,10 +77,9 @@ struct Found {
 
 /// A mistake in a shared file is reported once.
 fn add(found: &mut Vec<Found>, problems: &Problems, environment: &str) {
+    let reporter = Reporter::new(Some(environment));
     for mut problem in problems.iter().cloned() {
-        problem.help = problem
-            .help
-            .map(|help| report::in_environment(help.into(), environment).to_string());
+        problem.help = problem.help.map(|help| reporter.complete(help).to_string());
         match found.iter_mut().find(|known| known.problem == problem) {
             Some(known) => known.environments.push(environment.to_owned()),
             None => found.push(Found {

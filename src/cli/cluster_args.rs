@@ -1,6 +1,5 @@
 //! The option that selects a cluster.
 
-use super::report;
 use fabkube_model::network::Network;
 
 #[derive(Debug, Default, clap::Args)]
@@ -11,11 +10,8 @@ pub struct ClusterArgs {
 }
 
 impl ClusterArgs {
-    /// Selects the context of a network, also for the commands in messages. `None` means the
-    /// current one.
+    /// Selects the context of a network. `None` means the current one.
     pub fn select(&self, network: &Network) -> Option<String> {
-        let context = self.context.clone().or(network.kube_context.clone());
-        report::set_context(context.as_deref());
-        context
+        self.context.clone().or(network.kube_context.clone())
     }
 }

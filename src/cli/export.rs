@@ -17,7 +17,7 @@ pub struct Args {
     org: Option<String>,
     /// Include only this channel's genesis block (default: all channels)
     #[arg(long, value_name = "NAME")]
-    channel: Option<String>,
+    pub channel: Option<String>,
     /// The IP address of a cluster machine, if others connect to node ports
     #[arg(long, value_name = "IP")]
     node_ip: Option<IpAddr>,

@@ -1,8 +1,8 @@
 //! `fabkube flow`: the loop as Argo Workflows, for pipelines.
 
+use super::duration;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
-use super::{duration, report};
 use clap::Subcommand;
 use fabkube_generate::output;
 use fabkube_generate::pipeline;
@@ -65,10 +65,12 @@ impl Command {
             pipeline::flow(&project, &flow, &templates, problems)
         })?;
 
-        report::set_context(network.kube_context.as_deref());
+        project
+            .reporter
+            .set_context(network.kube_context.as_deref());
         output::stream(&objects, &mut super::terminal::exact())?;
         let logs: Vec<_> = objects.iter().filter_map(log).collect();
-        report::next(&[format!(
+        project.reporter.next(&[format!(
             "after `kubectl apply`, follow the log: {}",
             logs.join(", ")
         )]);

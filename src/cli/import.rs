@@ -45,7 +45,7 @@ impl Args {
                 deploy::command(&project.repeated())
             ));
         }
-        report::next(&next);
+        project.reporter.next(&next);
         Ok(())
     }
 

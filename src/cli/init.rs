@@ -170,7 +170,7 @@ impl Args {
         let saved = format!(" -n {}", project.namespace().unwrap_or_default());
         let again = project.repeated_in(&dir).replace(&saved, "");
         if self.join {
-            report::next(&[
+            project.reporter.next(&[
                 "expose your peers in values.yaml (`fabkube explain exposure`)".to_owned(),
                 format!(
                     "send the output of `fabkube export{again}` to a member of the channel, and \
@@ -178,10 +178,10 @@ impl Args {
                 ),
             ]);
         } else {
-            report::next(&steps_to_deploy(&choices, &again));
+            project.reporter.next(&steps_to_deploy(&choices, &again));
         }
         if let Some(sample) = choices.sample {
-            report::line(format!(
+            project.reporter.line(format!(
                 "then, in the project folder:\n  \
                  create an asset: `fabkube chaincode invoke {} Create car1 Ada`\n  \
                  see it in your browser: `fabkube ui`\n  \

@@ -42,6 +42,7 @@ use fabkube_model::fs;
 use fabkube_model::input::schema;
 use fabkube_model::input::values::DEFAULTS;
 use project_args::ProjectArgs;
+use report::Reporter;
 use std::io;
 use std::process::ExitCode;
 use tracing_subscriber::filter::LevelFilter;
@@ -246,6 +247,18 @@ enum Command {
 }
 
 impl Command {
+    /// Whether a message must suggest it with `-e`. Other companies sign our proposals and export
+    /// single channels, in their own projects.
+    fn needs_environment(&self) -> bool {
+        match self {
+            #[cfg(feature = "live")]
+            Self::Apply(args) => args.scope.proposal.is_empty(),
+            Self::Export(args) => args.channel.is_none(),
+            Self::Check(_) => true,
+            _ => self.is_about_one_network(),
+        }
+    }
+
     fn is_about_one_network(&self) -> bool {
         !matches!(
             self,
@@ -283,13 +296,14 @@ pub fn main() -> ExitCode {
     if command.is_about_one_network()
         && let Err(stop) = project.select_environment()
     {
-        return ExitCode::from(exit_code(stop.into()));
+        return ExitCode::from(exit_code(stop.into(), &project.reporter));
     }
-    log::start(match command {
+    let level = match command {
         _ if project.messages.verbose => LevelFilter::DEBUG,
         Command::Agent(_) => LevelFilter::INFO,
         _ => LevelFilter::WARN,
-    });
+    };
+    log::start(level, project.reporter.clone());
     let ended = match command {
         Command::Init(args) => args.run(&project),
         Command::Apply(args) => args.run(&project),
@@ -327,11 +341,11 @@ pub fn main() -> ExitCode {
         Command::Completions(args) => args.run(),
         Command::Version => print(format!("fabkube {}\n", env!("CARGO_PKG_VERSION"))),
     };
-    ExitCode::from(ended.map_or_else(exit_code, |()| 0))
+    ExitCode::from(ended.map_or_else(|error| exit_code(error, &project.reporter), |()| 0))
 }
 
 /// Prints an error, unless it has been reported.
-fn exit_code(error: anyhow::Error) -> u8 {
+fn exit_code(error: anyhow::Error, reporter: &Reporter) -> u8 {
     let error = match error.downcast::<fs::Error>() {
         Ok(error) => Stop::from(error).into(),
         Err(error) => error,
@@ -343,12 +357,12 @@ fn exit_code(error: anyhow::Error) -> u8 {
     } else if let Some(Stop::Refused(problem)) = error.downcast_ref() {
         let mut problems = Problems::new();
         problems.push(Problem::clone(problem));
-        report::problems(&problems);
+        reporter.problems(&problems);
         1
     } else if let Some(Exit(code)) = error.downcast_ref() {
         *code
     } else {
-        report::error(format!("error: {error:#}"));
+        reporter.error(format!("error: {error:#}"));
         2
     }
 }

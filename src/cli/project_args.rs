@@ -1,7 +1,7 @@
 //! The global options that select a project and override its files.
 
 use super::message_args::MessageArgs;
-use super::report;
+use super::report::{self, Reporter};
 use fabkube_model::diag::{Problems, Severity, Stop};
 use fabkube_model::input::{environments, find};
 use fabkube_model::project::{Assignment, ChannelChoice, Project};
@@ -52,6 +52,9 @@ pub struct ProjectArgs {
     artifacts_dir: Option<PathBuf>,
     #[command(flatten)]
     pub messages: MessageArgs,
+    /// Prints the messages about the selected network.
+    #[arg(skip)]
+    pub reporter: Reporter,
 }
 
 /// An option with its value for a shell, after a space.
@@ -90,7 +93,7 @@ impl ProjectArgs {
     ) -> anyhow::Result<T> {
         let mut problems = self.problems();
         let result = stage(&mut problems);
-        report::reported(&mut problems, result)
+        self.reporter.reported(&mut problems, result)
     }
 
     /// Runs a stage, and prints only its errors.
@@ -130,9 +133,7 @@ impl ProjectArgs {
     pub fn select_environment(&mut self) -> Result<(), Stop> {
         fabkube_model::fs::set_project(self.dir());
         self.environment = environments::select_one(self.dir(), self.environment.as_deref())?;
-        if let Some(name) = &self.environment {
-            report::set_environment(name);
-        }
+        self.reporter = Reporter::new(self.environment.as_deref());
         Ok(())
     }
 

@@ -85,9 +85,8 @@ impl Args {
         );
         let selected = project.project(None);
         let folder = self.output_dir.as_deref().map(output::open).transpose()?;
-        let again = project.repeated();
         let rendered = project
-            .reported(|problems| self.render(&selected, folder.as_ref(), &again, problems))?;
+            .reported(|problems| self.render(&selected, folder.as_ref(), project, problems))?;
 
         if self.secrets == SecretsArg::Store {
             return Ok(terminal::exact().write_all(rendered.entries.as_bytes())?);
@@ -100,13 +99,13 @@ impl Args {
                     "wrote only the manifests that `-s` selects to `{}`",
                     dir.display()
                 ));
-                report::next(&["render without `-s` before you deploy this folder".to_owned()]);
+                report::line("next: render without `-s` before you deploy this folder");
                 Ok(())
             }
             Some((dir, folder)) => self.write(&rendered, dir, folder),
             None => {
                 output::stream(&rendered.objects, &mut terminal::exact())?;
-                report::next(&rendered.next);
+                project.reporter.next(&rendered.next);
                 Ok(())
             }
         }
@@ -130,13 +129,14 @@ impl Args {
             0 => "",
             _ => "delete the manifests that are no longer rendered, and ",
         };
-        report::next(&[format!(
-            "{first}run it again without `--check` to update the folder"
-        )]);
+        report::line(format!(
+            "next: {first}run it again without `--check` to update the folder"
+        ));
         Err(Stop::Reported.into())
     }
 
-    fn write(&self, rendered: &Rendered, dir: &Path, folder: &Dir) -> anyhow::Result<()> {
+    /// Returns the next steps.
+    fn write(&self, rendered: &Rendered, dir: &Path, folder: &Dir) -> anyhow::Result<Vec<String>> {
         let written = output::write(&rendered.objects, folder, self.secrets.into())?;
         report::line(format!(
             "wrote {} manifests to `{}`",
@@ -163,8 +163,7 @@ impl Args {
                     .to_owned(),
             );
         }
-        report::next(&next);
-        Ok(())
+        Ok(next)
     }
 
     /// Keeps only the objects that `-s` matches.
@@ -265,19 +264,21 @@ impl Args {
         Ok(saved)
     }
 
-    /// The manifests and the next steps. `again` has the options that select this project.
+    /// The manifests and the next steps.
     fn render(
         &self,
         project: &Project,
         folder: Option<&Dir>,
-        again: &str,
+        args: &ProjectArgs,
         problems: &mut Problems,
     ) -> Result<Rendered, Stop> {
         let templates = self.templates.load(project, problems)?;
         let progress = Bar::new();
         let options = self.options(project, &progress);
         let network = options.network(problems)?;
-        report::set_context(network.kube_context.as_deref());
+        project
+            .reporter
+            .set_context(network.kube_context.as_deref());
         let mut build = pipeline::build(options, network, &templates, problems)?;
         self.check_immutable(project, &mut build.generated, problems);
 

@@ -1,78 +1,109 @@
 //! Prints to stderr: problems, generated files and the next step.
 
+use super::Cli;
 use super::project_args::option;
 use super::terminal::{self, Text, one_line};
 use anstyle::AnsiColor;
+use clap::Parser;
 use fabkube_generate::pipeline::Additions;
 use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop, count};
 use fabkube_model::project::Project;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, OnceLock};
+use std::sync::{Arc, Mutex};
 
 /// `--quiet`: like the choice of colors, it holds for the whole process.
 static IS_QUIET: AtomicBool = AtomicBool::new(false);
 
-/// The option of kubectl for the cluster that the command uses; empty for the current context.
-static KUBECTL_OPTION: Mutex<String> = Mutex::new(String::new());
-
-/// Adds a context to the kubectl commands in all later messages. Remedies come from all layers, and
-/// some delete data, so none of them may act on another cluster.
-pub fn set_context(context: Option<&str>) {
-    if let Ok(mut known) = KUBECTL_OPTION.lock() {
-        *known = context.map_or(String::new(), |name| option("--context", name));
-    }
+/// Prints messages that may suggest commands. Remedies come from all layers, and some delete data,
+/// so none of them may act on another environment or cluster.
+#[derive(Clone, Debug, Default)]
+pub struct Reporter {
+    environment: Option<String>,
+    /// Clones share it, because the log starts before values.yaml has named the context.
+    kubectl_option: Arc<Mutex<String>>,
 }
 
-/// `-e`.
-static ENVIRONMENT: OnceLock<String> = OnceLock::new();
-
-/// Adds an environment to fabkube's commands in all later messages, for the same reason.
-pub fn set_environment(name: &str) {
-    ENVIRONMENT.get_or_init(|| name.to_owned());
-}
-
-/// Adds `-e` to the quoted commands that need it. It comes first, because a command can end with a
-/// pipe, or with the arguments of another program.
-pub fn in_environment(mut text: Text, name: &str) -> Text {
-    // Other companies run the first two, in their own projects.
-    let independent = [
-        "apply --proposal",
-        "export --channel",
-        "explain",
-        "init",
-        "values",
-        "schema",
-        "templates",
-    ];
-    for rest in text.to_string().split("`fabkube ").skip(1) {
-        if let Some((command, _)) = rest.split_once('`')
-            && !command.split(' ').any(|word| word == "-e")
-            && !independent.iter().any(|word| command.starts_with(word))
-        {
-            text = text.replace(
-                &format!("`fabkube {command}`"),
-                &format!("`fabkube -e {name} {command}`"),
-            );
+impl Reporter {
+    /// A reporter for the environment of `-e`, and the current context.
+    pub fn new(environment: Option<&str>) -> Self {
+        Self {
+            environment: environment.map(str::to_owned),
+            ..Self::default()
         }
     }
-    text
-}
 
-/// With the selected environment and context in its commands.
-pub fn with_context(mut text: Text) -> Text {
-    if let Some(name) = ENVIRONMENT.get() {
-        text = in_environment(text, name);
-    }
-    if let Ok(option) = KUBECTL_OPTION.lock() {
-        for start in ["`kubectl", "| kubectl"] {
-            let plain = format!("{start} ");
-            let whole = format!("{start}{option} ");
-            text = text.replace(&whole, &plain).replace(&plain, &whole);
+    /// Selects the context of kubectl's commands; `None` means the current one.
+    pub fn set_context(&self, context: Option<&str>) {
+        if let Ok(mut known) = self.kubectl_option.lock() {
+            *known = context.map_or(String::new(), |name| option("--context", name));
         }
     }
-    text
+
+    /// Adds `-e` and `--context` to the quoted commands that need them. They come first, because a
+    /// command can end with a pipe, or with the arguments of another program.
+    pub fn complete(&self, text: impl Into<Text>) -> Text {
+        let mut text: Text = text.into();
+        for rest in text.to_string().split("`fabkube ").skip(1) {
+            if let Some(name) = &self.environment
+                && let Some((arguments, _)) = rest.split_once('`')
+                && lacks_environment(arguments)
+            {
+                let whole = format!("`fabkube -e {name} {arguments}`");
+                text = text.replace(&format!("`fabkube {arguments}`"), &whole);
+            }
+        }
+        if let Ok(option) = self.kubectl_option.lock() {
+            for start in ["`kubectl", "| kubectl"] {
+                let plain = format!("{start} ");
+                let whole = format!("{start}{option} ");
+                text = text.replace(&whole, &plain).replace(&plain, &whole);
+            }
+        }
+        text
+    }
+
+    /// Prints a line of progress or advice.
+    pub fn line(&self, text: impl Into<Text>) {
+        line(self.complete(text));
+    }
+
+    /// Prints a line in any case.
+    pub fn error(&self, text: impl Into<Text>) {
+        error(self.complete(text));
+    }
+
+    /// Prints all problems of a stage, and returns its result.
+    pub fn reported<T>(&self, found: &mut Problems, result: Result<T, Stop>) -> anyhow::Result<T> {
+        let result = found.absorb(result);
+        self.problems(found);
+        Ok(result?)
+    }
+
+    /// Prints problems, if there are any.
+    pub fn problems(&self, problems: &Problems) {
+        let text = text(problems);
+        if !text.is_empty() {
+            self.error(text.trimmed());
+        }
+    }
+
+    /// Prints the next steps.
+    pub fn next(&self, steps: &[String]) {
+        for step in steps {
+            self.line(format!("next: {step}"));
+        }
+    }
+}
+
+fn lacks_environment(arguments: &str) -> bool {
+    let mut words = ["fabkube"].into_iter().chain(arguments.split(' '));
+    match Cli::try_parse_from(words.clone()) {
+        Ok(cli) => cli.project.environment.is_none() && cli.command.needs_environment(),
+        // The command has a pipe or a placeholder. A needless `-e` is safer than a missing one.
+        Err(_) => !words.any(|word| word == "-e"),
+    }
 }
 
 /// Prints only errors and warnings from now on.
@@ -84,33 +115,18 @@ pub fn is_quiet() -> bool {
     IS_QUIET.load(Ordering::Relaxed)
 }
 
-/// Prints a line of progress or advice to stderr.
+/// Prints a line of progress or advice. If it may suggest a command, use a [`Reporter`].
 pub fn line(text: impl Into<Text>) {
     if !is_quiet() {
         error(text);
     }
 }
 
-/// Prints a line to stderr in any case.
+/// The same, even with `--quiet`.
 pub fn error(text: impl Into<Text>) {
-    let mut text = with_context(text.into()).wrapped(terminal::error_width());
+    let mut text = text.into().wrapped(terminal::error_width());
     text.push("\n");
     terminal::eprint(text);
-}
-
-/// Prints all problems of a stage to stderr, and returns its result.
-pub fn reported<T>(problems: &mut Problems, result: Result<T, Stop>) -> anyhow::Result<T> {
-    let result = problems.absorb(result);
-    self::problems(problems);
-    Ok(result?)
-}
-
-/// Prints problems to stderr, if there are any.
-pub fn problems(problems: &Problems) {
-    let text = text(problems);
-    if !text.is_empty() {
-        error(text.trimmed());
-    }
 }
 
 /// A problem with its parts in color. Its message and places can quote anything, so each of them
@@ -207,9 +223,24 @@ pub fn additions(project: &Project, additions: &Additions) {
     made(Path::new(""), &additions.ports);
 }
 
-/// Prints the next steps.
-pub fn next(steps: &[String]) {
-    for step in steps {
-        line(format!("next: {step}"));
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_commands_for_our_network_get_its_options() {
+        let reporter = Reporter::new(Some("a"));
+        reporter.clone().set_context(Some("b"));
+        for whole in [
+            "`fabkube -e a render | kubectl --context b apply -f -`, `fabkube -e a check`",
+            "`fabkube explain`, `fabkube explain CODE`, `fabkube templates list`, `fabkube init`",
+            "`fabkube -e a export`, `fabkube export --channel NAME`",
+            #[cfg(feature = "live")]
+            "`fabkube -e a apply`, `fabkube apply --proposal FILE`",
+        ] {
+            let plain = whole.replace(" -e a", "").replace(" --context b", "");
+            assert_eq!(reporter.complete(plain).to_string(), whole);
+            assert_eq!(reporter.complete(whole).to_string(), whole);
+        }
     }
 }

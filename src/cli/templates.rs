@@ -44,7 +44,7 @@ impl Command {
             Self::List(args) => list(args, &project, &mut problems),
             Self::Eject(args) => args.run(&project, &selected.repeated(), &mut problems),
         };
-        print(&report::reported(&mut problems, result)?)
+        print(&selected.reporter.reported(&mut problems, result)?)
     }
 }
 
@@ -107,7 +107,9 @@ impl Eject {
         if dir != project.templates() {
             again += &option("--templates", &dir.to_string_lossy());
         }
-        report::next(&[format!("change them, then run `fabkube check{again}`")]);
+        report::line(format!(
+            "next: change them, then run `fabkube check{again}`"
+        ));
         Ok(String::new())
     }
 }

@@ -21,6 +21,7 @@ impl Args {
         let network =
             project.quietly(|problems| pipeline::network(&project.running_project(), problems))?;
         let selected = self.cluster.select(&network);
+        project.reporter.set_context(selected.as_deref());
         let are_pushed = network
             .built_servers()
             .filter_map(|server| server.build.as_ref())

@@ -43,7 +43,7 @@ impl Genesis {
             );
         } else if self.found {
             let again = project.repeated();
-            report::next(&[format!(
+            project.reporter.next(&[format!(
                 "send the output of `fabkube export{again}` to the other members, who must not \
                  create this channel again"
             )]);

@@ -1,7 +1,6 @@
 //! `fabkube channel sign`: signatures of administrators for a config update.
 
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::report;
 use fabkube_generate::channel::{Signable, Wrapping};
 use fabkube_generate::crypto::{self, SigningIdentity};
 use fabkube_generate::pipeline::{self, Signers};
@@ -32,7 +31,8 @@ pub struct Sign {
 
 impl Sign {
     pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        report::line(&project.reported(|problems| self.signed(project, problems))?);
+        let summary = project.reported(|problems| self.signed(project, problems))?;
+        project.reporter.line(summary);
         Ok(())
     }
 

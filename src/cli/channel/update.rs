@@ -159,11 +159,10 @@ fn write(output: &Path, updates: &[channel::Update]) -> anyhow::Result<()> {
     }
     report::made(Path::new(""), &written);
     if updates.len() > 1 {
-        report::next(&[
-            "send the updates in this order; before each one, wait until the orderer that the \
-             previous update added has joined the channel and has all blocks"
-                .to_owned(),
-        ]);
+        report::line(
+            "next: send the updates in this order; before each one, wait until the orderer that \
+             the previous update added has joined the channel and has all blocks",
+        );
     }
     Ok(())
 }

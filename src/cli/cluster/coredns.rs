@@ -30,7 +30,7 @@ impl Coredns {
         }
         notes(&hosts);
         if !lines.is_empty() {
-            report::next(&[
+            project.reporter.next(&[
                 "add these lines to the `.:53` block of the CoreDNS Corefile (`fabkube explain \
                  addresses`)"
                     .to_owned(),

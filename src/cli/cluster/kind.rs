@@ -67,7 +67,7 @@ impl Kind {
                  its successor `--proxy-mode nftables` chooses random pods",
             );
         }
-        report::next(&[
+        project.reporter.next(&[
             "save the output to a file and run `kind create cluster --config FILE`".to_owned(),
         ]);
         Ok(())

@@ -34,12 +34,12 @@ enum Format {
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        let again = project.repeated();
-        let mut problems = project.problems();
-        let project = project.project(None);
+    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+        let again = args.repeated();
+        let mut problems = args.problems();
+        let project = args.project(None);
         let result = pipeline::certificates(&project, &mut problems);
-        let entries = report::reported(&mut problems, result)?;
+        let entries = args.reporter.reported(&mut problems, result)?;
         let now = OffsetDateTime::now_utc();
         let present: Vec<Line<'_>> = entries
             .iter()
@@ -68,7 +68,7 @@ impl Args {
         let ending = self.expiring.is_some() && !shown.is_empty();
         if ending && let Some(span) = self.expiring {
             report::line(format!("{} expire within {span}", shown.len()));
-            report::next(&[format!(
+            args.reporter.next(&[format!(
                 "renew the certificates of nodes and users, with the same keys: `fabkube crypto \
                  renew --expiring {span}{again}`"
             )]);

@@ -125,7 +125,7 @@ fn report_renewed(all: &[Renewed], project: &ProjectArgs) {
     {
         next += ", which restarts the nodes one by one";
     }
-    report::next(&[next]);
+    project.reporter.next(&[next]);
 }
 
 fn replace_keys(project: &ProjectArgs, choice: NewKeys<'_>) -> anyhow::Result<()> {
@@ -160,7 +160,7 @@ fn replace_authorities(
         ));
     }
     let apply = deploy::command(&project.repeated());
-    report::next(&[format!(
+    project.reporter.next(&[format!(
         "{apply} moves the network to the new keys, and asks before it drops the old CA"
     )]);
     Ok(())

@@ -43,7 +43,7 @@ pub(super) fn line(revoked: &Revoked) -> Option<String> {
 pub(super) fn next(project: &ProjectArgs) {
     let apply = deploy::command(&project.repeated());
     let backup = format!("`fabkube backup create{}`", project.repeated());
-    report::next(&[
+    project.reporter.next(&[
         format!("the old keys work until you run {apply}"),
         format!("then run {backup}, because older backups still accept them"),
     ]);

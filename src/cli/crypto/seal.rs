@@ -70,7 +70,7 @@ impl SealArgs {
             ));
         }
         if added + changed > 0 {
-            report::next(&[format!(
+            args.reporter.next(&[format!(
                 "commit `{}`, `{}` and the genesis blocks",
                 dir.display(),
                 project.lock_file().display()

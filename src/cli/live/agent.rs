@@ -4,7 +4,7 @@ use super::live_args::{Access, interrupted};
 use super::user::Terminal;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::one_line;
-use crate::cli::{Exit, duration, report};
+use crate::cli::{Exit, duration};
 use fabkube_generate::desired::Key;
 use fabkube_live::cluster::{Backoff, Cluster, EventKind};
 use fabkube_live::deploy;
@@ -173,7 +173,7 @@ async fn run_job(loaded: Loaded, project: &ProjectArgs) -> anyhow::Result<()> {
     };
     let error = deploy::Error::Ended(ending.into(), timeout);
     super::ending::explain(error, project, &Commands::default());
-    report::error(format!("stopped: {reason}{remedy}"));
+    project.reporter.error(format!("stopped: {reason}{remedy}"));
     Err(Exit(1).into())
 }
 

@@ -102,7 +102,7 @@ impl Args {
                 interruption("interrupted: pending calls may still be committed")
             })??;
             match self.output {
-                TextOrJson::Text => print(report::with_context(text(&report, load.kind).into()))?,
+                TextOrJson::Text => print(project.reporter.complete(text(&report, load.kind)))?,
                 TextOrJson::Json => print(serde_json::to_string_pretty(&report)? + "\n")?,
             }
             if report.valid == 0 {

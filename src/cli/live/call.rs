@@ -173,7 +173,7 @@ impl Call {
         let is_listed = chaincodes.any(|chaincode| chaincode.name == self.name);
         match &failure.error {
             Error::Disagreement(_) => {
-                return Err(failure::disagreement(caller, invocation, self.timeout).await);
+                return Err(failure::disagreement(caller, invocation, self.timeout, project).await);
             }
             Error::Crashed(_) => {
                 return Err(failure::crash(caller, &self.name, project, &commands).await);

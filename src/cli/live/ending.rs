@@ -25,7 +25,7 @@ pub(super) fn explain(error: Error, args: &ProjectArgs, commands: &Commands) -> 
         Error::Stop(stop) => stop.into(),
         Error::Refused(problems) => refuse(args, &problems),
         Error::Ended(ending, timeout) => explain_ending(*ending, args, commands, timeout),
-        Error::Others(plan, waiting) => wait_for_others(&plan, &waiting),
+        Error::Others(plan, waiting) => wait_for_others(&plan, &waiting, args),
         Error::Interrupted { done, left } => {
             let mut text = Text::from(format!("\ninterrupted after {}", count(done, "change")));
             let left = text::visible(&left);
@@ -34,7 +34,7 @@ pub(super) fn explain(error: Error, args: &ProjectArgs, commands: &Commands) -> 
                     .push(text::steps(&left))
                     .push("  help: apply again to continue");
             }
-            live_args::interruption(text)
+            live_args::interruption(args.reporter.complete(text))
         }
         Error::Backup(backup::Error::Refused(problem)) => refuse(args, &[*problem]),
         Error::Backup(backup::Error::Store(_)) => anyhow!(
@@ -50,7 +50,7 @@ pub(super) fn explain(error: Error, args: &ProjectArgs, commands: &Commands) -> 
 }
 
 /// Names the companies that the rest depends on, and returns the error for exit code 3.
-fn wait_for_others(plan: &Plan, waiting: &[Waiting]) -> anyhow::Error {
+fn wait_for_others(plan: &Plan, waiting: &[Waiting], args: &ProjectArgs) -> anyhow::Error {
     let mut steps: Vec<_> = plan
         .steps
         .iter()
@@ -75,7 +75,7 @@ fn wait_for_others(plan: &Plan, waiting: &[Waiting]) -> anyhow::Error {
     let mut text = Text::from(format!("waiting for {others}:\n"));
     text.push(text::steps(&steps))
         .push(format!("  help: {help}"));
-    report::error(text);
+    args.reporter.error(text);
     Exit(3).into()
 }
 
@@ -92,7 +92,7 @@ fn explain_ending(
         Ending::Broken(findings) => {
             for finding in &findings {
                 // Otherwise, the progress has shown the details and the remedy.
-                report::error(if report::is_quiet() {
+                args.reporter.error(if report::is_quiet() {
                     status::problem(finding)
                 } else {
                     format!("error: giving up: {}", status::headline(finding)).into()
@@ -106,10 +106,10 @@ fn explain_ending(
             one_line(&live::summary(&ending).1.unwrap_or_default()),
             commands.status()
         ),
-        Ending::Others(plan) => wait_for_others(&plan, &[]),
+        Ending::Others(plan) => wait_for_others(&plan, &[], args),
         Ending::TimedOut(plan, findings) => {
             for finding in &findings {
-                report::error(status::problem(finding));
+                args.reporter.error(status::problem(finding));
             }
             let waits: BTreeSet<_> = plan
                 .steps
@@ -134,6 +134,6 @@ fn explain_ending(
 pub(super) fn refuse(args: &ProjectArgs, refusals: &[Problem]) -> anyhow::Error {
     let mut problems = args.problems();
     problems.extend(refusals.iter().cloned());
-    report::problems(&problems);
+    args.reporter.problems(&problems);
     Stop::Reported.into()
 }

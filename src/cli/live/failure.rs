@@ -3,7 +3,6 @@
 use crate::cli::live::{ledger, live_args, logs};
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::report;
 use crate::cli::terminal::one_line;
 use fabkube_live::live::Caller;
 use fabkube_live::reconcile::status::Commands;
@@ -34,6 +33,7 @@ pub(super) async fn disagreement(
     caller: &Caller,
     invocation: &Invocation,
     timeout: Duration,
+    project: &ProjectArgs,
 ) -> anyhow::Error {
     let found = caller.compare(invocation, timeout).await;
     let mut text =
@@ -45,7 +45,7 @@ pub(super) async fn disagreement(
             text += &format!("    {peers}: {}\n", one_line(&side.value));
         }
     }
-    report::error(format!(
+    project.reporter.error(format!(
         "{text}  likely cause: {}\n  help: {}",
         found.cause, found.help
     ));
@@ -75,7 +75,7 @@ pub(super) async fn crash(
     for line in trace.iter().take(MOST_LINES) {
         lines += &format!("  | {:.200}\n", line.replace('\t', "    "));
     }
-    report::error(format!(
+    project.reporter.error(format!(
         "error: the chaincode `{chaincode}` stopped during the call, so nothing was sent\n\
          {lines}  help: {} shows its whole log",
         commands.logs(chaincode)

@@ -69,7 +69,7 @@ pub fn interruption(text: impl Into<Text>) -> anyhow::Error {
 }
 
 impl ClusterArgs {
-    /// Selects the cluster of a network, also for the commands in messages.
+    /// Selects the cluster of a network.
     pub fn access(&self, network: &Network) -> Access {
         Access {
             context: self.select(network),
@@ -96,7 +96,7 @@ impl Access {
             cluster.compare_clocks().await;
             if let Some(mut problem) = cluster.wrong_clock() {
                 problem.severity = Severity::Warning;
-                report::error(report::in_color(&problem));
+                project.reporter.error(report::in_color(&problem));
             }
             command(cluster).await
         })
@@ -134,6 +134,7 @@ impl Access {
         command: impl AsyncFnOnce(Result<Cluster, cluster::Error>) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         let context = self.context.as_deref();
+        project.reporter.set_context(context);
         let result = Box::pin(command(Cluster::new(context).await)).await;
         let commands = commands_for(project, context);
         result.map_err(|error| {

@@ -1,44 +1,46 @@
 //! The progress of backups, restores and repairs on stderr.
 
 use crate::cli::progress::Bar;
-use crate::cli::report;
+use crate::cli::report::Reporter;
 use fabkube_live::live::backup;
-use fabkube_model::diag::Progress;
-use indicatif::{HumanBytes, ProgressStyle};
+use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
 
 /// A bar for copies. It also prints a line for each, which is all that a log gets.
-pub struct Bytes(Bar);
+pub struct Bytes {
+    bar: ProgressBar,
+    reporter: Reporter,
+}
 
 impl Bytes {
-    pub fn new() -> Self {
+    pub fn new(reporter: Reporter) -> Self {
         let Bar { bar } = Bar::new();
         if let Ok(style) =
             ProgressStyle::with_template("[{bar:30}] {bytes}/{total_bytes}, {bytes_per_sec}")
         {
             bar.set_style(style);
         }
-        Self(Bar { bar })
+        Self { bar, reporter }
     }
 }
 
 impl backup::Progress for Bytes {
     fn begin(&self, what: &str, bytes: u64) {
         self.note(&format!("{what} ({})", HumanBytes(bytes)));
-        self.0.bar.reset();
-        self.0.bar.set_length(bytes);
+        self.bar.reset();
+        self.bar.set_length(bytes);
     }
 
     fn advance(&self, bytes: u64) {
-        self.0.bar.inc(bytes);
+        self.bar.inc(bytes);
     }
 
     fn note(&self, text: &str) {
-        self.0.bar.suspend(|| report::line(text));
+        self.bar.suspend(|| self.reporter.line(text));
     }
 }
 
 impl Drop for Bytes {
     fn drop(&mut self) {
-        self.0.end();
+        self.bar.finish_and_clear();
     }
 }

@@ -116,17 +116,18 @@ impl<'a> Terminal<'a> {
 
 impl User for Terminal<'_> {
     fn tell(&self, message: Message<'_>) {
+        let reporter = &self.args.reporter;
         match message {
-            Message::Note(text) => report::line(one_line(text)),
+            Message::Note(text) => reporter.line(one_line(text)),
             Message::Warnings(found) => {
                 let mut problems = self.args.problems();
                 problems.extend(found.iter().cloned());
-                report::problems(&problems);
+                reporter.problems(&problems);
             }
             Message::Generated(project, additions) => {
                 report::additions(project, additions);
                 if !additions.keys.is_empty() {
-                    report::line(format!(
+                    reporter.line(format!(
                         "note: the new keys are not sealed yet, so git cannot restore them: run \
                          `fabkube crypto seal --to ~/.ssh/id_ed25519.pub`, and commit its files \
                          and `{}`",
@@ -136,17 +137,17 @@ impl User for Terminal<'_> {
             }
             Message::Plan(target, plan) => show(text::text(plan, &target.live.heading())),
             Message::Review(proposal, review) => show(proposals::text(proposal, review)),
-            Message::Saved(index) => report::line(format!(
+            Message::Saved(index) => reporter.line(format!(
                 "saved `{}`: {}",
                 index.name,
                 backup::content(index)
             )),
-            Message::Intact(index) => report::line(format!(
+            Message::Intact(index) => reporter.line(format!(
                 "`{}` is intact: {}",
                 index.name,
                 backup::content(index)
             )),
-            Message::Locked(holder) => report::line(locked(holder)),
+            Message::Locked(holder) => reporter.line(locked(holder)),
         }
     }
 
@@ -212,12 +213,12 @@ impl User for Terminal<'_> {
     }
 
     fn loop_progress(&self) -> impl Fn(Event<'_>) {
-        let printer = Printer::new();
+        let printer = Printer::new(self.args.reporter.clone());
         move |event| printer.show(event)
     }
 
     fn copy_progress(&self) -> impl live::backup::Progress {
-        Bytes::new()
+        Bytes::new(self.args.reporter.clone())
     }
 }
 

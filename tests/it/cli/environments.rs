@@ -176,3 +176,21 @@ fn private_keys_are_ignored_with_git() {
         );
     }
 }
+
+/// Only a `Reporter` adds `-e` and `--context`. `{again}` contains the project's options already.
+#[test]
+fn suggested_commands_are_printed_by_a_reporter() {
+    for (path, bytes) in crate::support::files(&crate::support::root().join("src")) {
+        let code = String::from_utf8_lossy(&bytes).replace("report::error(", "report::line(");
+        for rest in code.split("report::line(").skip(1) {
+            let ends = [");\n", "),\n", ")\n"].map(|end| rest.find(end));
+            let call = &rest[..ends.into_iter().flatten().min().unwrap()];
+            let call = call.replace("`fabkube explain", "");
+            let lacks_options = call.contains("`fabkube ") && !call.contains("{again}");
+            assert!(
+                !lacks_options && !call.contains("kubectl "),
+                "{path:?}: {call}"
+            );
+        }
+    }
+}

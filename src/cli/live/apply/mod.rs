@@ -63,7 +63,7 @@ pub struct Args {
     #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::timeout)]
     timeout: Duration,
     #[command(flatten)]
-    scope: Scope,
+    pub scope: Scope,
 }
 
 impl Scope {

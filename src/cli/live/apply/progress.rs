@@ -3,7 +3,7 @@
 use super::text;
 use crate::cli::live::status;
 use crate::cli::progress::spinner;
-use crate::cli::report;
+use crate::cli::report::Reporter;
 use crate::cli::terminal::one_line;
 use fabkube_live::live::Event;
 use fabkube_live::reconcile::action::Step;
@@ -24,6 +24,7 @@ pub fn locked(holder: &str) -> String {
 }
 
 pub struct Printer {
+    reporter: Reporter,
     begun: Instant,
     /// The last line in a terminal.
     spinner: ProgressBar,
@@ -33,8 +34,9 @@ pub struct Printer {
 }
 
 impl Printer {
-    pub fn new() -> Self {
+    pub fn new(reporter: Reporter) -> Self {
         Self {
+            reporter,
             begun: Instant::now(),
             spinner: spinner(),
             waiting: RefCell::new((String::new(), Instant::now())),
@@ -74,7 +76,7 @@ impl Printer {
             }
             Event::Fault(finding) => {
                 let text = status::problem(&finding.clone().into_warning());
-                self.spinner.suspend(|| report::line(text.trimmed()));
+                self.spinner.suspend(|| self.reporter.line(text.trimmed()));
             }
             Event::Waiting(reasons) => self.wait(&reasons),
         }
@@ -116,7 +118,7 @@ impl Printer {
     fn line(&self, text: &str) {
         let seconds = self.begun.elapsed().as_secs();
         self.spinner
-            .suspend(|| report::line(format!("{seconds:>3}s {text}")));
+            .suspend(|| self.reporter.line(format!("{seconds:>3}s {text}")));
     }
 }
 

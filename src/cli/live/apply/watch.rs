@@ -30,7 +30,7 @@ pub fn run(apply: &Args, project: &Project, args: &ProjectArgs) -> anyhow::Resul
             };
             let stop = stop.shared();
             if let Err(error) = Box::pin(apply.apply(project, args, stop.clone())).await {
-                exit_code(error);
+                exit_code(error, &args.reporter);
             }
 
             if stop.peek().is_none() {

@@ -173,7 +173,7 @@ impl<'a> Debugged<'a> {
         for (relay, replaced) in diverted {
             match replaced {
                 Some(replaced) => cluster.restore(relay, &replaced).await?,
-                None => report::next(&[format!(
+                None => messages.reporter.next(&[format!(
                     "an earlier `connect` has replaced `{}`: run `fabkube apply` to start it again",
                     relay.server
                 )]),

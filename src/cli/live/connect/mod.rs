@@ -6,6 +6,7 @@ mod variables;
 use super::live_args::{self, interrupted};
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
+use crate::cli::report::Reporter;
 use crate::cli::terminal::one_line;
 use crate::cli::{Exit, print, report};
 use anyhow::{Context, bail};
@@ -91,7 +92,10 @@ impl Args {
                 variables = debugged.variables();
             }
 
-            let messages = Messages::default();
+            let messages = Messages {
+                reporter: args.reporter.clone(),
+                printed: RefCell::default(),
+            };
             let session = async {
                 tokio::select! {
                     biased;
@@ -197,15 +201,17 @@ async fn serve(
 }
 
 /// When each message was last printed.
-#[derive(Default)]
-struct Messages(RefCell<BTreeMap<String, Instant>>);
+struct Messages {
+    reporter: Reporter,
+    printed: RefCell<BTreeMap<String, Instant>>,
+}
 
 impl Messages {
     fn say(&self, text: String) {
-        let mut said = self.0.borrow_mut();
+        let mut said = self.printed.borrow_mut();
         said.retain(|_, last_said| last_said.elapsed() < SILENCE);
         if let Entry::Vacant(new) = said.entry(text) {
-            report::error(one_line(new.key()));
+            self.reporter.error(one_line(new.key()));
             new.insert(Instant::now());
         }
     }

@@ -99,7 +99,7 @@ impl Command {
                 common,
                 ..
             } => common.caller.run(project, None, async |caller| {
-                let found = indexed(caller, |index| index.invalid(None, u32::MAX)).await?;
+                let found = indexed(caller, project, |index| index.invalid(None, u32::MAX)).await?;
                 print(common.output.heading())?;
                 common.output.print(found.into_iter().rev())
             }),
@@ -192,7 +192,7 @@ impl Keys {
             let listed = caller.live.desired.chaincodes();
             let listed: Vec<_> = listed.map(|chaincode| chaincode.name.clone()).collect();
             let read = |index: &Index| Ok((read(index)?, self.unknown_name(index, &listed)?));
-            let (rows, unknown) = indexed(caller, read).await?;
+            let (rows, unknown) = indexed(caller, project, read).await?;
             if let Some(problem) = unknown {
                 bail!(Stop::from(problem));
             }
@@ -252,18 +252,19 @@ fn unknown(what: &str, name: &str, known: &[String]) -> Problem {
 /// Reads the index of the caller's ledger, and warns if it lacks anything.
 async fn indexed<T>(
     caller: Caller,
+    project: &ProjectArgs,
     read: impl Fn(&Index) -> Result<T, ledger::Error>,
 ) -> anyhow::Result<T> {
     let read = |index: &Index| Ok((read(index)?, index.first()?, index.doubt()?));
     let found = open(caller)?.indexed(&Bar::new(), read).await;
     let (value, first, doubt) = found.map_err(explained)?;
     if let Some(doubt) = doubt {
-        report::error(format!(
+        project.reporter.error(format!(
             "warning: {doubt}\n  help: ask the chaincode with `fabkube chaincode query`"
         ));
     }
     if first > 0 {
-        report::error(format!(
+        project.reporter.error(format!(
             "warning: this covers only the blocks from {first} on, because the peers began from a \
              snapshot\n  help: use `--org` with an organization that has all blocks"
         ));

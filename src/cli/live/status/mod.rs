@@ -8,6 +8,7 @@ use super::live_args;
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::formats::TextOrJson;
 use crate::cli::project_args::ProjectArgs;
+use crate::cli::report::Reporter;
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{duration, print, report};
 use anyhow::anyhow;
@@ -47,6 +48,7 @@ pub struct Args {
 struct Monitor {
     live: Live,
     commands: Commands,
+    reporter: Reporter,
     format: TextOrJson,
 }
 
@@ -62,6 +64,7 @@ impl Args {
                 commands: live_args::commands(project, &cluster),
                 live: Live::new(Desired::new(&network, &wallets), wallets, cluster),
                 format: self.output,
+                reporter: project.reporter.clone(),
             };
             let until = Instant::now() + self.timeout;
             let mut status = monitor.status().await?;
@@ -113,7 +116,8 @@ impl Monitor {
         let mut reported = None;
         while let Some(first) = status.awaited() {
             if reported.replace(first.message.clone()).as_ref() != Some(&first.message) {
-                report::line(format!("waiting: {}", text::headline(first)));
+                let headline = text::headline(first);
+                self.reporter.line(format!("waiting: {headline}"));
             }
             *status = self.next().await;
         }
