@@ -42,7 +42,7 @@ impl Args {
             let readers = if self.same_cluster {
                 Readers::InThisCluster
             } else {
-                Readers::Elsewhere(self.outside(problems)?)
+                Readers::Elsewhere(self.outside(project, problems)?)
             };
             let asked = ExportOptions {
                 org: self.org.as_deref(),
@@ -56,10 +56,14 @@ impl Args {
         Ok(terminal::exact().write_all(export.yaml.as_bytes())?)
     }
 
-    fn outside(&self, problems: &mut Problems) -> Result<ExternalAccess, Stop> {
+    fn outside(
+        &self,
+        project: &ProjectArgs,
+        problems: &mut Problems,
+    ) -> Result<ExternalAccess, Stop> {
         let services = match &self.services {
             Some(file) => {
-                let json = given_file::read(file, Services::SOURCE, problems)?;
+                let json = given_file::read(&project.named(file), Services::SOURCE, problems)?;
                 Some(Services::read(&json.bytes, &json.place, problems).ok_or(Stop::Reported)?)
             }
             None => None,

@@ -1,9 +1,8 @@
 //! Reads a file that is named on the command line; `-` is stdin.
 
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs;
+use fabkube_model::fs::{self, NamedPath};
 use std::io::Read;
-use std::path::Path;
 
 pub struct GivenFile {
     pub bytes: Vec<u8>,
@@ -12,8 +11,8 @@ pub struct GivenFile {
 }
 
 /// Reads the file. `source` is the command that creates it, for the error.
-pub fn read(file: &Path, source: &str, problems: &mut Problems) -> Result<GivenFile, Stop> {
-    if file == Path::new("-") {
+pub fn read(file: &NamedPath, source: &str, problems: &mut Problems) -> Result<GivenFile, Stop> {
+    if file.as_os_str() == "-" {
         let mut bytes = Vec::new();
         std::io::stdin()
             .read_to_end(&mut bytes)

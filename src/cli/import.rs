@@ -22,7 +22,7 @@ pub struct Args {
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let Imported { import, generated } = project.reported(|problems| {
-            let files = self.given(problems)?;
+            let files = self.given(project, problems)?;
             pipeline::import(
                 &project.project(None),
                 &files,
@@ -49,10 +49,14 @@ impl Args {
         Ok(())
     }
 
-    fn given(&self, problems: &mut Problems) -> Result<Vec<PartyFile>, Stop> {
+    fn given(
+        &self,
+        project: &ProjectArgs,
+        problems: &mut Problems,
+    ) -> Result<Vec<PartyFile>, Stop> {
         let mut given = Vec::new();
         for file in &self.files {
-            match given_file::read(file, "`fabkube export`", problems) {
+            match given_file::read(&project.named(file), "`fabkube export`", problems) {
                 Ok(file) => given.push(PartyFile {
                     file: file.place.name().into(),
                     bytes: file.bytes,

@@ -4,7 +4,7 @@ use super::project_args::ProjectArgs;
 use super::report;
 use clap::ValueEnum;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs::{self, Dir, Mode};
+use fabkube_model::fs::{self, Dir, Mode, NamedPath};
 use fabkube_model::input::choices::DatabaseKind;
 use fabkube_model::input::sources::misplaced;
 use fabkube_model::scaffold::sample::{self, Sample};
@@ -194,7 +194,7 @@ impl Args {
     }
 
     fn choices(&self, project: &ProjectArgs, dir: &Path) -> anyhow::Result<Choices> {
-        let folder = Dir::named(dir)?;
+        let folder = Dir::named(&NamedPath::without_project(dir))?;
         let name = scaffold::name_of(
             &folder
                 .real()
@@ -255,8 +255,8 @@ impl Args {
 
 /// The way from the folder `from`, which need not exist yet, to the folder `to`.
 fn relative(to: &Path, from: &Path) -> anyhow::Result<String> {
-    let project = Dir::named(from)?;
-    let sources = Dir::named(to)?;
+    let project = Dir::named(&NamedPath::without_project(from))?;
+    let sources = Dir::named(&NamedPath::without_project(to))?;
     let from = project.real();
     let to = sources.real();
     let place = Place::option("--chaincode");
@@ -280,13 +280,14 @@ fn relative(to: &Path, from: &Path) -> anyhow::Result<String> {
 
 /// Writes all files, or none if one of them exists. Returns their paths; a folder stands for all
 /// its files.
-fn write(choices: &Choices, dir: &Path, problems: &mut Problems) -> Result<Vec<PathBuf>, Stop> {
+fn write(choices: &Choices, dir: &Path, problems: &mut Problems) -> Result<Vec<NamedPath>, Stop> {
     let mut files = scaffold::files(choices, problems)?;
     let dir = if dir == Path::new(".") {
         Path::new("")
     } else {
         dir
     };
+    let dir = NamedPath::without_project(dir);
     let top = |file: &NewFile| dir.join(file.name.split_inclusive('/').next().unwrap_or_default());
     for path in files.iter().map(top) {
         if fs::named::exists(&path)? {

@@ -1,7 +1,7 @@
 //! Checks the file that `-o` names: it must not be stdout, and must not exist.
 
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs;
+use fabkube_model::fs::{self, NamedPath};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -12,9 +12,13 @@ pub(super) struct Output {
 }
 
 /// Reports if `what` cannot be written to this file.
-pub(super) fn check_output(file: &Path, what: &str, problems: &mut Problems) -> Result<(), Stop> {
+pub(super) fn check_output(
+    file: &NamedPath,
+    what: &str,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
     check_is_file(file, what, problems)?;
-    check_not_there(&[file], "artifacts", problems)
+    check_not_there(std::slice::from_ref(file), "artifacts", problems)
 }
 
 /// Reports `-`: `what` cannot be written to stdout.
@@ -29,12 +33,12 @@ pub(super) fn check_is_file(file: &Path, what: &str, problems: &mut Problems) ->
 
 /// Reports every file that exists; `kind` is what they are, in the plural.
 pub(super) fn check_not_there(
-    files: &[impl AsRef<Path>],
+    files: &[NamedPath],
     kind: &str,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let mut checked = Ok(());
-    for file in files.iter().map(AsRef::as_ref) {
+    for file in files {
         if fs::named::exists(file)? {
             let problem = Problem::new(
                 Code::FileExists,

@@ -3,6 +3,7 @@
 use super::message_args::MessageArgs;
 use super::report::{self, Reporter};
 use fabkube_model::diag::{Problems, Severity, Stop};
+use fabkube_model::fs::NamedPath;
 use fabkube_model::input::{environments, find};
 use fabkube_model::project::{Assignment, ChannelChoice, Project};
 use fabkube_model::yaml::SetKind;
@@ -131,7 +132,6 @@ impl ProjectArgs {
 
     /// Checks `-e`, or selects the only environment.
     pub fn select_environment(&mut self) -> Result<(), Stop> {
-        fabkube_model::fs::set_project(self.dir());
         self.environment = environments::select_one(self.dir(), self.environment.as_deref())?;
         self.reporter = Reporter::new(self.environment.as_deref());
         Ok(())
@@ -139,7 +139,6 @@ impl ProjectArgs {
 
     /// The project for each environment, or for the one of `-e`.
     pub fn each_project(&self) -> Result<Vec<Project>, Stop> {
-        fabkube_model::fs::set_project(self.dir());
         let names = environments::select(self.dir(), self.environment.as_deref())?;
         if names.is_empty() {
             return Ok(vec![self.project(None)]);
@@ -176,6 +175,11 @@ impl ProjectArgs {
         options.concat()
     }
 
+    /// See [`Project::named`].
+    pub fn named(&self, path: impl AsRef<Path>) -> NamedPath {
+        NamedPath::new(path, self.dir())
+    }
+
     /// `-n`.
     pub fn namespace(&self) -> Option<&str> {
         self.namespace.as_deref()
@@ -203,7 +207,6 @@ impl ProjectArgs {
 
     /// The same without a note, for commands that only use a running network.
     pub fn running_project(&self) -> Project {
-        fabkube_model::fs::set_project(self.dir());
         self.project_for(self.environment.clone())
     }
 

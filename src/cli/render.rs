@@ -84,7 +84,8 @@ impl Args {
             "`--secrets store` prints to stdout: remove `--output-dir`"
         );
         let selected = project.project(None);
-        let folder = self.output_dir.as_deref().map(output::open).transpose()?;
+        let output_dir = self.output_dir.as_ref().map(|dir| project.named(dir));
+        let folder = output_dir.as_ref().map(output::open).transpose()?;
         let rendered = project
             .reported(|problems| self.render(&selected, folder.as_ref(), project, problems))?;
 
@@ -102,7 +103,11 @@ impl Args {
                 report::line("next: render without `-s` before you deploy this folder");
                 Ok(())
             }
-            Some((dir, folder)) => self.write(&rendered, dir, folder),
+            Some((dir, folder)) => {
+                let next = self.write(&rendered, dir, folder)?;
+                project.reporter.next(&next);
+                Ok(())
+            }
             None => {
                 output::stream(&rendered.objects, &mut terminal::exact())?;
                 project.reporter.next(&rendered.next);
@@ -276,9 +281,7 @@ impl Args {
         let progress = Bar::new();
         let options = self.options(project, &progress);
         let network = options.network(problems)?;
-        project
-            .reporter
-            .set_context(network.kube_context.as_deref());
+        args.reporter.set_context(network.kube_context.as_deref());
         let mut build = pipeline::build(options, network, &templates, problems)?;
         self.check_immutable(project, &mut build.generated, problems);
 
@@ -305,7 +308,7 @@ impl Args {
             .into_iter()
             .collect();
         let saved = self.save(project, stores, problems)?;
-        next.extend(self.next_steps(project, &network, &saved, again));
+        next.extend(self.next_steps(project, &network, &saved, &args.repeated()));
         // Pipelines have their own next steps.
         if self.frozen {
             next.clear();

@@ -25,7 +25,7 @@ impl TemplateArgs {
     /// The same without compiling them.
     pub fn read(&self, project: &Project, problems: &mut Problems) -> Result<Templates, Stop> {
         match &self.templates {
-            Some(dir) => Templates::load(dir, problems),
+            Some(dir) => Templates::load(&project.named(dir), problems),
             None => Templates::of_project(project, problems),
         }
     }

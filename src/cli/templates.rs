@@ -37,7 +37,6 @@ pub struct Eject {
 
 impl Command {
     pub fn run(&self, selected: &ProjectArgs) -> anyhow::Result<()> {
-        fs::set_project(selected.dir());
         let project = Project::in_dir(selected.dir());
         let mut problems = Problems::new();
         let result = match self {
@@ -69,10 +68,7 @@ fn list(args: &TemplateArgs, project: &Project, problems: &mut Problems) -> Resu
 
 impl Eject {
     fn run(&self, project: &Project, again: &str, problems: &mut Problems) -> Result<String, Stop> {
-        let dir = self
-            .output_dir
-            .clone()
-            .unwrap_or_else(|| project.templates());
+        let dir = project.named(self.output_dir.as_deref().unwrap_or(&project.templates()));
         let templates = Templates::built_in();
         let mut chosen: Vec<&Template> = templates.iter().collect();
         if !self.names.is_empty() {

@@ -1,6 +1,7 @@
 //! The paths of a project, and the command-line options that replace or extend its files. It reads
 //! no file.
 
+use crate::fs::NamedPath;
 use crate::yaml::SetKind;
 use std::path::{Path, PathBuf};
 
@@ -72,6 +73,11 @@ impl Project {
         }
     }
 
+    /// Prepares a path for access, so that it cannot follow this project's links to other places.
+    pub fn named(&self, path: impl AsRef<Path>) -> NamedPath {
+        NamedPath::new(path, &self.dir)
+    }
+
     /// One or several crypto-config.yaml.
     pub fn crypto_config_files(&self) -> Vec<PathBuf> {
         if self.crypto_config.is_empty() {
@@ -111,32 +117,30 @@ impl Project {
     }
 
     /// The `crypto-config` folder.
-    pub fn crypto_store(&self) -> PathBuf {
-        self.crypto_dir
-            .clone()
-            .unwrap_or_else(|| self.own("crypto-config"))
+    pub fn crypto_store(&self) -> NamedPath {
+        let usual = self.own("crypto-config");
+        self.named(self.crypto_dir.as_ref().unwrap_or(&usual))
     }
 
     /// The folder of genesis blocks.
-    pub fn artifacts_store(&self) -> PathBuf {
-        self.artifacts_dir
-            .clone()
-            .unwrap_or_else(|| self.own("channel-artifacts"))
+    pub fn artifacts_store(&self) -> NamedPath {
+        let usual = self.own("channel-artifacts");
+        self.named(self.artifacts_dir.as_ref().unwrap_or(&usual))
     }
 
     /// The lock file.
-    pub fn lock_file(&self) -> PathBuf {
-        self.own("fabkube.lock")
+    pub fn lock_file(&self) -> NamedPath {
+        self.named(self.own("fabkube.lock"))
     }
 
     /// The folder of the user's templates.
-    pub fn templates(&self) -> PathBuf {
-        self.at("templates")
+    pub fn templates(&self) -> NamedPath {
+        self.named(self.at("templates"))
     }
 
     /// The folder for updates that other companies must sign.
-    pub fn proposals(&self) -> PathBuf {
-        self.own("proposals")
+    pub fn proposals(&self) -> NamedPath {
+        self.named(self.own("proposals"))
     }
 
     /// Whether the command line overrides a setting.

@@ -31,7 +31,8 @@ impl Package {
 
     /// Returns the package ID.
     fn write(&self, project: &Project, problems: &mut Problems) -> Result<String, Stop> {
-        check_output(&self.output, "a package", problems)?;
+        let output = project.named(&self.output);
+        check_output(&output, "a package", problems)?;
         let wanted = WantedPackages {
             chaincode: &self.chaincode,
             org: self.org.as_deref(),
@@ -39,7 +40,7 @@ impl Package {
         let packages = pipeline::packages(project, wanted, problems)?;
         match packages.as_slice() {
             [first, others @ ..] if others.iter().all(|other| other.package == first.package) => {
-                fs::named::write_new(&self.output, &first.package.bytes, Mode::Checked)?;
+                fs::named::write_new(&output, &first.package.bytes, Mode::Checked)?;
                 Ok(first.package.id.clone())
             }
             several => {

@@ -35,11 +35,11 @@ impl Anchors {
 
     fn transaction(&self, project: &Project, problems: &mut Problems) -> Result<Vec<String>, Stop> {
         if let Some(file) = &self.output.output {
-            check_output(file, "a transaction", problems)?;
+            check_output(&project.named(file), "a transaction", problems)?;
         }
         let transaction = pipeline::anchors_transaction(project, &self.org, problems)?;
         if let Some(file) = &self.output.output {
-            return super::written(file, &transaction.bytes);
+            return super::written(&project.named(file), &transaction.bytes);
         }
         let file = project.artifacts_store().join(&transaction.file);
         check_output(&file, "a transaction", problems)?;

@@ -61,10 +61,10 @@ impl Genesis {
             None if self.replace => pipeline::replace_block(options, problems),
             None => pipeline::generate_blocks(options, problems),
             Some(file) => {
-                check_output(file, "a block", problems)?;
+                check_output(&project.named(file), "a block", problems)?;
                 let block = pipeline::new_block(options, problems)?;
                 let mut saved = block.stores.save(problems)?;
-                saved.additions.blocks = super::written(file, &block.bytes)?;
+                saved.additions.blocks = super::written(&project.named(file), &block.bytes)?;
                 Ok(saved)
             }
         }

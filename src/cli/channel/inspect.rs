@@ -4,6 +4,7 @@ use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
 use fabkube_generate::channel::Inspection;
 use fabkube_model::diag::{Place, Problems, Stop};
+use fabkube_model::fs::NamedPath;
 use fabkube_model::network::{self, FabricVersion};
 use fabkube_model::yaml::Spanned;
 use std::path::PathBuf;
@@ -27,7 +28,8 @@ impl Inspect {
             let version = version(project, problems)?;
             // A summary contains all fields, whatever the release.
             let version = if self.summary { None } else { version };
-            Inspection::read(&self.file, self.message.as_deref(), version, problems)
+            let file = NamedPath::without_project(&self.file);
+            Inspection::read(&file, self.message.as_deref(), version, problems)
         })?;
         print(&if self.summary {
             inspection.summary()

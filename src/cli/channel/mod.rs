@@ -14,8 +14,7 @@ use super::project_args::ProjectArgs;
 use clap::Subcommand;
 use fabkube_generate::channel::Hosts;
 use fabkube_model::diag::Stop;
-use fabkube_model::fs::{self, Mode};
-use std::path::Path;
+use fabkube_model::fs::{self, Mode, NamedPath};
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
@@ -87,7 +86,7 @@ fn hosts(as_written: bool) -> Hosts {
 }
 
 /// Writes a new file and returns its name.
-fn written(file: &Path, bytes: &[u8]) -> Result<Vec<String>, Stop> {
+fn written(file: &NamedPath, bytes: &[u8]) -> Result<Vec<String>, Stop> {
     fs::named::write_new(file, bytes, Mode::Public)?;
     Ok(vec![file.display().to_string()])
 }

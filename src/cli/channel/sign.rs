@@ -38,9 +38,9 @@ impl Sign {
 
     /// Returns a message with what was signed, and the signers.
     fn signed(&self, project: &ProjectArgs, problems: &mut Problems) -> Result<String, Stop> {
-        self.check_output()?;
+        self.check_output(project)?;
         // Read both before stopping, to report all problems at once.
-        let update = Signable::read(&self.file, problems);
+        let update = Signable::read(&project.named(&self.file), problems);
         let signers = self.signers(project, problems);
         let mut update = update?;
         let Signers {
@@ -90,15 +90,15 @@ impl Sign {
         };
         let bytes = update.into_bytes(wrapping, last)?;
         match &self.output {
-            Some(output) => fs::named::write_new(output, &bytes, Mode::Public)?,
-            None => fs::named::write(&self.file, &bytes, Mode::Public)?,
+            Some(output) => fs::named::write_new(&project.named(output), &bytes, Mode::Public)?,
+            None => fs::named::write(&project.named(&self.file), &bytes, Mode::Public)?,
         }
         Ok(said)
     }
 
-    fn check_output(&self) -> Result<(), Stop> {
+    fn check_output(&self, project: &ProjectArgs) -> Result<(), Stop> {
         if let Some(output) = &self.output
-            && (output == Path::new("-") || fs::named::exists(output)?)
+            && (output == Path::new("-") || fs::named::exists(&project.named(output))?)
         {
             let message = format!("`{}` already exists or is not a file", output.display());
             let help = "use another name, or omit `-o` to add the signature to the original file";
@@ -111,7 +111,7 @@ impl Sign {
     fn signers(&self, project: &ProjectArgs, problems: &mut Problems) -> Result<Signers, Stop> {
         match (&self.msp_dir, &self.msp_id) {
             (Some(dir), Some(id)) => {
-                let store = Store::with_keys(dir)?;
+                let store = Store::with_keys(&project.named(dir))?;
                 crypto::warn_of_unignored(&store, problems);
                 Ok(Signers {
                     identities: SigningIdentity::read(store.dir(), id, problems)?,

@@ -38,9 +38,9 @@ impl Tx {
         problems: &mut Problems,
     ) -> Result<Vec<String>, Stop> {
         if let Some(file) = &self.output.output {
-            check_output(file, "a transaction", problems)?;
+            check_output(&project.named(file), "a transaction", problems)?;
             let transaction = pipeline::channel_transaction(project, problems)?;
-            return super::written(file, &transaction.bytes);
+            return super::written(&project.named(file), &transaction.bytes);
         }
         pipeline::store_channel_transactions(project, problems)
     }

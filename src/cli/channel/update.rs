@@ -8,7 +8,7 @@ use clap::ValueEnum;
 use fabkube_generate::channel::{self, ConsensusState, Current, Form};
 use fabkube_generate::pipeline::{self, ChannelUpdates, Options};
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::fs::{self, Mode};
+use fabkube_model::fs::{self, Mode, NamedPath};
 use fabkube_model::project::ChannelChoice;
 use std::path::{Path, PathBuf};
 
@@ -84,21 +84,21 @@ impl Update {
             ));
         }
         if let Some(output) = &self.output {
-            write(output, &updates)?;
+            write(&project.named(output), &updates)?;
         }
         Ok(())
     }
 
     fn updates(&self, project: &ProjectArgs, problems: &mut Problems) -> Result<Changes, Stop> {
-        let current = Current::read(&self.from, problems)?;
-        self.check_output(problems, 1)?;
+        let current = Current::read(&project.named(&self.from), problems)?;
+        self.check_output(project.dir(), problems, 1)?;
         let form = if self.envelope {
             Form::Envelope
         } else {
             Form::Bare
         };
         let target = match (&self.to, self.state) {
-            (Some(file), _) => Some(current.target_of_file(file, problems)?),
+            (Some(file), _) => Some(current.target_of_file(&project.named(file), problems)?),
             (None, Some(state)) => Some(current.target_of_state(state.into(), problems)?),
             (None, None) => None,
         };
@@ -109,7 +109,7 @@ impl Update {
             }
             None => self.updates_of_files(project, &current, form, problems)?,
         };
-        self.check_output(problems, updates.len())?;
+        self.check_output(project.dir(), problems, updates.len())?;
         Ok(Changes { current, updates })
     }
 
@@ -134,24 +134,30 @@ impl Update {
         let ChannelUpdates { updates, stores } =
             pipeline::channel_updates(options, current, form, problems)?;
         if !stores.additions.is_empty() {
-            self.check_output(problems, updates.len())?;
+            self.check_output(&project.dir, problems, updates.len())?;
             report::additions(&project, &stores.save(problems)?.additions);
         }
         Ok(updates)
     }
 
     /// Never overwrites an update, because others may have signed it.
-    fn check_output(&self, problems: &mut Problems, count: usize) -> Result<(), Stop> {
+    fn check_output(
+        &self,
+        project: &Path,
+        problems: &mut Problems,
+        count: usize,
+    ) -> Result<(), Stop> {
         let Some(output) = &self.output else {
             return Ok(());
         };
         check_is_file(output, "an update", problems)?;
-        check_not_there(&names(output, count), "updates", problems)
+        let output = NamedPath::new(output, project);
+        check_not_there(&names(&output, count), "updates", problems)
     }
 }
 
 /// Writes each update to a new file.
-fn write(output: &Path, updates: &[channel::Update]) -> anyhow::Result<()> {
+fn write(output: &NamedPath, updates: &[channel::Update]) -> anyhow::Result<()> {
     let mut written = Vec::new();
     for (file, update) in names(output, updates.len()).iter().zip(updates) {
         fs::named::write_new(file, &update.bytes, Mode::Public)?;
@@ -168,9 +174,9 @@ fn write(output: &Path, updates: &[channel::Update]) -> anyhow::Result<()> {
 }
 
 /// `update.pb`, or `update.1.pb`, `update.2.pb` … for several updates.
-fn names(output: &Path, count: usize) -> Vec<PathBuf> {
+fn names(output: &NamedPath, count: usize) -> Vec<NamedPath> {
     if count < 2 {
-        return vec![output.to_path_buf(); count];
+        return vec![output.clone(); count];
     }
     let stem = output.file_stem().unwrap_or_default().to_string_lossy();
     let ending = output
@@ -178,6 +184,6 @@ fn names(output: &Path, count: usize) -> Vec<PathBuf> {
         .map(|ending| format!(".{}", ending.to_string_lossy()))
         .unwrap_or_default();
     (1..=count)
-        .map(|i| output.with_file_name(format!("{stem}.{i}{ending}")))
+        .map(|i| output.with_path(output.with_file_name(format!("{stem}.{i}{ending}"))))
         .collect()
 }

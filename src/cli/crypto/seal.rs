@@ -7,7 +7,7 @@ use fabkube_generate::crypto::{Audience, Identities, Recipient, Sealed, Unsealed
 use fabkube_generate::pipeline;
 use fabkube_model::diag::{Code, Place, Problem, Stop, count};
 use fabkube_model::fs::{self, SecretBytes};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// The variable with the content of an identity file.
 const VARIABLE: &str = "FABKUBE_IDENTITY";
@@ -39,8 +39,8 @@ impl SealArgs {
             absent,
         } = args.reported(|problems| {
             let audience = Audience {
-                owners: &recipients("--to", &self.to)?,
-                deployers: &recipients("--deployer", &self.deployer)?,
+                owners: &recipients(args, "--to", &self.to)?,
+                deployers: &recipients(args, "--deployer", &self.deployer)?,
             };
             pipeline::seal(project, audience, problems, &Bar::new())
         })?;
@@ -81,7 +81,7 @@ impl SealArgs {
 }
 
 /// Reads the values of an option. Messages do not repeat them, because one may be a private key.
-fn recipients(option: &str, values: &[String]) -> Result<Vec<Recipient>, Stop> {
+fn recipients(args: &ProjectArgs, option: &str, values: &[String]) -> Result<Vec<Recipient>, Stop> {
     let refusal = |message: &str, help: &str| {
         let problem = Problem::new(Code::SealingFailed, message).at(&Place::option(option));
         Stop::from(problem.help(help))
@@ -101,7 +101,7 @@ fn recipients(option: &str, values: &[String]) -> Result<Vec<Recipient>, Stop> {
             }
             Err(reason) => reason,
         };
-        let path = Path::new(value);
+        let path = &args.named(value);
         let file = fs::named::read(path).ok().flatten();
         let file = SecretBytes::new(file.ok_or_else(|| invalid(reason))?);
         if fs::named::is_shared(path)? {
@@ -124,7 +124,7 @@ impl UnsealArgs {
             present,
             closed,
         } = args.reported(|problems| {
-            pipeline::unseal(project, &self.identities()?, problems, &Bar::new())
+            pipeline::unseal(project, &self.identities(args)?, problems, &Bar::new())
         })?;
         report::line(format!(
             "restored {} in `{}`; {present} were already there",
@@ -140,10 +140,10 @@ impl UnsealArgs {
         Ok(())
     }
 
-    fn identities(&self) -> Result<Identities, Stop> {
+    fn identities(&self, args: &ProjectArgs) -> Result<Identities, Stop> {
         let mut files = Vec::new();
         for path in &self.identity {
-            let file = fs::named::read(path)?.map(SecretBytes::new);
+            let file = fs::named::read(&args.named(path))?.map(SecretBytes::new);
             files.push((path.display().to_string(), file));
         }
         if files.is_empty() {

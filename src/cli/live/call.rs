@@ -52,7 +52,7 @@ impl fmt::Debug for Transient {
 }
 
 impl Transient {
-    fn read(&self) -> Result<(String, Vec<u8>), Stop> {
+    fn read(&self, project: &ProjectArgs) -> Result<(String, Vec<u8>), Stop> {
         let wrong = |reason: &str| {
             report::error(format!(
                 "error: invalid `--transient`: {reason}\n  \
@@ -68,7 +68,7 @@ impl Transient {
         let (key, value) = pair.ok_or_else(|| wrong("it does not begin with a key and `=`"))?;
         let value = match value.strip_prefix('@') {
             // The error would quote the name, which may be a secret that begins with `@`.
-            Some(file) => fabkube_model::fs::named::read(file.as_ref())
+            Some(file) => fabkube_model::fs::named::read(&project.named(file))
                 .ok()
                 .flatten()
                 .ok_or_else(|| wrong(&format!("cannot read the file after `{key}=@`")))?,
@@ -137,7 +137,7 @@ impl Call {
         let transient = self
             .transient
             .iter()
-            .map(Transient::read)
+            .map(|transient| transient.read(project))
             .collect::<Result<_, _>>()?;
         let arguments: Vec<_> = [&self.function]
             .into_iter()

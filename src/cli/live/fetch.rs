@@ -37,7 +37,7 @@ fn position(text: &str) -> Result<Position, &'static str> {
 impl Fetch {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         if let Some(file) = &self.output {
-            project.reported(|problems| check_output(file, "a block", problems))?;
+            project.reported(|problems| check_output(&project.named(file), "a block", problems))?;
         }
 
         self.caller.run(project, None, async |caller| {
@@ -53,7 +53,7 @@ impl Fetch {
                     ));
                     mode = Mode::Secret;
                 }
-                fs::named::write_new(file, &bytes, mode)?;
+                fs::named::write_new(&project.named(file), &bytes, mode)?;
                 report::line(format!("wrote {name} to {}", file.display()));
                 return Ok(());
             }

@@ -17,7 +17,7 @@ use fabkube_live::live::{Caller, Live, Peers};
 use fabkube_live::reconcile::history::Entry;
 use fabkube_live::reconcile::status::{Commands, Status};
 use fabkube_live::ui::{CertificateRow, Monitor, PlanText, Server, Site};
-use fabkube_model::fs::{self, Mode};
+use fabkube_model::fs::{self, Mode, NamedPath};
 use fabkube_model::input::watch::Watch;
 use fabkube_model::network::Network;
 use std::process::{Command, Stdio};
@@ -194,7 +194,7 @@ fn with_help(error: cluster::Error) -> String {
 /// page. The file exists until the result is dropped.
 fn open(server: &Server) -> Option<tempfile::TempDir> {
     let dir = tempfile::tempdir().ok()?;
-    let file = dir.path().join("fabkube.html");
+    let file = NamedPath::without_project(dir.path()).join("fabkube.html");
     fs::named::write_new(&file, server.launcher().as_bytes(), Mode::Secret).ok()?;
     let program = match std::env::consts::OS {
         "macos" => "open",
@@ -202,7 +202,7 @@ fn open(server: &Server) -> Option<tempfile::TempDir> {
         _ => "xdg-open",
     };
     let mut command = Command::new(program);
-    command.arg(file).stdin(Stdio::null());
+    command.arg(file.as_os_str()).stdin(Stdio::null());
     command.stdout(Stdio::null()).stderr(Stdio::null());
     command.spawn().ok().map(|_| dir)
 }

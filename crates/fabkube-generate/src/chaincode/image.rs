@@ -1,5 +1,6 @@
 //! Builds the image of a chaincode with the user's tools, and brings it to the cluster.
 
+use fabkube_model::fs::NamedPath;
 use fabkube_model::input::sources;
 use fabkube_model::network::addresses::port;
 use fabkube_model::network::{Build, ChaincodeServer};
@@ -186,7 +187,8 @@ impl Builder {
             command.args(["--platform", platform]);
         }
         // The Dockerfiles of fabric-samples need this argument.
-        let text = fabkube_model::fs::named::read(&copy.join(sources::DOCKERFILE));
+        let dockerfile = NamedPath::without_project(copy.join(sources::DOCKERFILE));
+        let text = fabkube_model::fs::named::read(&dockerfile);
         let text = text.ok().flatten().unwrap_or_default();
         if String::from_utf8_lossy(&text).contains("CC_SERVER_PORT") {
             command.args([

@@ -1,8 +1,7 @@
 //! Reads files that users name.
 
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs;
-use std::path::Path;
+use fabkube_model::fs::{self, NamedPath};
 
 /// The result of reading a file; `None` also if it is a folder.
 pub fn if_file(read: Result<Option<Vec<u8>>, fs::Error>) -> Result<Option<Vec<u8>>, Stop> {
@@ -13,7 +12,7 @@ pub fn if_file(read: Result<Option<Vec<u8>>, fs::Error>) -> Result<Option<Vec<u8
 }
 
 /// Reads a file that the user named on the command line.
-pub fn file_bytes(path: &Path, problems: &mut Problems) -> Result<Vec<u8>, Stop> {
+pub fn file_bytes(path: &NamedPath, problems: &mut Problems) -> Result<Vec<u8>, Stop> {
     if let Some(bytes) = if_file(fs::named::read(path))? {
         return Ok(bytes);
     }

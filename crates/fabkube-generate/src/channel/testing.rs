@@ -9,6 +9,7 @@ use crate::crypto::{
     Certificate, IdentityPublic, MspFolder, OrgPublic, PublicMaterial, Revocations, TlsPublic,
 };
 use fabkube_model::diag::{Code, Problems};
+use fabkube_model::fs::testing::plain_path;
 use fabkube_model::network::{
     ApplicationConfig, Consensus, Consenter, FabricVersion, Network, OrdererConfig, Org, Role,
 };
@@ -71,7 +72,8 @@ fn org_public(org: &Org, dir: &Path) -> OrgPublic {
         let tls = parsed(&folder.join("tls/server.crt"));
         let signing = folder.join(format!("msp/signcerts/{common_name}-cert.pem"));
         // Blocks of Raft contain no signing certificates, so its fixture has none.
-        let has_signing = fabkube_model::fs::named::exists(&dir.join(org.dir()).join(&signing));
+        let has_signing =
+            fabkube_model::fs::named::exists(&plain_path(dir.join(org.dir()).join(&signing)));
         IdentityPublic {
             msp: MspFolder::default(),
             certificate: if has_signing.unwrap() {
@@ -86,8 +88,11 @@ fn org_public(org: &Org, dir: &Path) -> OrgPublic {
             },
         }
     };
-    let msp =
-        MspFolder::read_unchecked(&Store::open(dir).unwrap(), &org.dir().join("msp")).unwrap();
+    let msp = MspFolder::read_unchecked(
+        &Store::open(&plain_path(dir)).unwrap(),
+        &org.dir().join("msp"),
+    )
+    .unwrap();
     OrgPublic {
         revocations: Revocations::default(),
         revoked_nodes: Vec::new(),

@@ -8,7 +8,7 @@ use super::msp::files_with_keys;
 use super::sealed::certificates_near;
 use super::{Certificate, former, layout, unused};
 use fabkube_model::diag::{Silent, Stop};
-use fabkube_model::fs::{self, SecretBytes};
+use fabkube_model::fs::{self, NamedPath, SecretBytes};
 use fabkube_model::network::OrgKind;
 use fabkube_model::store::Store;
 use rayon::prelude::*;
@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 
 /// Opens a store with its private keys, each beside its certificate. The caller must not have
 /// claimed it yet.
-pub fn open_keys(dir: &Path) -> Result<Store, Stop> {
+pub fn open_keys(dir: &NamedPath) -> Result<Store, Stop> {
     let store = Store::with_keys(dir)?;
     if !moves(&store).is_empty() && store.dir().try_writing().is_ok() {
         arrange(&Store::with_keys(dir)?)?;

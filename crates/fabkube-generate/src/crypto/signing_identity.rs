@@ -277,6 +277,7 @@ fn files(store: &Dir, dir: &Path) -> Result<Vec<PathBuf>, Stop> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use fabkube_model::fs::testing::plain_path;
 
     #[test]
     fn an_identity_from_bytes_needs_the_key_of_its_certificate() {
@@ -284,7 +285,7 @@ mod tests {
             .join("tests/fixtures/bft/crypto-config/ordererOrganizations/east.example.com");
         let msp = org.join("orderers/orderer.east.example.com/msp");
         let pem = signcert(
-            &Dir::named(&org).unwrap(),
+            &Dir::named(&plain_path(&org)).unwrap(),
             msp.strip_prefix(&org).unwrap(),
             &mut Problems::new(),
         )

@@ -8,7 +8,7 @@ use super::plan::{Member, Usage};
 use super::signer::MessageSigner;
 use super::{Certificate, FormerCa, OrgPublic, Request, Revocations, SigningIdentity, stages};
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::fs::Dir;
+use fabkube_model::fs::{Dir, NamedPath};
 use fabric_proto::msp::SerializedIdentity;
 use fabric_proto::{Error, Signer, TlsIdentity};
 use std::collections::{BTreeMap, BTreeSet};
@@ -85,7 +85,7 @@ impl Wallet {
 
 impl Credentials {
     /// An identity with the `tls.crt` and `tls.key` in a folder, where a pod mounts its Secret.
-    pub fn mounted(identity: &SigningIdentity, tls: &Path) -> Result<Self, Stop> {
+    pub fn mounted(identity: &SigningIdentity, tls: &NamedPath) -> Result<Self, Stop> {
         let tls = Dir::named(tls)?;
         let certificate = tls.read(Path::new("tls.crt"))?.unwrap_or_default();
         let certificate = Certificate::parse(&certificate).ok();

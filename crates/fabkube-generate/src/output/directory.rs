@@ -5,7 +5,7 @@ use super::stream::{MARK, document};
 use crate::render::{Manifest, Secrets};
 use fabkube_model::conflict::Conflict;
 use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::fs::{self, Dir, Mode};
+use fabkube_model::fs::{self, Dir, Mode, NamedPath};
 use fabkube_model::network::names;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,7 +27,7 @@ pub struct Written {
 }
 
 /// Opens a folder of manifests. Fails if it contains a link: that could lead to any file.
-pub fn open(path: &Path) -> Result<Dir, fs::Error> {
+pub fn open(path: &NamedPath) -> Result<Dir, fs::Error> {
     let dir = Dir::named(path)?;
     dir.check_no_links()?;
     Ok(dir)

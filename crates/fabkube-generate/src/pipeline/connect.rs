@@ -74,7 +74,7 @@ impl WantedUser<'_> {
             _ => LOCALHOST.to_owned(),
         };
         let orderer = network.nodes().find(|node| node.role == Role::Orderer);
-        let store = project.crypto_store();
+        let store = project.crypto_store().to_path_buf();
         Ok(LocalUser {
             package_ids,
             org: org.id,

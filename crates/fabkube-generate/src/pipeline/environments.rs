@@ -206,7 +206,9 @@ fn outer_addresses(network: &Network) -> BTreeSet<HostPort> {
 fn place_of_backups(project: &Project, network: &Network) -> Option<String> {
     let place = match &network.agents.backups.store {
         backup::Store::Claim { .. } => return None,
-        backup::Store::Folder { path } => fs::slashed(Dir::named(&project.own(path)).ok()?.real()),
+        backup::Store::Folder { path } => {
+            fs::slashed(Dir::named(&project.named(project.own(path))).ok()?.real())
+        }
         backup::Store::S3 { url, .. } | backup::Store::Azure { url, .. } => url.clone(),
     };
     Some(format!("{}/", place.trim_end_matches('/')))

@@ -3,10 +3,10 @@
 use super::{Mode, Options};
 use crate::crypto::{self, PrivateKeys};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Silent, Stop};
-use fabkube_model::fs::{self, Claim};
+use fabkube_model::fs::{self, Claim, NamedPath};
 use fabkube_model::lock::Lock;
 use fabkube_model::store::Store;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// Dropping it discards the changes, and [`Stores::save`] writes them.
 pub struct Stores {
@@ -19,7 +19,7 @@ pub struct Stores {
     /// The lock file to save.
     pub new_lock: Lock,
     pub additions: Additions,
-    lock_file: PathBuf,
+    lock_file: NamedPath,
     /// Its bytes when it was read.
     lock_bytes: Option<Vec<u8>>,
     mode: Mode,

@@ -3,7 +3,7 @@
 
 use super::ScopeKind;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs;
+use fabkube_model::fs::{self, NamedPath};
 use fabkube_model::project::Project;
 use include_dir::{Dir, include_dir};
 use std::collections::BTreeMap;
@@ -100,7 +100,7 @@ impl Templates {
 
     /// The embedded templates with those of a user's folder. A file with the same path replaces a
     /// template; other files are added.
-    pub fn load(dir: &Path, problems: &mut Problems) -> Result<Self, Stop> {
+    pub fn load(dir: &NamedPath, problems: &mut Problems) -> Result<Self, Stop> {
         let opened = fs::Dir::named(dir)?;
         if !opened.is_dir(Path::new(""))? {
             let dir = dir.display();
@@ -212,6 +212,7 @@ fn never_rendered(name: &str) -> Problem {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use fabkube_model::fs::testing::plain_path;
 
     #[test]
     fn every_embedded_template_is_a_partial_or_has_a_scope() {
@@ -232,10 +233,15 @@ mod tests {
             ("README.md", "three"),
             ("deploy.sh", "four"),
         ] {
-            fs::named::write(&dir.path().join(name), text.as_bytes(), fs::Mode::Public).unwrap();
+            fs::named::write(
+                &plain_path(dir.path().join(name)),
+                text.as_bytes(),
+                fs::Mode::Public,
+            )
+            .unwrap();
         }
         let mut problems = Problems::new();
-        let templates = Templates::load(dir.path(), &mut problems).unwrap();
+        let templates = Templates::load(&plain_path(dir.path()), &mut problems).unwrap();
         assert!(problems.is_empty());
         assert_eq!(templates.get("peer/service.yaml.j2").unwrap().text, "one");
         assert_eq!(templates.get("peer/own.yaml.j2").unwrap().text, "two");

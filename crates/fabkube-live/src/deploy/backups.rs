@@ -65,6 +65,7 @@ impl Backups {
             {
                 Store::empty()
             }
+            settings::Store::Folder { path } => Store::folder(&options.project.named(path))?,
             _ => Store::open(&location, &desired, &cluster).await?,
         };
         store.key = key;

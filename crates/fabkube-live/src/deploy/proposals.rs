@@ -119,7 +119,7 @@ pub(super) async fn sign(
         own: &missing & &target.live.desired.scope.signers,
         missing,
         changes: review.changes,
-        file,
+        file: file.to_path_buf(),
     }))
 }
 

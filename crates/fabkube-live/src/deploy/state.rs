@@ -25,7 +25,9 @@ impl State {
         Self {
             journal: Journal::new(
                 command,
-                Dir::named(&project.dir).ok().and_then(|dir| dir.commit()),
+                Dir::named(&project.named(&project.dir))
+                    .ok()
+                    .and_then(|dir| dir.commit()),
             ),
             progress: Progress::default(),
             summary: (Outcome::Failed, None),

@@ -12,7 +12,7 @@ use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
 use fabkube_generate::desired::{Bundle, Key, Mode, Org, Scope, digest};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::diag::{Problems, first};
-use fabkube_model::fs::Dir;
+use fabkube_model::fs::{Dir, NamedPath};
 use fabkube_model::network::agent::KEYS;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -153,6 +153,7 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
 /// The credentials of an org's administrator in a folder, and all identities by which channels may
 /// know that administrator. `None` unless the newest one is that of the files.
 fn mounted_admin(org: &Org, dir: &Path) -> Option<(Credentials, Vec<SigningIdentity>)> {
+    let dir = NamedPath::without_project(dir);
     let msp = Dir::named(&dir.join("msp")).ok()?;
     let identities = SigningIdentity::read(&msp, &org.msp_id, &mut Problems::new()).ok()?;
     let newest = identities

@@ -1,6 +1,7 @@
 //! A folder that code may use, and cannot leave: neither by `..`, nor by an absolute path, nor by a
 //! link. Links within it are followed for reading, but never for writing.
 
+use super::NamedPath;
 use super::error::{Reason, Result, failed, if_there, is_missing};
 use super::keys::{is_in_key_tree, is_key_file};
 use super::links::{self, Follow, Located, check_inside, locate};
@@ -20,34 +21,37 @@ pub struct Dir {
     real: PathBuf,
     /// See [`Located::link`]. If there is one, the folder is read-only.
     link: Option<PathBuf>,
+    /// The real path of the selected project: see [`NamedPath`].
+    pub(super) project: Option<PathBuf>,
 }
 
 impl Dir {
     /// A folder that the command line names, or one with a fixed name in the project. It can be
     /// anywhere, but not through a link that leaves its repository.
-    pub fn named(path: &Path) -> Result<Self> {
-        Self::locate(path, Follow::Inside)
+    pub fn named(path: &NamedPath) -> Result<Self> {
+        Self::locate(path, path.real_project(), Follow::Inside)
     }
 
     /// A folder that the project's files name, and that can be anywhere. The caller must use
     /// nothing from it but public keys.
     pub fn anywhere(path: &Path) -> Result<Self> {
-        Self::locate(path, Follow::Anywhere)
+        Self::locate(path, None, Follow::Anywhere)
     }
 
-    fn locate(path: &Path, follow: Follow) -> Result<Self> {
-        let Located { real, link, .. } = locate(path, follow)?;
+    fn locate(path: &Path, project: Option<PathBuf>, follow: Follow) -> Result<Self> {
+        let Located { real, link, .. } = locate(path, project.as_deref(), follow)?;
         Ok(Self {
             shown: path.to_owned(),
             real,
             link,
+            project,
         })
     }
 
     /// A folder that a file in this one names. It must be in the same git work tree; without git,
     /// in the project or beside it.
     pub fn nearby(&self, path: &Path) -> Result<Self> {
-        let project = links::shared_tree(&self.real).unwrap_or(&self.real);
+        let project = links::shared_tree(&self.real, self.project.as_deref()).unwrap_or(&self.real);
         let tree = self.work_tree().or(project.parent()).unwrap_or(project);
         self.reach(tree, path)
     }
@@ -58,7 +62,7 @@ impl Dir {
     }
 
     fn reach(&self, tree: &Path, path: &Path) -> Result<Self> {
-        let dir = Self::anywhere(&self.path(path))?;
+        let dir = Self::locate(&self.path(path), self.project.clone(), Follow::Anywhere)?;
         check_inside(tree, &self.real, &dir.real).map_err(|reason| reason.at(&dir.shown))?;
         Ok(dir)
     }
@@ -66,6 +70,14 @@ impl Dir {
     /// The root of the git work tree that contains it.
     pub(super) fn work_tree(&self) -> Option<&Path> {
         links::work_tree(&self.real)
+    }
+
+    /// A path from the command line that has selected this folder. It is not relative to it.
+    pub fn for_same_project(&self, path: &str) -> NamedPath {
+        NamedPath {
+            path: path.into(),
+            project: self.project.clone(),
+        }
     }
 
     /// Its absolute path, without links.

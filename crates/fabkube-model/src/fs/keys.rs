@@ -57,7 +57,7 @@ impl Dir {
     /// another holder. A folder outside of any project is the user's own.
     pub fn check_keys_are_not_linked(&self) -> Result<()> {
         self.writable(Path::new(""))?;
-        if links::shared_tree(self.real()).is_none() {
+        if links::shared_tree(self.real(), self.project.as_deref()).is_none() {
             return Ok(());
         }
         let found = self.links_in(Path::new(""));

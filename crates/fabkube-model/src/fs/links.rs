@@ -4,7 +4,6 @@
 use super::error::{Reason, Result, dangling, failed};
 use std::fs;
 use std::path::{Component, Path, PathBuf};
-use std::sync::OnceLock;
 
 /// A folder with one of these is a project, or a part of one.
 const PROJECT_FILES: [&str; 5] = [
@@ -14,20 +13,6 @@ const PROJECT_FILES: [&str; 5] = [
     "configtx.yaml",
     "network.yaml",
 ];
-
-/// See [`set_project`].
-static PROJECT: OnceLock<PathBuf> = OnceLock::new();
-
-/// Tells this process that a folder is its project, even without git and without
-/// `PROJECT_FILES`: whoever adds links can also move these files.
-pub fn set_project(dir: &Path) {
-    // In a container, the current folder is often the root, which contains the system's links.
-    if let Ok(real) = fs::canonicalize(dir)
-        && real.parent().is_some()
-    {
-        PROJECT.get_or_init(|| real);
-    }
-}
 
 /// The way to the project above the current folder, such as `../..`. There is none if a folder on
 /// the way has settings or files of its own, which the user would expect to count. Like git, this
@@ -76,8 +61,8 @@ pub(super) enum Follow {
     Anywhere,
 }
 
-/// Resolves a path, one component at a time.
-pub(super) fn locate(path: &Path, follow: Follow) -> Result<Located> {
+/// Resolves a path, one component at a time. `project` is the real path of the selected project.
+pub(super) fn locate(path: &Path, project: Option<&Path>, follow: Follow) -> Result<Located> {
     let mut real = if path.is_absolute() {
         PathBuf::new()
     } else {
@@ -100,7 +85,7 @@ pub(super) fn locate(path: &Path, follow: Follow) -> Result<Located> {
             Component::Normal(name) if !real.join(name).is_symlink() => real.push(name),
             Component::Normal(name) => {
                 let source = real.join(name);
-                let tree = shared_tree(&real);
+                let tree = shared_tree(&real, project);
                 let target = match (fs::canonicalize(&source), tree) {
                     (Ok(target), _) => target,
                     // A pipe, such as `/dev/stdin`.
@@ -119,8 +104,9 @@ pub(super) fn locate(path: &Path, follow: Follow) -> Result<Located> {
             }
         }
     }
+    let tree = real.parent().and_then(|dir| shared_tree(dir, project));
     Ok(Located {
-        is_shared: real.parent().and_then(shared_tree).is_some(),
+        is_shared: tree.is_some(),
         real,
         link,
     })
@@ -183,13 +169,12 @@ pub(super) fn work_tree(path: &Path) -> Option<&Path> {
 }
 
 /// The work tree that contains a real path; without git, the project.
-pub(super) fn shared_tree(path: &Path) -> Option<&Path> {
-    work_tree(path).or_else(|| path.ancestors().find(|dir| is_project(dir)))
+pub(super) fn shared_tree<'a>(path: &'a Path, project: Option<&Path>) -> Option<&'a Path> {
+    work_tree(path).or_else(|| path.ancestors().find(|dir| is_project(dir, project)))
 }
 
-fn is_project(dir: &Path) -> bool {
-    PROJECT.get().is_some_and(|project| project == dir)
-        || PROJECT_FILES.iter().any(|name| has(dir, name))
+fn is_project(dir: &Path, selected: Option<&Path>) -> bool {
+    selected == Some(dir) || PROJECT_FILES.iter().any(|name| has(dir, name))
 }
 
 fn has(dir: &Path, name: &str) -> bool {

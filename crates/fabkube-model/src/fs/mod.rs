@@ -27,7 +27,8 @@ pub use claim::Claim;
 pub use dir::Dir;
 pub use error::{Error, Reason, Refusal};
 pub use keys::{KeyDir, is_in_key_tree, is_key_file};
-pub use links::{project_above, set_project};
+pub use links::project_above;
+pub use named::NamedPath;
 pub use secret_bytes::SecretBytes;
 pub use write::{Existing, Mode, NewFile, Staging};
 

@@ -1,9 +1,14 @@
 //! Unchecked access to files, for unit tests that prepare and inspect folders.
 
-use super::Dir;
+use super::{Dir, NamedPath};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+
+/// Short for [`NamedPath::without_project`].
+pub fn plain_path(path: impl AsRef<Path>) -> NamedPath {
+    NamedPath::without_project(path)
+}
 
 /// The bytes of a file.
 pub fn read(path: &Path) -> io::Result<Vec<u8>> {
@@ -23,7 +28,7 @@ pub fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
 
 /// See [`Dir::walk`].
 pub fn walk(dir: &Path) -> Result<Vec<PathBuf>, super::Error> {
-    Dir::named(dir)?.walk(Path::new(""))
+    Dir::named(&plain_path(dir))?.walk(Path::new(""))
 }
 
 /// The root of fabkube's repository, with `samples` and `tests/fixtures`.

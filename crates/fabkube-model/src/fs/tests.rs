@@ -1,5 +1,6 @@
 use super::testing::{make_dir, write};
 use super::*;
+use crate::fs::testing::plain_path;
 use std::os::unix::fs::symlink;
 use tempfile::TempDir;
 
@@ -47,7 +48,7 @@ fn look(dir: &Dir, path: &str) -> String {
 #[test]
 fn missing_path_is_not_an_error() {
     let root = tree(&["file"]);
-    let dir = Dir::named(root.path()).unwrap();
+    let dir = Dir::named(&plain_path(root.path())).unwrap();
     for path in ["a", "a/b", "file/c"] {
         assert_eq!(look(&dir, path), "ok");
         assert!(!dir.exists(path.as_ref()).unwrap() && dir.read(path.as_ref()).unwrap().is_none());
@@ -57,11 +58,14 @@ fn missing_path_is_not_an_error() {
 #[test]
 fn a_broken_link_is_an_error() {
     let root = tree(&["link -> /gone/keys", "loop -> loop"]);
-    let dir = Dir::named(root.path()).unwrap();
+    let dir = Dir::named(&plain_path(root.path())).unwrap();
     for path in ["link", "link/a", "link/a/b"] {
         let expected = "it points to `/gone/keys`, which does not exist";
         assert_eq!(look(&dir, path), expected);
-        assert_eq!(outcome(Dir::named(&root.path().join(path))), expected);
+        assert_eq!(
+            outcome(Dir::named(&plain_path(root.path().join(path)))),
+            expected
+        );
     }
     assert!(!look(&dir, "loop").contains("ok"));
 }
@@ -76,7 +80,7 @@ fn a_folder_cannot_be_left() {
         "msp/folder -> ..",
         "msp/token -> .git/config",
     ]);
-    let dir = Dir::named(&root.path().join("msp")).unwrap();
+    let dir = Dir::named(&plain_path(root.path().join("msp"))).unwrap();
     let absolute = root.path().join("secret").display().to_string();
     for path in ["../secret", &absolute, "file", "absolute", "folder/secret"] {
         assert_eq!(look(&dir, path), "Leaves", "{path}");
@@ -93,7 +97,7 @@ fn links_within_a_folder_are_read_but_not_written() {
         "ca -> ..data/ca",
         "absolute -> $/ca/key",
     ]);
-    let dir = Dir::named(root.path()).unwrap();
+    let dir = Dir::named(&plain_path(root.path())).unwrap();
     for path in ["ca/key", "absolute"].map(Path::new) {
         assert_eq!(dir.read(path).unwrap().unwrap(), b"..2026/ca/key");
         assert_eq!(outcome(dir.write(path, b"", Mode::Public)), "Link");
@@ -122,8 +126,11 @@ fn links_in_a_repository_stay_inside_it_and_keep_their_type() {
         ("repo/net/key.yaml", "OtherType", "OtherType"),
     ] {
         let path = &root.path().join(path);
-        assert_eq!(outcome(named::read(path)), read, "{path:?}");
-        assert_eq!(outcome(named::write(path, b"", Mode::Public)), written);
+        assert_eq!(outcome(named::read(&plain_path(path))), read, "{path:?}");
+        assert_eq!(
+            outcome(named::write(&plain_path(path), b"", Mode::Public)),
+            written
+        );
     }
 }
 
@@ -141,7 +148,7 @@ fn nearby_folders_are_in_the_work_tree_or_beside_the_project() {
         ("a/net", "../chaincode", "ok"),
         ("a/net", "../../chaincode", "Leaves"),
     ] {
-        let project = Dir::named(&root.path().join(project)).unwrap();
+        let project = Dir::named(&plain_path(root.path().join(project))).unwrap();
         assert_eq!(outcome(project.nearby(path.as_ref())), expected, "{path}");
     }
 }
@@ -152,7 +159,7 @@ fn a_pipe_in_a_project_is_not_opened() {
     let path = root.path().join("values.yaml");
     let made = std::process::Command::new("mkfifo").arg(&path).status();
     assert!(made.unwrap().success());
-    assert_eq!(outcome(named::read(&path)), "Special");
-    let dir = Dir::named(root.path()).unwrap();
+    assert_eq!(outcome(named::read(&plain_path(&path))), "Special");
+    let dir = Dir::named(&plain_path(root.path())).unwrap();
     assert_eq!(outcome(dir.read("values.yaml".as_ref())), "Special");
 }

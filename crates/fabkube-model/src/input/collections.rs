@@ -5,13 +5,17 @@
 use super::load;
 use super::sources::misplaced;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::fs::Dir;
+use crate::fs::{Dir, NamedPath};
 use crate::yaml::{Content, Dialect, Node};
 use std::path::Path;
 
 /// Replaces the path in the tree of a chaincode with the content of that file. It is relative to
 /// `dir`.
-pub fn bring_in(chaincode: &mut Node, dir: &Path, problems: &mut Problems) -> Result<(), Stop> {
+pub fn bring_in(
+    chaincode: &mut Node,
+    dir: &NamedPath,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
     if let Some(collections) = chaincode.get_mut("collections")
         && !collections.is_null()
         && let Some(path) = collections.text()

@@ -3,7 +3,7 @@
 
 use super::find::plain;
 use crate::diag::{Code, Place, Problem, Stop};
-use crate::fs::Dir;
+use crate::fs::{Dir, NamedPath};
 use crate::project::{ENVIRONMENTS, Project};
 use std::path::Path;
 
@@ -25,7 +25,7 @@ pub fn names(dir: &Path) -> Result<Vec<String>, Stop> {
     if !path.is_dir() {
         return Ok(Vec::new());
     }
-    let all = Dir::named(&path)?;
+    let all = Dir::named(&NamedPath::new(&path, dir))?;
     let mut names = all.list(Path::new(""))?;
     names.retain(|name| {
         !name.starts_with('.')
@@ -66,7 +66,7 @@ fn has_any(dir: &Path, names: &[&str]) -> bool {
 
 /// The project and the environment, if `dir` is the folder of an environment.
 pub fn enclosing(dir: &Path) -> Option<Project> {
-    let own = Dir::named(dir).ok()?;
+    let own = Dir::named(&NamedPath::without_project(dir)).ok()?;
     let all = own.real().parent()?;
     let real = all.parent()?;
     let files = [
@@ -82,7 +82,8 @@ pub fn enclosing(dir: &Path) -> Option<Project> {
     if short.as_os_str().is_empty() {
         short.push(".");
     }
-    let is_same = Dir::named(&short).is_ok_and(|dir| dir.real() == real);
+    let is_same =
+        Dir::named(&NamedPath::without_project(&short)).is_ok_and(|dir| dir.real() == real);
     Some(Project {
         environment: Some(own.real().file_name()?.to_str()?.to_owned()),
         ..Project::in_dir(if is_same { &short } else { real })

@@ -2,7 +2,7 @@
 //! Fabric's test-network.
 
 use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::fs::{self, Dir};
+use crate::fs::{self, Dir, NamedPath};
 use crate::project::{ENVIRONMENTS, Project};
 use std::path::{Component, Path, PathBuf};
 
@@ -102,7 +102,7 @@ fn named_crypto_dir(project: &Project) -> Option<PathBuf> {
     if files.is_empty() {
         files = configtx_files(project);
     }
-    let configtx = files.first()?;
+    let configtx = &project.named(files.first()?);
     let own = domains(project);
     values(configtx, "MSPDir").into_iter().find_map(|dir| {
         let kinds = ["ordererOrganizations", "peerOrganizations"];
@@ -127,7 +127,7 @@ fn domains(project: &Project) -> Vec<String> {
     let files = own_files(project);
     files
         .iter()
-        .flat_map(|file| values(file, "Domain"))
+        .flat_map(|file| values(&project.named(file), "Domain"))
         .collect()
 }
 
@@ -156,7 +156,7 @@ fn crypto_config_files(project: &Project) -> Vec<PathBuf> {
 
 /// All values of a key, at any level of the file. Problems with the file are reported when it is
 /// loaded.
-fn values(file: &Path, key: &str) -> Vec<String> {
+fn values(file: &NamedPath, key: &str) -> Vec<String> {
     let bytes = fs::named::read(file).ok().flatten().unwrap_or_default();
     let text = String::from_utf8_lossy(&bytes);
     let values = text.lines().filter_map(|line| {
@@ -246,7 +246,7 @@ fn nearest(project: &Project, is_wanted: fn(&str) -> bool) -> Vec<PathBuf> {
         let mut found = Vec::new();
         let mut below = Vec::new();
         for folder in &folders {
-            let Ok(dir) = Dir::named(folder) else {
+            let Ok(dir) = Dir::named(&project.named(folder)) else {
                 continue;
             };
             for name in dir.list(Path::new("")).unwrap_or_default() {

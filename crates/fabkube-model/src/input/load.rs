@@ -43,7 +43,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
     let crypto_config_files = find::crypto_config(project, problems)?;
     let first_file = crypto_config_files.first();
     let crypto_config_place = first_file.map_or_else(Place::default, |file| Place::file(file));
-    let crypto_config = load_crypto_config(&crypto_config_files, dialect, problems)?;
+    let crypto_config = load_crypto_config(project, &crypto_config_files, dialect, problems)?;
     let configtx = configtx_tree.and_then(|ConfigtxTree { tree, file }| {
         let rules = Rules {
             dialect,
@@ -99,13 +99,14 @@ fn mentions_key(node: &Node, key: &str) -> bool {
 }
 
 fn load_crypto_config(
+    project: &Project,
     files: &[PathBuf],
     dialect: Dialect,
     problems: &mut Problems,
 ) -> Result<CryptoConfig, Stop> {
     let mut whole = CryptoConfig::default();
     for file in files {
-        let Some(bytes) = fs::named::read(file)? else {
+        let Some(bytes) = fs::named::read(&project.named(file))? else {
             problems.push(
                 Problem::new(
                     Code::FileNotFound,
@@ -155,7 +156,7 @@ fn load_configtx_tree(
     problems: &mut Problems,
 ) -> Result<Option<ConfigtxTree>, Stop> {
     for file in project.configtx_files() {
-        if let Some(bytes) = fs::named::read(&file)? {
+        if let Some(bytes) = fs::named::read(&project.named(&file))? {
             return Ok(parse(&file, bytes, problems).map(|tree| ConfigtxTree { tree, file }));
         }
     }
@@ -166,7 +167,8 @@ fn load_configtx_tree(
     let Some(file) = find::configtx(project, problems) else {
         return Ok(None);
     };
-    let tree = fs::named::read(&file)?.and_then(|bytes| parse(&file, bytes, problems));
+    let tree =
+        fs::named::read(&project.named(&file))?.and_then(|bytes| parse(&file, bytes, problems));
     Ok(tree.map(|tree| ConfigtxTree { tree, file }))
 }
 
@@ -183,7 +185,7 @@ fn load_network(
     problems: &mut Problems,
 ) -> Result<Option<NetworkInput>, Stop> {
     let file = project.network_file();
-    let found = fs::named::read(&file)?;
+    let found = fs::named::read(&project.named(&file))?;
     if found.is_none() {
         report_missing(project.network.as_deref(), problems);
     }
@@ -196,7 +198,7 @@ fn load_network(
         tree.overlay(found);
     }
     tree.overlay(values.above);
-    let dir = project.base_of(&file);
+    let dir = project.named(project.base_of(&file));
     if let Some(network) = tree.get_mut("network") {
         expand_channels(network);
         for chaincode in items(network, "chaincodes") {
@@ -271,7 +273,7 @@ fn load_values(project: &Project, problems: &mut Problems) -> Result<LoadedValue
     // The user's values without the defaults, so that a null resets a setting to its default.
     let mut own = Node::empty_map(Place::file(&project.own("values.yaml")));
     for file in usual.iter().chain(&project.values) {
-        let Some(bytes) = fs::named::read(file)? else {
+        let Some(bytes) = fs::named::read(&project.named(file))? else {
             if !usual.contains(file) {
                 report_missing(Some(file), problems);
             }
@@ -288,7 +290,7 @@ fn load_values(project: &Project, problems: &mut Problems) -> Result<LoadedValue
     }
     let below = pivt::take_network(&mut own);
     for assignment in &project.assignments {
-        for yaml::Assignment { path, value } in assigned(assignment, problems)? {
+        for yaml::Assignment { path, value } in assigned(project, assignment, problems)? {
             own.set(&path, value);
         }
     }
@@ -304,6 +306,7 @@ fn load_values(project: &Project, problems: &mut Problems) -> Result<LoadedValue
 
 /// The values that an option sets; none if it is invalid, which is reported.
 fn assigned(
+    project: &Project,
     Assignment { kind, text }: &Assignment,
     problems: &mut Problems,
 ) -> Result<Vec<yaml::Assignment>, Stop> {
@@ -311,7 +314,7 @@ fn assigned(
     if *kind == SetKind::File {
         for yaml::Assignment { value, .. } in &mut assignments {
             let file = PathBuf::from(value.text().unwrap_or_default());
-            match fs::named::read(&file)? {
+            match fs::named::read(&project.named(&file))? {
                 Some(bytes) => {
                     *value = Node::string(String::from_utf8_lossy(&bytes), value.place.clone());
                 }

@@ -20,6 +20,7 @@ pub mod watch;
 pub use load::{load, values as load_values};
 
 use crate::diag::Place;
+use crate::fs::NamedPath;
 use crate::project::{Hosts, Project};
 use crate::yaml::{Rules, Spanned, Unknown};
 use configtx::ConfigTx;
@@ -64,7 +65,7 @@ impl ConfigTxFile {
         let keys = find::plain(&self.project.at("crypto-config"));
         match find::plain(&path).strip_prefix(keys) {
             Ok(below) if self.project.environment.is_some() => {
-                self.project.crypto_store().join(below)
+                self.project.crypto_store().join(below).to_path_buf()
             }
             _ => path,
         }
@@ -76,16 +77,16 @@ impl ConfigTxFile {
 pub struct NetworkInput {
     pub content: NetworkFile,
     /// The folder that its paths are relative to.
-    pub dir: PathBuf,
+    pub dir: NamedPath,
     /// The `crypto-config` folder.
-    keys: PathBuf,
+    keys: NamedPath,
     /// The folders of chaincodes that have no `image`, by their `path`.
     pub sources: BTreeMap<String, Result<Arc<Sources>, sources::Error>>,
 }
 
 impl NetworkInput {
     /// Also reads the folders of its chaincodes.
-    pub fn new(content: NetworkFile, dir: PathBuf, project: &Project) -> Self {
+    pub fn new(content: NetworkFile, dir: NamedPath, project: &Project) -> Self {
         let mut input = Self {
             content,
             dir,

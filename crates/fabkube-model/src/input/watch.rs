@@ -3,7 +3,7 @@
 use super::sources::{Context, Folder};
 use super::{find, load};
 use crate::diag::Problems;
-use crate::fs::Dir;
+use crate::fs::{Dir, NamedPath};
 use crate::project::Project;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -17,13 +17,13 @@ type Stamp = Option<(SystemTime, u64)>;
 pub struct Watch {
     files: BTreeSet<PathBuf>,
     folders: Vec<Folder>,
-    templates: Option<PathBuf>,
+    templates: Option<NamedPath>,
     stamps: BTreeMap<PathBuf, Stamp>,
 }
 
 impl Watch {
     /// Also watches a folder of templates, which need not exist yet.
-    pub fn with_templates(dir: PathBuf) -> Self {
+    pub fn with_templates(dir: NamedPath) -> Self {
         Self {
             templates: Some(dir),
             ..Self::default()
@@ -69,7 +69,7 @@ impl Watch {
         for context in self.folders.iter().flat_map(Context::list) {
             files.extend(context.files.iter().map(|file| context.dir.path(file)));
         }
-        if let Some(Ok(dir)) = self.templates.as_deref().map(Dir::named) {
+        if let Some(Ok(dir)) = self.templates.as_ref().map(Dir::named) {
             for file in dir.walk(Path::new("")).unwrap_or_default() {
                 // Editors keep files of their own beside the templates.
                 if file

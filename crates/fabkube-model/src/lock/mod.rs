@@ -4,7 +4,7 @@
 mod merge;
 
 use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::fs::{self, Dir, Mode};
+use crate::fs::{self, Dir, Mode, NamedPath};
 use crate::yaml::{self, Dialect, Rules};
 use merge::Merge;
 use serde::{Deserialize, Serialize};
@@ -253,7 +253,7 @@ impl Lock {
 
     /// Loads the lock file; the result is empty if there is none, or if a new network starts.
     pub fn load(
-        file: &Path,
+        file: &NamedPath,
         lock_policy: LockPolicy,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
@@ -279,7 +279,7 @@ impl Lock {
 
     /// Reads a lock file; `None` if it does not exist.
     fn read(
-        file: &Path,
+        file: &NamedPath,
         policy: LockPolicy,
         problems: &mut Problems,
     ) -> Result<Option<Self>, Stop> {
@@ -365,10 +365,10 @@ impl Lock {
     }
 
     /// Writes the lock file if it has changed.
-    pub fn save(&self, file: &Path) -> Result<(), Stop> {
+    pub fn save(&self, file: &NamedPath) -> Result<(), Stop> {
         let value = yaml::value_of(self).map_err(Stop::Internal)?;
         let text = format!("{HEADER}{PROMISE}\n{}{END}\n", yaml::to_text(&value));
         fs::named::write(file, text.as_bytes(), Mode::Public)?;
-        Ok(Dir::named(fs::parent(file))?.keep()?)
+        Ok(Dir::named(&file.folder())?.keep()?)
     }
 }

@@ -6,7 +6,9 @@ mod staged;
 mod tests;
 
 use crate::diag::{Code, Place, Problem, Progress, Stop};
-use crate::fs::{self, Claim, Dir, Existing, KeyDir, Mode, NewFile, Reason, SecretBytes, Staging};
+use crate::fs::{
+    self, Claim, Dir, Existing, KeyDir, Mode, NamedPath, NewFile, Reason, SecretBytes, Staging,
+};
 use staged::Staged;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -48,12 +50,12 @@ impl Drop for Store {
 impl Store {
     /// The store in a folder that the user has named, which may not exist yet. It cannot open
     /// private keys.
-    pub fn open(dir: &Path) -> Result<Self, fs::Error> {
+    pub fn open(dir: &NamedPath) -> Result<Self, fs::Error> {
         Ok(Self::new(Dir::named(dir)?))
     }
 
     /// Like [`Store::open`], for a command that uses or generates private keys.
-    pub fn with_keys(dir: &Path) -> Result<Self, fs::Error> {
+    pub fn with_keys(dir: &NamedPath) -> Result<Self, fs::Error> {
         let mut store = Self::open(dir)?;
         store.keys = Some(KeyDir::new(&store.dir));
         Ok(store)

@@ -1,11 +1,12 @@
 //! Tests of the store.
 
 use super::*;
+use crate::fs::testing::plain_path;
 
 #[test]
 fn an_existing_file_is_never_overwritten() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path()).unwrap();
+    let store = Store::open(&plain_path(dir.path())).unwrap();
     store
         .add(Path::new("ca/key"), b"one", Mode::Secret)
         .unwrap();
@@ -22,8 +23,15 @@ fn an_existing_file_is_never_overwritten() {
 fn claim_is_exclusive_and_leaves_no_files() {
     let dir = tempfile::tempdir().unwrap();
     let folder = dir.path().join("store");
-    let first = Dir::named(&folder).unwrap().claim().unwrap();
-    assert!(first.is_some() && Dir::named(&folder).unwrap().claim().unwrap().is_none());
+    let first = Dir::named(&plain_path(&folder)).unwrap().claim().unwrap();
+    assert!(
+        first.is_some()
+            && Dir::named(&plain_path(&folder))
+                .unwrap()
+                .claim()
+                .unwrap()
+                .is_none()
+    );
     drop(first);
     assert!(!folder.exists());
 }
@@ -31,7 +39,7 @@ fn claim_is_exclusive_and_leaves_no_files() {
 #[test]
 fn staged_files_are_readable_and_only_written_by_a_commit() {
     let dir = tempfile::tempdir().unwrap();
-    let mut store = Store::open(dir.path()).unwrap().begin();
+    let mut store = Store::open(&plain_path(dir.path())).unwrap().begin();
     store
         .add(Path::new("ca/key"), b"one", Mode::Secret)
         .unwrap();
@@ -46,7 +54,7 @@ fn staged_files_are_readable_and_only_written_by_a_commit() {
 #[test]
 fn a_file_that_another_run_has_written_is_a_conflict() {
     let dir = tempfile::tempdir().unwrap();
-    let open = || Store::open(dir.path()).unwrap();
+    let open = || Store::open(&plain_path(dir.path())).unwrap();
     let path = Path::new("file");
 
     let adding = open().begin();
@@ -65,7 +73,7 @@ fn a_file_that_another_run_has_written_is_a_conflict() {
 #[test]
 fn add_all_creates_or_extends_a_folder() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path()).unwrap();
+    let store = Store::open(&plain_path(dir.path())).unwrap();
     let file = |path: &'static str, bytes| NewFile {
         path: Path::new(path),
         bytes,
@@ -95,7 +103,7 @@ fn add_all_creates_or_extends_a_folder() {
 #[test]
 fn replacement_is_staged_in_the_scratch_folder() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path()).unwrap();
+    let store = Store::open(&plain_path(dir.path())).unwrap();
     let path = Path::new("signcerts/cert.pem");
     store.add(path, b"old", Mode::Public).unwrap();
     store.replace(path, b"new").unwrap();
@@ -112,7 +120,7 @@ fn replacement_is_staged_in_the_scratch_folder() {
 fn non_utf8_file_name_is_not_skipped() {
     use std::os::unix::ffi::OsStrExt;
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path()).unwrap();
+    let store = Store::open(&plain_path(dir.path())).unwrap();
     store
         .add(
             Path::new(std::ffi::OsStr::from_bytes(b"Schl\xfcssel.pem")),
@@ -128,7 +136,7 @@ fn non_utf8_file_name_is_not_skipped() {
 fn secret_is_readable_only_by_its_owner() {
     use std::os::unix::fs::PermissionsExt;
     let dir = tempfile::tempdir().unwrap();
-    Store::open(dir.path())
+    Store::open(&plain_path(dir.path()))
         .unwrap()
         .add(Path::new("key"), b"k", Mode::Secret)
         .unwrap();

@@ -118,8 +118,8 @@ impl Args {
     }
 
     fn new_watch(&self, project: &Project) -> Watch {
-        let named = self.scope.templates.templates.clone();
-        Watch::with_templates(named.unwrap_or_else(|| project.templates()))
+        let named = self.scope.templates.templates.as_deref();
+        Watch::with_templates(project.named(named.unwrap_or(&project.templates())))
     }
 
     /// Reads the files, and applies them until `stop` ends.

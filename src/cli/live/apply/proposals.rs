@@ -13,7 +13,7 @@ pub fn read(files: &[PathBuf], args: &ProjectArgs) -> anyhow::Result<Vec<Signabl
     args.reported(|problems| {
         let mut all = Vec::<Signable>::new();
         for file in files {
-            let proposal = Signable::read(file, problems)?;
+            let proposal = Signable::read(&args.named(file), problems)?;
             if !all.iter_mut().any(|known| known.merge(&proposal)) {
                 all.push(proposal);
             }

@@ -1,5 +1,5 @@
 use super::*;
-use fabkube_model::fs;
+use fabkube_model::fs::{self, NamedPath};
 use fabkube_model::yaml::Variants;
 
 fn folder(files: &[(&str, &str)]) -> tempfile::TempDir {
@@ -22,7 +22,7 @@ struct Packed {
 /// The folder of a project that is beside it.
 fn named(dir: &Path) -> Folder {
     Folder {
-        base: std::env::temp_dir().join("project"),
+        base: NamedPath::without_project(std::env::temp_dir().join("project")),
         path: dir.to_owned(),
         ..Folder::default()
     }

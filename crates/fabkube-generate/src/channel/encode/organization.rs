@@ -7,7 +7,7 @@ use super::msp::no_msp_folder;
 use crate::channel::inspect::json;
 use crate::crypto::PublicMaterial;
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::fs::Dir;
+use fabkube_model::fs::{Dir, NamedPath};
 use fabkube_model::network::{LoneOrg, MemberOrg, MspSource, Network};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::schema::Major;
@@ -18,7 +18,7 @@ use std::path::Path;
 /// org; for an org of the network, this is below `keys`. Generates nothing.
 pub fn organization(
     network: &Network,
-    keys: &Path,
+    keys: &NamedPath,
     org: LoneOrg,
     hosts: Hosts,
     problems: &mut Problems,
@@ -59,7 +59,7 @@ pub fn organization(
 fn in_folder(
     mut org: MemberOrg,
     network: &Network,
-    keys: &Path,
+    keys: &NamedPath,
     problems: &mut Problems,
 ) -> Result<MemberOrg, Stop> {
     if let MspSource::Org(id) = org.msp {
@@ -69,7 +69,7 @@ fn in_folder(
             problems.push(problem.help("run `fabkube crypto generate` to generate it"));
             return Err(Stop::Reported);
         }
-        org.msp = MspSource::Folder(dir);
+        org.msp = MspSource::Folder(dir.to_path_buf());
     }
     Ok(org)
 }

@@ -6,9 +6,9 @@ use super::summary;
 use crate::channel::config::update_file;
 use crate::channel::file::file_bytes;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, near};
+use fabkube_model::fs::NamedPath;
 use fabkube_model::network::FabricVersion;
 use fabric_proto::schema::{Major, Schema};
-use std::path::Path;
 
 /// How many omitted fields and parts are reported individually.
 const NAMED: usize = 20;
@@ -25,7 +25,7 @@ pub struct Inspection {
 impl Inspection {
     /// Reads a file and decodes it with [`Inspection::from_bytes`].
     pub fn read(
-        file: &Path,
+        file: &NamedPath,
         wanted: Option<&str>,
         version: Option<FabricVersion>,
         problems: &mut Problems,

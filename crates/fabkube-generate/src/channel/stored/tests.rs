@@ -3,6 +3,7 @@
 use crate::channel::testing::{block_of, codes, group, public, raft_consenters, reference_block};
 use crate::channel::*;
 use fabkube_model::diag::{Code, Problems};
+use fabkube_model::fs::testing::plain_path;
 use fabkube_model::lock::Lock;
 use fabkube_model::network::sample::{raft_two_orgs, raft_two_orgs_by_domain};
 use fabkube_model::network::{CertificateSource, Network};
@@ -13,7 +14,7 @@ fn judged(network: &Network, block: &[u8]) -> Problems {
     let dir = tempfile::tempdir().unwrap();
     fabkube_model::fs::testing::write(&dir.path().join("mychannel.block"), block).unwrap();
     let mut problems = Problems::new();
-    let store = Store::open(dir.path()).unwrap();
+    let store = Store::open(&plain_path(dir.path())).unwrap();
     let _ = history(network, &store, &Lock::default(), &mut problems)
         .and_then(|history| encode(network, &public(network), history, &store, &mut problems));
     problems
@@ -47,7 +48,7 @@ fn the_keys_of_our_consenters_are_pinned() {
     let mut network = raft_two_orgs();
     fabkube_model::fs::testing::write(&dir.path().join("mychannel.block"), &reference_block())
         .unwrap();
-    let store = Store::open(dir.path()).unwrap();
+    let store = Store::open(&plain_path(dir.path())).unwrap();
     let pinned = |network: &Network| {
         history(network, &store, &Lock::default(), &mut Problems::new())
             .unwrap()

@@ -8,9 +8,9 @@ use crate::channel::config::trial::{Known, Places};
 use crate::channel::config::{block, delta};
 use crate::channel::file::file_bytes;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::NamedPath;
 use fabric_proto::configtx::{Config, ConfigUpdateEnvelope};
 use prost::Message;
-use std::path::Path;
 
 /// One update. If there are several, each follows the previous one.
 #[derive(Clone, Debug)]
@@ -32,7 +32,11 @@ pub enum Form {
 
 impl Current {
     /// The configuration from another block, or from a `Config` message.
-    pub fn target_of_file(&self, path: &Path, problems: &mut Problems) -> Result<Target, Stop> {
+    pub fn target_of_file(
+        &self,
+        path: &NamedPath,
+        problems: &mut Problems,
+    ) -> Result<Target, Stop> {
         let place = Place::file(path);
         let bytes = file_bytes(path, problems)?;
         let config = Config::decode(bytes.as_slice()).unwrap_or_default();

@@ -4,11 +4,11 @@ use crate::channel::config::block;
 use crate::channel::config::trial::{Known, Objections, Places, objections};
 use crate::channel::file::file_bytes;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::NamedPath;
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::configuration::Capabilities;
 use fabric_proto::orderer::ConsensusType;
 use serde::{Deserialize, Serialize};
-use std::path::Path;
 
 /// The running configuration of a channel, read from a block.
 #[derive(Clone, Debug)]
@@ -52,7 +52,7 @@ impl Current {
     }
 
     /// Reads a config block, as written by `fabkube channel fetch config`.
-    pub fn read(path: &Path, problems: &mut Problems) -> Result<Self, Stop> {
+    pub fn read(path: &NamedPath, problems: &mut Problems) -> Result<Self, Stop> {
         Self::from_bytes(&file_bytes(path, problems)?, Place::file(path), problems)
     }
 

@@ -11,6 +11,7 @@ use crate::channel::file::file_bytes;
 use crate::channel::inspect::inspection::Inspection;
 use crate::crypto::SigningIdentity;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, alike_msp_ids};
+use fabkube_model::fs::NamedPath;
 use fabkube_model::guard;
 use fabric_proto::common::{Envelope, SignatureHeader};
 use fabric_proto::configtx::{ConfigSignature, ConfigUpdate, ConfigUpdateEnvelope};
@@ -18,7 +19,6 @@ use fabric_proto::msp::SerializedIdentity;
 use prost::Message;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 
 /// A config update to sign.
 #[derive(Clone, Debug)]
@@ -32,7 +32,7 @@ pub struct Signable {
 impl Signable {
     /// Reads an update with its signatures: a `ConfigUpdate`, a `ConfigUpdateEnvelope` or an
     /// `Envelope`.
-    pub fn read(path: &Path, problems: &mut Problems) -> Result<Self, Stop> {
+    pub fn read(path: &NamedPath, problems: &mut Problems) -> Result<Self, Stop> {
         Self::from_bytes(&file_bytes(path, problems)?, Place::file(path), problems)
     }
 

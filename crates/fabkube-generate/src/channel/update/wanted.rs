@@ -399,7 +399,7 @@ mod tests {
     use fabkube_model::network::sample::raft_two_orgs;
 
     /// The update that a pod computes from the file, without the other files and keys.
-    fn lines(mut network: Network, current: &Current) -> Result<Vec<String>, Vec<Code>> {
+    fn lines(network: Network, current: &Current) -> Result<Vec<String>, Vec<Code>> {
         let mut problems = Problems::new();
         let material = public(&network);
         let local = local_parts(network.channels.clone(), None, &mut problems).unwrap();

@@ -175,7 +175,9 @@ pub fn revoke(
 
     let mut revocations = Vec::new();
     for name in names.iter().collect::<BTreeSet<_>>() {
-        let file = fs::named::read(Path::new(name)).ok().flatten();
+        let file = fs::named::read(&store.dir().for_same_project(name))
+            .ok()
+            .flatten();
         let given = file.and_then(|bytes| Certificate::parse(&bytes).ok());
         let mut is_known = false;
         for (org, found, issued) in &orgs {

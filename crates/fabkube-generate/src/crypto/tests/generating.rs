@@ -1,6 +1,7 @@
 //! Tests for generating keys, reading existing ones, and recording them in the lock file.
 
 use super::*;
+use fabkube_model::fs::testing::plain_path;
 
 #[test]
 fn without_node_ous_administrators_are_listed() {
@@ -91,7 +92,7 @@ fn certificate_without_the_key_of_its_ca_is_planned_and_not_signed() {
     std::fs::remove_dir_all(case.dir.path().join(peer)).unwrap();
     let before = case.files();
 
-    let store = Store::open(case.dir.path()).unwrap().begin();
+    let store = Store::open(&plain_path(case.dir.path())).unwrap().begin();
     let request = Request {
         is_frozen: false,
         private_keys: PrivateKeys::Unopened,

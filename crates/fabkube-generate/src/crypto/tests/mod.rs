@@ -7,6 +7,7 @@ mod renewing;
 use super::*;
 use fabkube_model::diag::{Code, Silent};
 use fabkube_model::fs;
+use fabkube_model::fs::testing::plain_path;
 use fabkube_model::network::{NodeId, NodeOus, sample};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -71,7 +72,7 @@ impl Case {
     }
 
     pub fn run(&self) -> (Result<Material, Stop>, Problems) {
-        let store = Store::with_keys(self.dir.path()).unwrap();
+        let store = Store::with_keys(&plain_path(self.dir.path())).unwrap();
         let request = Request {
             pinned: &self.pinned,
             is_frozen: false,

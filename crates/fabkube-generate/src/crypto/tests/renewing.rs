@@ -1,11 +1,12 @@
 //! Tests for renewing certificates, and for keeping the old ones.
 
 use super::*;
+use fabkube_model::fs::testing::plain_path;
 use time::{Duration, OffsetDateTime};
 
 /// Renews certificates, and returns them or the codes of the problems.
 fn renew(case: &Case, choice: &Choice<'_>) -> Result<Vec<Renewed>, Vec<Code>> {
-    let store = Store::with_keys(case.dir.path()).unwrap();
+    let store = Store::with_keys(&plain_path(case.dir.path())).unwrap();
     let request = Request {
         private_keys: case.keys,
         ..Request::new(&case.network, &store, &case.lock)
@@ -152,8 +153,13 @@ fn admin_certificate_is_found_second_in_a_file() {
 
 #[test]
 fn fabkube_certificates_are_distinguished_from_cryptogen_ones() {
-    let issued =
-        |case: &Case| issued(&case.network, &Store::with_keys(case.dir.path()).unwrap()).unwrap();
+    let issued = |case: &Case| {
+        issued(
+            &case.network,
+            &Store::with_keys(&plain_path(case.dir.path())).unwrap(),
+        )
+        .unwrap()
+    };
     assert_eq!(issued(&Case::empty()), None);
     let case = Case::made();
     assert_eq!(

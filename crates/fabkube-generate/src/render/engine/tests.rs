@@ -4,13 +4,14 @@ use super::*;
 use crate::render::scope::variable;
 use crate::render::supplied::Supplied;
 use crate::render::{Manifest, ScopeKind};
+use fabkube_model::fs::testing::plain_path;
 use serde_json::json;
 
 fn with_own(text: &str) -> Templates {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("peer/own.yaml.j2");
     fabkube_model::fs::testing::write(&path, text.as_bytes()).unwrap();
-    Templates::load(dir.path(), &mut Problems::new()).unwrap()
+    Templates::load(&plain_path(dir.path()), &mut Problems::new()).unwrap()
 }
 
 fn peer(value: serde_json::Value) -> Scope {

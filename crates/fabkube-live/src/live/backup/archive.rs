@@ -211,6 +211,7 @@ mod tests {
     use super::super::Progress;
     use super::*;
     use fabkube_model::fs::testing;
+    use fabkube_model::fs::testing::plain_path;
     use std::fs;
 
     impl Progress for () {
@@ -220,7 +221,7 @@ mod tests {
     }
 
     fn store(dir: &tempfile::TempDir) -> Store {
-        let mut store = Store::folder(dir.path()).unwrap();
+        let mut store = Store::folder(&plain_path(dir.path())).unwrap();
         store.key = Some(BackupKey::random());
         store
     }

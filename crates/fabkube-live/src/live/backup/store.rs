@@ -5,7 +5,7 @@ use super::archive::buffer;
 use crate::cluster::{Cluster, HELPER, Script};
 use fabkube_generate::crypto::BackupKey;
 use fabkube_generate::desired::{Desired, Key};
-use fabkube_model::fs;
+use fabkube_model::fs::{self, NamedPath};
 use fabkube_model::network::backup;
 use futures_util::{StreamExt, TryStreamExt};
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
@@ -141,7 +141,7 @@ impl Store {
     ) -> Result<Self, Error> {
         let namespace = desired.orgs.first().map_or("", |org| &org.secret.namespace);
         match settings {
-            backup::Store::Folder { path } => Self::folder(path),
+            backup::Store::Folder { path } => Self::folder(&NamedPath::without_project(path)),
             backup::Store::Claim { name } => {
                 Self::claim(cluster.clone()?, desired, &Key::new(namespace, name)).await
             }
@@ -208,7 +208,8 @@ impl Store {
         Ok(Self::new(Kind::Objects(Box::new(store))))
     }
 
-    pub(super) fn folder(path: &std::path::Path) -> Result<Self, Error> {
+    /// The store in a folder, which it creates if necessary.
+    pub(crate) fn folder(path: &NamedPath) -> Result<Self, Error> {
         let dir = fs::Dir::named(path).map_err(failed)?;
         dir.check_no_links().map_err(failed)?;
         dir.make_private().map_err(failed)?;

@@ -2,7 +2,7 @@
 
 use super::ignore::Ignored;
 use crate::diag::{Code, Place, Problem, Stop};
-use crate::fs::{self, Dir};
+use crate::fs::{self, Dir, NamedPath};
 use crate::guard;
 use serde::{Serialize, Serializer};
 use std::path::{Path, PathBuf};
@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Debug, Default)]
 pub struct Folder {
     /// The folder of network.yaml.
-    pub base: PathBuf,
+    pub base: NamedPath,
     /// Relative to `base`.
     pub path: PathBuf,
     /// The place of the chaincode in network.yaml.
@@ -19,7 +19,7 @@ pub struct Folder {
     /// The files that may contain private keys, as lines of a `.dockerignore`.
     pub test_keys: Vec<String>,
     /// The project's `crypto-config` folder.
-    pub keys: PathBuf,
+    pub keys: NamedPath,
 }
 
 impl Serialize for Folder {
@@ -31,7 +31,7 @@ impl Serialize for Folder {
 impl Folder {
     /// Its path, for messages.
     pub fn shown(&self) -> PathBuf {
-        self.base.join(&self.path)
+        self.base.join(&self.path).to_path_buf()
     }
 
     /// The folder of network.yaml.

@@ -6,6 +6,7 @@ use crate::channel::config::block;
 use crate::channel::testing::{application, fixture, group, orderer, public, raft_consenters};
 use crate::channel::*;
 use fabkube_model::diag::Problems;
+use fabkube_model::fs::testing::plain_path;
 use fabkube_model::network::sample::{org_id, raft_two_orgs};
 use fabkube_model::network::{CertificateSource, MspSource, Network};
 use fabkube_model::store::Store;
@@ -178,7 +179,7 @@ fn with_files(msp: &Path, certificate: &Path) -> Network {
 
 fn preflighted(network: &Network) -> Problems {
     let mut problems = Problems::new();
-    let keys = Store::open(&fixture().join("crypto-config")).unwrap();
+    let keys = Store::open(&plain_path(fixture().join("crypto-config"))).unwrap();
     preflight(network, &keys, Hosts::AsWritten, &mut problems).unwrap();
     problems
 }

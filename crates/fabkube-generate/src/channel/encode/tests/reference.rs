@@ -5,6 +5,7 @@ use super::with_sorted_maps;
 use crate::channel::testing::public_in;
 use crate::channel::*;
 use fabkube_model::diag::Problems;
+use fabkube_model::fs::testing::plain_path;
 use fabkube_model::input;
 use fabkube_model::network::{Stage, resolve};
 use fabkube_model::project::{ChannelChoice, Project};
@@ -46,7 +47,10 @@ fn references() -> Vec<Reference> {
 }
 
 fn entries(dir: &Path) -> Vec<PathBuf> {
-    let names = Store::open(dir).unwrap().list(Path::new("")).unwrap();
+    let names = Store::open(&plain_path(dir))
+        .unwrap()
+        .list(Path::new(""))
+        .unwrap();
     names.into_iter().map(|name| dir.join(name)).collect()
 }
 

@@ -12,6 +12,7 @@ use crate::channel::testing::{
 use crate::channel::*;
 use crate::crypto::PublicMaterial;
 use fabkube_model::diag::{Code, Place, Problems, Stop};
+use fabkube_model::fs::testing::plain_path;
 use fabkube_model::network::Network;
 use fabkube_model::network::sample::raft_two_orgs;
 use fabric_proto::configtx::{ConfigGroup, ConfigUpdate, ConfigUpdateEnvelope, ConfigValue};
@@ -42,7 +43,7 @@ fn updates(network: Network, current: &Current) -> (Result<Vec<Update>, Stop>, P
 
 /// The same with the public material of another fixture.
 pub(super) fn updates_of(
-    mut network: Network,
+    network: Network,
     public: &PublicMaterial,
     current: &Current,
 ) -> (Result<Vec<Update>, Stop>, Problems) {
@@ -313,7 +314,9 @@ fn a_configuration_from_a_file_is_used_unchanged() {
         };
         fabkube_model::fs::testing::write(&file, &config.encode_to_vec()).unwrap();
         let mut problems = Problems::new();
-        let target = current.target_of_file(&file, &mut problems).unwrap();
+        let target = current
+            .target_of_file(&plain_path(&file), &mut problems)
+            .unwrap();
         (
             current
                 .updates_to(target, Form::Bare, &mut problems)
@@ -393,11 +396,11 @@ fn arbitrary_bytes_do_not_panic() {
             for bytes in [&whole[..place], &turned] {
                 fabkube_model::fs::testing::write(&file, bytes).unwrap();
                 let mut problems = Problems::new();
-                let _ = Signable::read(&file, &mut problems);
-                if let Ok(read) = Current::read(&file, &mut problems) {
+                let _ = Signable::read(&plain_path(&file), &mut problems);
+                if let Ok(read) = Current::read(&plain_path(&file), &mut problems) {
                     let _ = updates(raft_two_orgs(), &read);
                 }
-                if let Ok(target) = current.target_of_file(&file, &mut problems) {
+                if let Ok(target) = current.target_of_file(&plain_path(&file), &mut problems) {
                     let _ = current.updates_to(target, Form::Envelope, &mut problems);
                 }
             }
