@@ -18,7 +18,7 @@ pub fn start(level: LevelFilter, reporter: Reporter) {
             Ok(targets) => wanted = targets,
             Err(_) => report::error(
                 "warning: invalid `FABKUBE_LOG`\n  \
-                 help: set it to `debug`, or for example to `fabkube_live::live=debug`",
+                 help: set it to `debug`, or for example to `fabkube_live::engine=debug`",
             ),
         }
     }

@@ -8,7 +8,7 @@ use fabkube_generate::pipeline::{self, Options};
 use fabkube_generate::render::{self, Shown};
 use fabkube_model::diag::{Problems, Stop, count, first};
 use fabkube_model::network::{
-    Addressing, Beginning, Channel, Consensus, ExposedBy, Exposure, HostPort, Kafka, Namespace,
+    Addressing, Channel, Consensus, CreatedBy, ExposedBy, Exposure, HostPort, Kafka, Namespace,
     Network, Node, Org, OrgKind, Role, Tls,
 };
 use fabkube_model::project::Project;
@@ -153,10 +153,10 @@ fn channel_line(channel: &Channel, network: &Network) -> String {
     } else {
         members.join(", ")
     };
-    let what = match channel.begins_with {
-        Beginning::SystemBlock => format!("system channel, {ordered}"),
-        Beginning::Block => format!("peers of {members}, {ordered}"),
-        Beginning::Transaction => format!("peers of {members}, created by a transaction"),
+    let what = match channel.created_by {
+        CreatedBy::SystemBlock => format!("system channel, {ordered}"),
+        CreatedBy::Block => format!("peers of {members}, {ordered}"),
+        CreatedBy::Transaction => format!("peers of {members}, created by a transaction"),
     };
     format!(
         "channel {} (profile {}): {what}",

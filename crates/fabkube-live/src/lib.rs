@@ -7,7 +7,7 @@ pub mod ledger;
 pub mod bench;
 pub mod reconcile;
 pub mod cluster;
-pub mod live;
+pub mod engine;
 pub mod ui;
 pub mod deploy;
 #[cfg(test)]

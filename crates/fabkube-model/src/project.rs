@@ -37,12 +37,12 @@ pub struct Project {
     /// The only channel of this command, instead of those in network.yaml.
     pub channel: Option<ChannelChoice>,
     /// `--as-written`.
-    pub hosts: Hosts,
+    pub hosts: AddressForm,
 }
 
 /// The form of addresses in channels.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Hosts {
+pub enum AddressForm {
     /// As deployed by `render`.
     #[default]
     Deployed,

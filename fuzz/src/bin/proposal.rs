@@ -14,7 +14,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     SAMPLE.with(|sample| {
         let payload = &sample.deployment.payload;
         let current =
-            Current::from_bytes(&payload.beginnings["mychannel"], Place::default(), problems);
+            Current::from_bytes(&payload.genesis_artifacts["mychannel"], Place::default(), problems);
         if let Standing::Open(review) = current
             .unwrap()
             .review(&proposal, payload.configs.get("mychannel"))

@@ -12,7 +12,7 @@ mod update;
 use super::live;
 use super::project_args::ProjectArgs;
 use clap::Subcommand;
-use fabkube_generate::channel::Hosts;
+use fabkube_generate::channel::AddressForm;
 use fabkube_model::diag::Stop;
 use fabkube_model::fs::{self, Mode, NamedPath};
 
@@ -77,11 +77,11 @@ impl Command {
 }
 
 /// The hosts that `--as-written` asks for.
-fn hosts(as_written: bool) -> Hosts {
+fn hosts(as_written: bool) -> AddressForm {
     if as_written {
-        Hosts::AsWritten
+        AddressForm::AsWritten
     } else {
-        Hosts::Deployed
+        AddressForm::Deployed
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
-use fabkube_generate::cluster_config::{self, Hosts, Outside};
+use fabkube_generate::cluster_config::{self, DnsNames, Outside};
 use fabkube_generate::pipeline;
 use fabkube_model::diag::first;
 use std::collections::BTreeSet;
@@ -23,7 +23,7 @@ impl Coredns {
         } else {
             Outside::Left
         };
-        let hosts = Hosts::new(&network, outside);
+        let hosts = DnsNames::new(&network, outside);
         let lines = cluster_config::rewrites(&network, &hosts);
         if !lines.is_empty() {
             print(format!("{}\n", lines.join("\n")))?;
@@ -41,7 +41,7 @@ impl Coredns {
 }
 
 /// Prints which hosts have no rule.
-fn notes(hosts: &Hosts) {
+fn notes(hosts: &DnsNames) {
     if hosts.rules.is_empty() {
         report::line(
             "no rules needed: nodes connect by Service name, which the cluster's DNS resolves",

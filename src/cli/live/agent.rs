@@ -8,7 +8,7 @@ use crate::cli::{Exit, duration};
 use fabkube_generate::desired::Key;
 use fabkube_live::cluster::{Backoff, Cluster, EventKind};
 use fabkube_live::deploy;
-use fabkube_live::live::{self, Agent, Loaded};
+use fabkube_live::engine::{self, Agent, Loaded};
 use fabkube_live::reconcile::older;
 use fabkube_live::reconcile::progress::Ending;
 use fabkube_live::reconcile::status::Commands;
@@ -107,7 +107,7 @@ impl Args {
     async fn load(&self, cluster: &Cluster) -> anyhow::Result<Loaded> {
         let backoff = Backoff::new(TIME_TO_ARRIVE);
         loop {
-            match live::load(cluster, &self.bundle, &self.checksum).await {
+            match engine::load(cluster, &self.bundle, &self.checksum).await {
                 Ok(loaded) => return Ok(loaded),
                 Err(_) if backoff.pause().await => {}
                 Err(message) => {
@@ -156,7 +156,7 @@ async fn run_job(loaded: Loaded, project: &ProjectArgs) -> anyhow::Result<()> {
         None => return Err(Exit(TRY_AGAIN).into()),
     };
 
-    let reason = one_line(&live::summary(&ending).1.unwrap_or_default());
+    let reason = one_line(&engine::summary(&ending).1.unwrap_or_default());
     let remedy = match &ending {
         Ending::Refused(plan)
             if plan

@@ -1,6 +1,6 @@
 //! `fabkube backup`: saves and restores the volumes of a running network.
 
-use super::apply::Scope;
+use super::apply::PlanArgs;
 use super::user::Terminal;
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
@@ -9,7 +9,7 @@ use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, print, report};
 use fabkube_generate::desired::Desired;
 use fabkube_live::deploy::{AppliedBy, BackupAccess, Backups, Error};
-use fabkube_live::live::backup::Store;
+use fabkube_live::engine::backup::Store;
 use fabkube_live::reconcile::backup::Index;
 use fabkube_model::diag::{count, timestamp};
 use indicatif::HumanBytes;
@@ -103,21 +103,21 @@ fn name(text: &str) -> Result<String, &'static str> {
 
 impl Command {
     pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
-        let mut scope = Scope {
+        let mut plan_args = PlanArgs {
             skip_manifests: true,
             frozen: true,
-            ..Scope::default()
+            ..PlanArgs::default()
         };
         let mut user = Terminal::new(args);
         if let Self::Create { options, .. } | Self::Restore(Restore { options, .. }) = self {
-            scope.org.clone_from(&options.org);
+            plan_args.org.clone_from(&options.org);
             user.timeout = options.timeout;
         }
         let (access, cluster) = match self {
             Self::Create { options, .. } => (BackupAccess::Create, &options.cluster),
             Self::List(cluster) | Self::Verify { cluster, .. } => (BackupAccess::Read, cluster),
             Self::Restore(restore) => {
-                scope.templates = restore.templates.clone();
+                plan_args.templates = restore.templates.clone();
                 user.yes = restore.yes;
                 (BackupAccess::Restore, &restore.options.cluster)
             }
@@ -127,8 +127,8 @@ impl Command {
             }
         };
 
-        let prepared =
-            args.quietly(|problems| scope.prepare_despite_faults(args.project(None), problems))?;
+        let prepared = args
+            .quietly(|problems| plan_args.prepare_despite_faults(args.project(None), problems))?;
         let network = &prepared.generated.network;
         args.reported(|problems| {
             network.warn_of_external_databases(problems);

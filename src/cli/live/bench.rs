@@ -10,7 +10,7 @@ use crate::cli::terminal::one_line;
 use crate::cli::{duration, print, report};
 use anyhow::bail;
 use fabkube_live::bench::{Argument, Kind, Latency, Load, Pace, Report};
-use fabkube_live::live::Bench;
+use fabkube_live::engine::Bench;
 use fabkube_model::diag::{Code, Problem, Progress, Stop, count};
 use fabric_client::Error;
 use std::convert::Infallible;

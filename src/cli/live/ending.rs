@@ -7,7 +7,7 @@ use crate::cli::terminal::{Text, one_line};
 use crate::cli::{Exit, report};
 use anyhow::anyhow;
 use fabkube_live::deploy::{Error, Waiting};
-use fabkube_live::live::{self, backup};
+use fabkube_live::engine::{self, backup};
 use fabkube_live::reconcile::Plan;
 use fabkube_live::reconcile::action::{Action, Wait};
 use fabkube_live::reconcile::progress::Ending;
@@ -103,7 +103,7 @@ fn explain_ending(
         Ending::Failed { .. } | Ending::Ineffective(_) => anyhow!(
             "a step keeps failing: {}\n  \
              help: {} shows what works; correct the cause, and apply again",
-            one_line(&live::summary(&ending).1.unwrap_or_default()),
+            one_line(&engine::summary(&ending).1.unwrap_or_default()),
             commands.status()
         ),
         Ending::Others(plan) => wait_for_others(&plan, &[], args),

@@ -4,7 +4,7 @@ use crate::cli::live::{ledger, live_args, logs};
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::one_line;
-use fabkube_live::live::Caller;
+use fabkube_live::engine::Caller;
 use fabkube_live::reconcile::status::Commands;
 use fabkube_model::diag::{Code, Problem, Stop, first, near};
 use fabric_client::Invocation;

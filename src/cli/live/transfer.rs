@@ -2,7 +2,7 @@
 
 use crate::cli::progress::Bar;
 use crate::cli::report::Reporter;
-use fabkube_live::live::backup;
+use fabkube_live::engine::backup;
 use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
 
 /// A bar for copies. It also prints a line for each, which is all that a log gets.

@@ -1,6 +1,6 @@
 //! `fabkube ui`: connects the pages of `fabkube_live::ui` to the project and its cluster.
 
-use super::apply::{self, Scope};
+use super::apply::{self, PlanArgs};
 use super::live_args;
 use super::{history, ledger};
 use crate::cli::cluster_args::ClusterArgs;
@@ -13,7 +13,7 @@ use fabkube_generate::graph::Graph;
 use fabkube_generate::pipeline::WantedCaller;
 use fabkube_live::cluster::{self, Cluster};
 use fabkube_live::deploy::{self, Target};
-use fabkube_live::live::{Caller, Live, Peers};
+use fabkube_live::engine::{Caller, Live, Peers};
 use fabkube_live::reconcile::history::Entry;
 use fabkube_live::reconcile::status::{Commands, Status};
 use fabkube_live::ui::{CertificateRow, Monitor, PlanText, Server, Site};
@@ -153,7 +153,7 @@ impl Monitor for Session<'_> {
             let project = self.args.project(None);
             let Ok(prepared) = self
                 .args
-                .quietly(|problems| Scope::default().prepare_despite_faults(project, problems))
+                .quietly(|problems| PlanArgs::default().prepare_despite_faults(project, problems))
             else {
                 return Ok(Err(undeployable));
             };

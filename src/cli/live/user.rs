@@ -10,7 +10,7 @@ use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{print, report};
 use fabkube_live::cluster::Cluster;
 use fabkube_live::deploy::{Message, Question, Target, User};
-use fabkube_live::live::{self, Event};
+use fabkube_live::engine::{self, Event};
 use fabkube_live::reconcile::Plan;
 use fabkube_live::reconcile::action::Step;
 use fabkube_live::reconcile::progress::Consent;
@@ -217,7 +217,7 @@ impl User for Terminal<'_> {
         move |event| printer.show(event)
     }
 
-    fn copy_progress(&self) -> impl live::backup::Progress {
+    fn copy_progress(&self) -> impl engine::backup::Progress {
         Bytes::new(self.args.reporter.clone())
     }
 }

@@ -33,7 +33,7 @@ fn chain_validation_matches_fabric() {
             Some((words.next()?, words.collect()))
         })
         .collect();
-    let judged: Vec<(&String, Vec<BTreeSet<String>>)> = fabric
+    let validated: Vec<(&String, Vec<BTreeSet<String>>)> = fabric
         .par_iter()
         .map(|(case, _)| {
             (
@@ -46,7 +46,7 @@ fn chain_validation_matches_fabric() {
         })
         .collect();
     let mut table = String::new();
-    for (case, of_versions) in &judged {
+    for (case, of_versions) in &validated {
         for ((version, codes), word) in VERSIONS.iter().zip(of_versions).zip(&fabric[*case]) {
             let codes: Vec<&str> = codes.iter().map(String::as_str).collect();
             table.push_str(&format!("{case} {version} {word}: {}\n", codes.join(" ")));
@@ -59,7 +59,7 @@ fn chain_validation_matches_fabric() {
     }
     let needless = STRICTER
         .iter()
-        .filter(|(case, _)| !judged.iter().any(|(name, _)| name == case))
+        .filter(|(case, _)| !validated.iter().any(|(name, _)| name == case))
         .count();
     assert_eq!(needless, 0);
     compare_with_file(&dir.join("codes.txt"), &table);

@@ -4,7 +4,7 @@ use crate::support::Project;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use fabkube_generate::crypto::{Certificate, MspFolder, Revocations, stage_in_cluster};
-use fabkube_model::lock::Stage;
+use fabkube_model::lock::RotationStage;
 use std::collections::{BTreeMap, BTreeSet};
 
 const ORG: &str = "crypto-config/peerOrganizations/org1.example.com";
@@ -59,19 +59,25 @@ fn nodes_change_only_what_each_stage_allows() {
     let stage = |secret: &_| {
         stage_in_cluster(secret, &keys(&project), &former).map(|replacing| replacing.stage)
     };
-    assert_eq!(stage(&before), Some(Stage::Trust));
+    assert_eq!(stage(&before), Some(RotationStage::Trust));
 
     let [msp, tls] = node();
     assert!(msp["key.pem"] == old_msp["key.pem"] && tls["tls.key"] == old_tls["tls.key"]);
     assert!(msp["cert.pem"] == old_msp["cert.pem"] && msp.contains_key("cacert-1.pem"));
     assert!(!String::from_utf8_lossy(&msp["config.yaml"]).contains("Certificate"));
-    assert_eq!(stage(&secret(&project, "org1-msp")), Some(Stage::Trust));
+    assert_eq!(
+        stage(&secret(&project, "org1-msp")),
+        Some(RotationStage::Trust)
+    );
 
     project.replace("fabkube.lock", "stage: trust", "stage: switch");
     let [msp, tls] = node();
     assert!(msp["key.pem"] != old_msp["key.pem"] && tls["tls.key"] != old_tls["tls.key"]);
     assert!(msp.contains_key("cacert-1.pem"));
-    assert_eq!(stage(&secret(&project, "org1-msp")), Some(Stage::Switch));
+    assert_eq!(
+        stage(&secret(&project, "org1-msp")),
+        Some(RotationStage::Switch)
+    );
     // Whoever trusts only the old TLS CA can follow the chain.
     let chain = String::from_utf8_lossy(&tls["tls.crt"]);
     let (_, rest) = chain.split_once("-----END CERTIFICATE-----\n").unwrap();

@@ -3,7 +3,7 @@
 use crate::generated;
 use crate::support::cluster::Cluster;
 use crate::support::{Project, unlines};
-use fabkube_generate::cluster_config::{Hosts, Outside, rewrites};
+use fabkube_generate::cluster_config::{DnsNames, Outside, rewrites};
 use fabkube_generate::pipeline::{self, Build, Mode, Options};
 use fabkube_generate::render::{Manifest, Secrets, Templates};
 use fabkube_model::diag::{Problems, Silent};
@@ -115,7 +115,7 @@ pub fn case(
     // External host names resolve to the same nodes.
     let rewrites = rewrites(
         &made.generated.network,
-        &Hosts::new(&made.generated.network, Outside::Led),
+        &DnsNames::new(&made.generated.network, Outside::Led),
     );
     let cluster = Cluster::new(&objects, &made.generated.network.cluster_domain, &rewrites);
     Case {

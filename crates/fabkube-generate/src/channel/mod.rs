@@ -25,7 +25,7 @@ pub use encode::creation::{AnchorsOf, ArtifactFile, anchor_peers, channel_creati
 pub use encode::definition::{as_base64, definition, definition_digest, instantiation};
 pub use encode::deployment::deployment;
 pub use encode::genesis::genesis_block;
-pub use encode::input::{Encoding, Hosts};
+pub use encode::input::{AddressForm, Encoding};
 pub use encode::organization::organization;
 pub use encode::preflight::preflight;
 pub use inspect::inspection::Inspection;

@@ -4,7 +4,7 @@
 use super::config::block;
 use super::config::consensus::{consenters, replace_consenters};
 use super::encode::groups;
-use super::{Encoding, Hosts};
+use super::{AddressForm, Encoding};
 use crate::crypto::{
     Certificate, IdentityPublic, MspFolder, OrgPublic, PublicMaterial, Revocations, TlsPublic,
 };
@@ -143,12 +143,16 @@ pub(super) fn edit_consenters(
 }
 
 /// The configuration tree of a network's only channel. Fails if a problem is reported.
-pub(super) fn group(network: &Network, hosts: Hosts) -> ConfigGroup {
+pub(super) fn group(network: &Network, hosts: AddressForm) -> ConfigGroup {
     group_of(network, &public(network), hosts)
 }
 
 /// The same with the public material of another fixture.
-pub(super) fn group_of(network: &Network, public: &PublicMaterial, hosts: Hosts) -> ConfigGroup {
+pub(super) fn group_of(
+    network: &Network,
+    public: &PublicMaterial,
+    hosts: AddressForm,
+) -> ConfigGroup {
     let mut problems = Problems::new();
     let encoding = Encoding {
         network,

@@ -1,12 +1,12 @@
 //! CoreDNS rules that resolve the hosts of a network to the Services of its nodes.
 
-use super::hosts::Hosts;
+use super::hosts::DnsNames;
 use fabkube_model::network::Network;
 
 /// The lines for a Corefile, between two comments with the network's name; none if no host needs a
 /// rule. `rewrite name exact` restores the requested name in the answer (CoreDNS,
 /// `plugin/rewrite/README.md`), so names in certificates still match.
-pub fn rewrites(network: &Network, Hosts { rules, .. }: &Hosts) -> Vec<String> {
+pub fn rewrites(network: &Network, DnsNames { rules, .. }: &DnsNames) -> Vec<String> {
     if rules.is_empty() {
         return Vec::new();
     }

@@ -16,7 +16,7 @@ pub enum Outside {
 
 /// The hosts by which nodes are dialled, in lower case and without a final dot.
 #[derive(Clone, Debug, Default)]
-pub struct Hosts {
+pub struct DnsNames {
     /// The Service of each host.
     pub rules: BTreeMap<String, String>,
     /// The hosts in `expose` that are left to external DNS.
@@ -27,7 +27,7 @@ pub struct Hosts {
     pub elsewhere: BTreeSet<String>,
 }
 
-impl Hosts {
+impl DnsNames {
     /// All hosts of a network.
     pub fn new(network: &Network, outside: Outside) -> Self {
         let rules = network

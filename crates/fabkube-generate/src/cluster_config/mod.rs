@@ -6,5 +6,5 @@ mod hosts;
 mod kind;
 
 pub use coredns::rewrites;
-pub use hosts::{Hosts, Outside};
+pub use hosts::{DnsNames, Outside};
 pub use kind::{Kind, Proxy};

@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// Opens a store with its private keys, each beside its certificate. The caller must not have
-/// claimed it yet.
+/// locked it yet.
 pub fn open_keys(dir: &NamedPath) -> Result<Store, Stop> {
     let store = Store::with_keys(dir)?;
     if !moves(&store).is_empty() && store.dir().try_writing().is_ok() {
@@ -34,7 +34,7 @@ struct Move {
 }
 
 fn arrange(store: &Store) -> Result<(), Stop> {
-    let _claim = store.claim(&Silent)?;
+    let _dir_lock = store.lock_exclusive(&Silent)?;
     // Another run may have changed the store meanwhile.
     let moves = moves(store);
     for Move { key, to, .. } in &moves {

@@ -7,7 +7,7 @@ use super::signer::MessageSigner;
 use super::{Request, former, layout, stages};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::Dir;
-use fabkube_model::lock::{OrgLock, Stage};
+use fabkube_model::lock::{OrgLock, RotationStage};
 use fabkube_model::network::Network;
 use fabric_proto::msp::SerializedIdentity;
 use std::fmt;
@@ -140,7 +140,7 @@ pub fn administrators(
         let member = Member::User(admin);
         let mut dir = layout::member_msp(org, member);
         let former = former::kept_authorities(store, org)?;
-        if let Some((pending, Stage::Trust)) = stages::pending(request.lock, org, &former)
+        if let Some((pending, RotationStage::Trust)) = stages::pending(request.lock, org, &former)
             && let Some(former) = pending.iter().find(|ca| ca.usage == Usage::Identity)
             && let Some(kept) = former::kept_by(store, org, member, former)?
         {

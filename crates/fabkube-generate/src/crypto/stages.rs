@@ -3,8 +3,8 @@
 //! The files have only the new CA, and new keys. A running network gets there in three stages, so
 //! that everybody trusts everybody at all times:
 //!
-//! 1. [`Stage::Trust`]: MSPs have both CAs, and nodes and users still have their old keys.
-//! 2. [`Stage::Switch`]: they get their new keys.
+//! 1. [`RotationStage::Trust`]: MSPs have both CAs, and nodes and users still have their old keys.
+//! 2. [`RotationStage::Switch`]: they get their new keys.
 //! 3. MSPs drop the old CA, as in the files.
 //!
 //! Chaincode servers and the Fabric CA change at once, because no channel has to trust them.
@@ -17,7 +17,7 @@ use super::plan::{Member, Usage};
 use super::{Request, key_fingerprint, layout};
 use crate::crypto::PrivateKeys;
 use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::lock::{self, Lock, Replacing, Stage};
+use fabkube_model::lock::{self, CaRotation, Lock, RotationStage};
 use fabkube_model::network::{Network, Org};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,7 +28,11 @@ pub(super) fn changes_both_keys(network: &Network, member: Member<'_>) -> bool {
 }
 
 /// Those of an org's former CAs that the network still trusts, and its stage.
-pub(super) fn pending(lock: &Lock, org: &Org, all: &[FormerCa]) -> Option<(Vec<FormerCa>, Stage)> {
+pub(super) fn pending(
+    lock: &Lock,
+    org: &Org,
+    all: &[FormerCa],
+) -> Option<(Vec<FormerCa>, RotationStage)> {
     let replacing = lock.replacing.get(&lock::key(&org.dir()))?;
     let pending = all.iter().filter(|ca| replacing.former.contains(ca.key()));
     Some((pending.cloned().collect(), replacing.stage))
@@ -52,7 +56,8 @@ pub(super) fn rewind(request: &Request<'_>, all: &mut [FoundOrg]) -> Result<(), 
             }
         }
         for former in &mut found.former {
-            former.is_in_use = stage == Stage::Trust && pending.iter().any(|ca| ca.is(former));
+            former.is_in_use =
+                stage == RotationStage::Trust && pending.iter().any(|ca| ca.is(former));
         }
     }
     Ok(())
@@ -70,13 +75,13 @@ fn rewind_member(
     // A member that is newer than the CA needs the old administrators too.
     let own = kept.as_ref().map(|kept| &kept.msp.admincerts);
     let listed = own.unwrap_or(&former.msp.admincerts);
-    trust(&mut found.msp, former, Stage::Switch, listed);
+    trust(&mut found.msp, former, RotationStage::Switch, listed);
     if let (Usage::Tls, Some(roots)) = (former.usage, &mut found.tls_ca) {
         roots.extend(former.certificate.block().bytes());
     }
 
     let replacing = request.lock.replacing.get(&lock::key(&org.dir()));
-    let is_early = replacing.is_some_and(|replacing| replacing.stage == Stage::Trust);
+    let is_early = replacing.is_some_and(|replacing| replacing.stage == RotationStage::Trust);
     let kept = match kept {
         Some(kept) if is_early => kept,
         _ => return Ok(()),
@@ -112,7 +117,7 @@ fn rewind_member(
 
 /// Adds a former CA to an MSP, with the administrators that it has `listed`. It comes first in the
 /// first stage, which [`stage_in_cluster`] relies on.
-fn trust(msp: &mut MspFolder, former: &FormerCa, stage: Stage, listed: &[PemFile]) {
+fn trust(msp: &mut MspFolder, former: &FormerCa, stage: RotationStage, listed: &[PemFile]) {
     let renamed = |name: &str, bytes: &[u8]| PemFile::new(format!("former-{name}"), bytes.to_vec());
     let roots = match former.usage {
         Usage::Identity => &mut msp.cacerts,
@@ -120,8 +125,8 @@ fn trust(msp: &mut MspFolder, former: &FormerCa, stage: Stage, listed: &[PemFile
     };
     let name = layout::certificate_name(layout::authority_folder(former.usage));
     let index = match stage {
-        Stage::Trust => 0,
-        Stage::Switch => roots.len(),
+        RotationStage::Trust => 0,
+        RotationStage::Switch => roots.len(),
     };
     roots.insert(index, renamed(&name, &former.certificate.pem));
 
@@ -144,7 +149,7 @@ pub fn stage_in_cluster(
     secret: &BTreeMap<String, Vec<u8>>,
     current: &BTreeSet<String>,
     former: &BTreeSet<String>,
-) -> Option<Replacing> {
+) -> Option<CaRotation> {
     let keys: BTreeSet<_> = secret
         .values()
         .filter_map(|pem| key_fingerprint(pem))
@@ -152,13 +157,13 @@ pub fn stage_in_cluster(
     let first = ["cacert.pem", "tlscacert.pem"].map(|name| key_fingerprint(secret.get(name)?));
     let is_trusted = current.is_subset(&keys);
     let has_switched = is_trusted && !first.iter().flatten().any(|key| former.contains(key));
-    let replacing = Replacing {
+    let replacing = CaRotation {
         former: &keys & former,
         unfinished: BTreeSet::new(),
         stage: if has_switched {
-            Stage::Switch
+            RotationStage::Switch
         } else {
-            Stage::Trust
+            RotationStage::Trust
         },
     };
     (!replacing.former.is_empty()).then_some(replacing)

@@ -2,12 +2,12 @@
 
 use super::{
     Certificate, Chaincode, Channel, CouchDb, Desired, Digests, FormerCa, Key, Local, Node, Org,
-    Port, Scope, Security, Volume, Workload,
+    Port, RunLimits, Security, Volume, Workload,
 };
 use crate::crypto::{self, Usage, Wallet};
 use fabkube_model::network::job::chaincodes::{Defined, defined};
 use fabkube_model::network::{
-    self, Beginning, Consensus, Content, Lifecycle, Listener, Network, OrgId, ServicePort,
+    self, Consensus, Content, CreatedBy, Lifecycle, Listener, Network, OrgId, ServicePort,
     StateDatabase, Storage, Tls, names,
 };
 use std::collections::{BTreeMap, BTreeSet};
@@ -61,7 +61,7 @@ impl Desired {
                 job_secrets: job_secrets(network),
                 jobs_run_loop: network.agents.has_jobs && network.agents.image.is_some(),
             },
-            scope: Scope::default(),
+            limits: RunLimits::default(),
         }
     }
 }
@@ -146,7 +146,7 @@ fn channels(network: &Network) -> Vec<Channel> {
             })
             .map(|defined| chaincode(network, defined))
             .collect(),
-        beginning: channel.begins_with,
+        created_by: channel.created_by,
         is_bft: matches!(channel.config.consensus(), Some(Consensus::Bft { .. })),
         has_other_consenters: channel
             .config
@@ -232,7 +232,7 @@ pub fn joins(network: &Network, org: OrgId, channel: &network::Channel) -> bool 
     let mut system = network
         .channels
         .iter()
-        .filter(|other| other.begins_with == Beginning::SystemBlock);
+        .filter(|other| other.created_by == CreatedBy::SystemBlock);
     let inherits_orderers = channel.config.orderer_orgs().is_empty();
     orders(channel) || inherits_orderers && system.any(orders)
 }

@@ -7,7 +7,7 @@ use super::Genesis;
 use crate::channel::{Current, Wanted};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::diag::{Place, Problems, Stop};
-use fabkube_model::network::Beginning;
+use fabkube_model::network::CreatedBy;
 use fabric_proto::common::Block;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -21,7 +21,7 @@ pub struct Payload {
     /// By channel.
     pub configs: BTreeMap<String, Wanted>,
     /// By channel: its genesis block, or the `ConfigUpdate` that creates it.
-    pub beginnings: BTreeMap<String, Vec<u8>>,
+    pub genesis_artifacts: BTreeMap<String, Vec<u8>>,
     /// By ID.
     pub packages: BTreeMap<String, Vec<u8>>,
 }
@@ -38,7 +38,8 @@ struct Json {
     format: u64,
     network: Desired,
     configs: BTreeMap<String, String>,
-    beginnings: BTreeMap<String, String>,
+    #[serde(rename = "beginnings")]
+    genesis_artifacts: BTreeMap<String, String>,
     packages: BTreeMap<String, String>,
 }
 
@@ -52,10 +53,10 @@ impl Payload {
             .collect();
         for (channel, digests) in desired.channels.iter_mut().zip(digests) {
             channel.digests = digests;
-            if channel.beginning == Beginning::Transaction {
+            if channel.created_by == CreatedBy::Transaction {
                 continue;
             }
-            let Some(block) = self.beginnings.get(&channel.name) else {
+            let Some(block) = self.genesis_artifacts.get(&channel.name) else {
                 continue;
             };
             let current = Current::from_bytes(block, channel.place.clone(), problems)?;
@@ -77,7 +78,7 @@ impl Bundle {
             format: FORMAT,
             network: self.desired,
             configs: encoded(configs.map(|(key, config)| (key, config.to_bytes()))),
-            beginnings: encoded(self.payload.beginnings),
+            genesis_artifacts: encoded(self.payload.genesis_artifacts),
             packages: encoded(self.payload.packages),
         };
         serde_json::to_string_pretty(&json).unwrap_or_default() + "\n"
@@ -95,7 +96,7 @@ impl Bundle {
             .map(|(key, bytes)| Some((key, Wanted::read(&bytes, &Place::default())?)));
         let payload = Payload {
             configs: configs.collect::<Option<_>>()?,
-            beginnings: decoded(json.beginnings)?,
+            genesis_artifacts: decoded(json.genesis_artifacts)?,
             packages: decoded(json.packages)?,
         };
 

@@ -29,10 +29,10 @@ impl Digests {
         }
         let version = format!("{}.{}", desired.version.major, desired.version.minor);
         all.add("the version of Fabric", &version);
-        let beginning = payload.beginnings.get(&channel.name);
+        let artifact = payload.genesis_artifacts.get(&channel.name);
         all.add(
             "the first block",
-            &digest(beginning.map_or(&[], Vec::as_slice)),
+            &digest(artifact.map_or(&[], Vec::as_slice)),
         );
 
         // Scripts can join more peers of an org.

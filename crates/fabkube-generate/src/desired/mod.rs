@@ -17,7 +17,7 @@ use crate::channel::Comparison;
 use crate::crypto::EntryRole;
 use fabkube_model::diag::{Place, Problem};
 use fabkube_model::network::{
-    Beginning, FabricVersion, JoinBy, Language, Lifecycle, Listener, Role, Storage, names,
+    CreatedBy, FabricVersion, JoinBy, Language, Lifecycle, Listener, Role, Storage, names,
 };
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::{Deserialize, Serialize};
@@ -26,7 +26,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use time::OffsetDateTime;
 
 /// The network in the files. Lists are in the user's order. [`Desired::new`] is enough for the
-/// status; a plan also needs a [`Scope`], genesis blocks and packages.
+/// status; a plan also needs a [`RunLimits`], genesis blocks and packages.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Desired {
@@ -52,7 +52,7 @@ pub struct Desired {
     #[serde(skip)]
     pub local: Local,
     #[serde(skip)]
-    pub scope: Scope,
+    pub limits: RunLimits,
 }
 
 /// What agents do not need to know, because they neither apply manifests nor report the status.
@@ -70,7 +70,7 @@ pub struct Local {
 
 /// What one run may change, and by which means. By default: the whole network, without signatures.
 #[derive(Clone, Debug, Default)]
-pub struct Scope {
+pub struct RunLimits {
     pub mode: Mode,
     /// See [`Org::name`]; `None` for all.
     pub orgs: Option<BTreeSet<String>>,
@@ -287,7 +287,8 @@ pub struct Channel {
     /// Those of this project.
     pub consenters: Vec<Key>,
     pub chaincodes: Vec<Chaincode>,
-    pub beginning: Beginning,
+    #[serde(rename = "beginning")]
+    pub created_by: CreatedBy,
     pub is_bft: bool,
     /// Whether it also has consenters that are not in [`Self::consenters`].
     pub has_other_consenters: bool,
@@ -365,7 +366,7 @@ impl Desired {
         let system = self
             .channels
             .iter()
-            .find(|channel| channel.beginning == Beginning::SystemBlock);
+            .find(|channel| channel.created_by == CreatedBy::SystemBlock);
         let channel = match system {
             Some(system) if channel.consenters.is_empty() => system,
             _ => channel,
@@ -374,18 +375,18 @@ impl Desired {
     }
 
     /// The same network, for a run with this scope.
-    pub fn within(self, scope: Scope) -> Self {
-        Self { scope, ..self }
+    pub fn within(self, limits: RunLimits) -> Self {
+        Self { limits, ..self }
     }
 
     /// Whether this run applies the manifests itself.
     pub fn applies_manifests(&self) -> bool {
-        matches!(self.scope.mode, Mode::WithManifests(_))
+        matches!(self.limits.mode, Mode::WithManifests(_))
     }
 
     /// The objects that this run applies.
     pub fn objects(&self) -> &[ObjectKey] {
-        match &self.scope.mode {
+        match &self.limits.mode {
             Mode::WithManifests(objects) => objects,
             Mode::WithoutManifests | Mode::Agent { .. } => &[],
         }
@@ -393,7 +394,7 @@ impl Desired {
 
     /// The bundle of this run, if it is an agent.
     pub fn agent(&self) -> Option<&Key> {
-        match &self.scope.mode {
+        match &self.limits.mode {
             Mode::Agent { bundle } => Some(bundle),
             Mode::WithManifests(_) | Mode::WithoutManifests => None,
         }
@@ -423,7 +424,7 @@ impl Desired {
 
     /// Whether the objects and nodes of an org may change.
     pub fn manages(&self, org: &str) -> bool {
-        let orgs = self.scope.orgs.as_ref();
+        let orgs = self.limits.orgs.as_ref();
         orgs.is_none_or(|orgs| orgs.contains(org))
     }
 
@@ -474,7 +475,7 @@ impl Desired {
     pub fn named_namespaces(&self) -> BTreeSet<&str> {
         let mut all = self.managed_namespaces();
         all.extend(self.objects().iter().map(|object| &*object.key.namespace));
-        if self.scope.orgs.is_none() {
+        if self.limits.orgs.is_none() {
             all.extend(self.other_namespaces.iter().map(String::as_str));
         }
         // Cluster-wide objects have no namespace.
@@ -511,7 +512,7 @@ impl Desired {
     pub fn has_system_channel(&self) -> bool {
         self.channels
             .iter()
-            .any(|channel| channel.beginning == Beginning::SystemBlock)
+            .any(|channel| channel.created_by == CreatedBy::SystemBlock)
     }
 
     /// Each chaincode, once for each of its channels.

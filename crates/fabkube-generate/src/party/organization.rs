@@ -2,7 +2,7 @@
 
 use crate::crypto::{self, MspFolder};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::lock::ToldNode;
+use fabkube_model::lock::ExternalNodeLock;
 use fabkube_model::network::{HostPort, Network, OrgKind, Role};
 use fabkube_model::store::Store;
 use fabkube_model::yaml::Spanned;
@@ -35,11 +35,11 @@ impl Organization {
     }
 
     /// Its nodes by name, as the lock file has them.
-    pub fn addresses(&self) -> BTreeMap<String, ToldNode> {
+    pub fn addresses(&self) -> BTreeMap<String, ExternalNodeLock> {
         let addresses = self.nodes.iter().map(|node| {
             let address = node.address().to_string();
             let at = node.at.clone();
-            (node.name.clone(), ToldNode { address, at })
+            (node.name.clone(), ExternalNodeLock { address, at })
         });
         addresses.collect()
     }

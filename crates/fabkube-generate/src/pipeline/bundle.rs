@@ -2,13 +2,13 @@
 
 use super::Generated;
 use crate::chaincode::{self, Package};
-use crate::channel::{self, Current, Encoding, Faults, Hosts, Signable, Start, Wanted};
+use crate::channel::{self, AddressForm, Current, Encoding, Faults, Signable, Start, Wanted};
 use crate::crypto::{FormerCa, Material, OwnCertificates, Revocations, Wallet};
 use crate::desired::{Bundle, Desired, Digests, Key, Payload, WorkloadSettings, digest};
 use crate::render::{Manifest, Object};
 use fabkube_model::diag::{Problem, Problems, Severity, Stop};
 use fabkube_model::guard;
-use fabkube_model::network::{Beginning, Network, OrgId};
+use fabkube_model::network::{CreatedBy, Network, OrgId};
 use std::collections::BTreeMap;
 
 /// The channels and chaincodes of a network, in Fabric's formats.
@@ -39,7 +39,7 @@ impl Content {
         let packages = pack(generated, &mut packing_problems)?;
         let payload = Payload {
             configs: configs(&generated.network, &generated.material, problems)?,
-            beginnings: beginnings(generated, problems)?,
+            genesis_artifacts: genesis_artifacts(generated, problems)?,
             packages: packages
                 .iter()
                 .map(|Packed { package, .. }| (package.id.clone(), package.bytes.clone()))
@@ -108,8 +108,8 @@ impl Content {
 
         let network = serde_json::to_vec(&bundle.desired).unwrap_or_default();
         let configs = bundle.payload.configs.values().map(Wanted::to_bytes);
-        let beginnings = bundle.payload.beginnings.values().cloned();
-        let mut parts = configs.chain(beginnings).chain([network]);
+        let genesis_artifacts = bundle.payload.genesis_artifacts.values().cloned();
+        let mut parts = configs.chain(genesis_artifacts).chain([network]);
         if parts.any(|part| guard::holds_key(&part)) {
             return Err(Problem::private_key("the files of the operator").into());
         }
@@ -247,12 +247,11 @@ fn encode_configs(
     let encoding = Encoding {
         network,
         public: material.public(),
-        hosts: Hosts::Deployed,
+        hosts: AddressForm::Deployed,
     };
     let mut all = channel::wanted(encoding, local, problems)?;
     let mut channels = network.channels.iter();
-    if let Some(index) = channels.position(|channel| channel.begins_with == Beginning::SystemBlock)
-    {
+    if let Some(index) = channels.position(|channel| channel.created_by == CreatedBy::SystemBlock) {
         let system = all[index].clone();
         for config in &mut all {
             config.inherit(&system);
@@ -264,8 +263,8 @@ fn encode_configs(
         .collect())
 }
 
-/// See [`Payload::beginnings`].
-fn beginnings(
+/// See [`Payload::genesis_artifacts`].
+fn genesis_artifacts(
     generated: &Generated,
     problems: &mut Problems,
 ) -> Result<BTreeMap<String, Vec<u8>>, Stop> {
@@ -319,17 +318,17 @@ fn starts(
     let system = network
         .channels
         .iter()
-        .find(|channel| channel.begins_with == Beginning::SystemBlock);
+        .find(|channel| channel.created_by == CreatedBy::SystemBlock);
     let mut all = Vec::new();
     for channel in &network.channels {
         let wanted = &payload.configs[&channel.name];
-        all.push(match (channel.begins_with, system) {
-            (Beginning::Transaction, None) => Start::default(),
-            (Beginning::Transaction, Some(system)) => {
+        all.push(match (channel.created_by, system) {
+            (CreatedBy::Transaction, None) => Start::default(),
+            (CreatedBy::Transaction, Some(system)) => {
                 Start::of_transaction(&payload.configs[&system.name], wanted)
             }
-            (Beginning::Block | Beginning::SystemBlock, _) => {
-                let block = &payload.beginnings[&channel.name];
+            (CreatedBy::Block | CreatedBy::SystemBlock, _) => {
+                let block = &payload.genesis_artifacts[&channel.name];
                 let block = Current::from_bytes(block, channel.place.clone(), problems)?;
                 Start::of_block(&block, wanted)
             }

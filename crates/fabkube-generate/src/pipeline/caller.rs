@@ -4,7 +4,7 @@ use super::{lock_file, network};
 use crate::crypto::{self, Credentials, Wallet};
 use crate::desired::joins;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
-use fabkube_model::network::{Beginning, Channel, Network, Org, OrgId, OrgKind};
+use fabkube_model::network::{Channel, CreatedBy, Network, Org, OrgId, OrgKind};
 use fabkube_model::project::Project;
 use std::sync::Arc;
 
@@ -95,7 +95,7 @@ impl WantedCaller<'_> {
         }
 
         let (without_chaincode, with_chaincode): (Vec<_>, Vec<_>) = all
-            .filter(|channel| channel.begins_with != Beginning::SystemBlock)
+            .filter(|channel| channel.created_by != CreatedBy::SystemBlock)
             .partition(|channel| self.running(network, channel).is_empty());
         let possible = if with_chaincode.is_empty() {
             without_chaincode

@@ -245,7 +245,7 @@ fn exclusively<T>(
     change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
     let store = crypto::open_keys(&project.crypto_store())?;
-    let _claim = store.claim(progress)?;
+    let _dir_lock = store.lock_exclusive(progress)?;
     let lock = lock_file::load(project, problems)?;
     fs::named::check_writable(&project.lock_file())?;
     let changed = change(&crypto::Request::new(network, &store, &lock), problems);

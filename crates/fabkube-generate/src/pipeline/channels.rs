@@ -3,7 +3,7 @@
 use super::load::{self, resolve};
 use super::lock_file::{self, needs_ports};
 use super::{Options, Stores, generate};
-use crate::channel::{self, Encoding, Hosts, LocalParts};
+use crate::channel::{self, AddressForm, Encoding, LocalParts};
 use crate::crypto::Material;
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::input;
@@ -34,7 +34,7 @@ pub fn organization(
     let mut lock = lock_file::load(project, problems)?;
     let network = resolve(project, &inputs, &mut lock, Stage::Keys, problems)?;
     // Without a channel, there is nothing to guess its hosts from.
-    inputs.hosts = Hosts::AsWritten;
+    inputs.hosts = AddressForm::AsWritten;
     let org = network::organization(&inputs, &lock, wanted.name, wanted.profile, problems)?;
     needs_ports(project, &network, problems)?;
     channel::organization(

@@ -2,7 +2,7 @@
 
 use super::{Mode, Options, Stores, lock_file, namespace};
 use crate::chaincode::{self, PackageIds};
-use crate::channel::{self, Artifacts, History, Hosts};
+use crate::channel::{self, AddressForm, Artifacts, History};
 use crate::crypto::{self, Material, TlsChains};
 use fabkube_model::diag::{Code, Problem, Problems, Silent, Stop};
 use fabkube_model::network::{Network, Stage};
@@ -124,7 +124,7 @@ impl KeyProvider<'_> {
             network,
             stage,
         } = self;
-        let has_addresses = stage > Stage::Keys && options.project.hosts == Hosts::Deployed;
+        let has_addresses = stage > Stage::Keys && options.project.hosts == AddressForm::Deployed;
         if let Some(lost) = lock_file::lost_ports(options, network, stores)? {
             problems.push(lost);
         } else if has_addresses {

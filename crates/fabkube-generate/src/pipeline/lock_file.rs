@@ -2,11 +2,11 @@
 //! stored keys and blocks.
 
 use super::{Mode, Options, Stores};
-use crate::channel::Hosts;
+use crate::channel::AddressForm;
 use crate::crypto;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::lock::{Lock, LockPolicy, Replacements};
-use fabkube_model::network::{Addressing, Beginning, Immutable, Network};
+use fabkube_model::network::{Addressing, CreatedBy, Immutable, Network};
 use fabkube_model::project::Project;
 
 /// The lock file of a project; empty if it has none.
@@ -63,7 +63,7 @@ pub(super) fn remember_choices(network: &Network, lock: &mut Lock) {
         Addressing::Service => String::new(),
     };
     let mut channels = network.channels.iter();
-    if let Some(system) = channels.find(|channel| channel.begins_with == Beginning::SystemBlock) {
+    if let Some(system) = channels.find(|channel| channel.created_by == CreatedBy::SystemBlock) {
         lock.system_channel.clone_from(&system.name);
     }
 }
@@ -75,7 +75,7 @@ pub(super) fn needs_ports(
     network: &Network,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    if project.hosts == Hosts::Deployed {
+    if project.hosts == AddressForm::Deployed {
         network.refuse_new_ports(problems);
     }
     problems.stop_on_errors()

@@ -52,7 +52,7 @@ pub fn import(
     let keys = Store::open(&project.crypto_store())?;
     let blocks = Store::open(&project.artifacts_store())?;
     // Before reading the lock file, because another run may be writing it.
-    let _claim = keys.claim(progress)?;
+    let _dir_lock = keys.lock_exclusive(progress)?;
     let mut known = lock_file::load(project, problems)?;
     let network = |lock: &Lock, problems: &mut Problems| {
         network::resolve(&inputs, lock, Stage::Keys, problems)

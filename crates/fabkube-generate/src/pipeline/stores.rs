@@ -3,7 +3,7 @@
 use super::{Mode, Options};
 use crate::crypto::{self, PrivateKeys};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Silent, Stop};
-use fabkube_model::fs::{self, Claim, NamedPath};
+use fabkube_model::fs::{self, DirLock, NamedPath};
 use fabkube_model::lock::Lock;
 use fabkube_model::store::Store;
 use std::path::Path;
@@ -23,7 +23,7 @@ pub struct Stores {
     /// Its bytes when it was read.
     lock_bytes: Option<Vec<u8>>,
     mode: Mode,
-    claim: Option<Claim>,
+    dir_lock: Option<DirLock>,
 }
 
 /// What a build has generated, to report it.
@@ -58,8 +58,8 @@ impl Stores {
             PrivateKeys::Unopened => Store::open(&project.crypto_store())?,
             _ => crypto::open_keys(&project.crypto_store())?,
         };
-        let claim = match mode {
-            Mode::Generate(_) => Some(keys.claim(options.progress)?),
+        let dir_lock = match mode {
+            Mode::Generate(_) => Some(keys.lock_exclusive(options.progress)?),
             Mode::Frozen | Mode::Plan => None,
         };
 
@@ -82,7 +82,7 @@ impl Stores {
             lock_file,
             lock_bytes,
             mode,
-            claim,
+            dir_lock,
         })
     }
 
@@ -112,9 +112,9 @@ impl Stores {
         if self.mode == Mode::Frozen || self.keys.keys().is_none() {
             return Ok(Saved::default());
         }
-        let _claim = match self.claim.take() {
-            Some(claim) => claim,
-            None => self.keys.claim(&Silent)?,
+        let _dir_lock = match self.dir_lock.take() {
+            Some(dir_lock) => dir_lock,
+            None => self.keys.lock_exclusive(&Silent)?,
         };
         let has_new_lock = self.new_lock != self.old_lock;
         if has_new_lock {

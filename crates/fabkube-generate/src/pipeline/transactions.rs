@@ -6,7 +6,7 @@ use super::lock_file::needs_ports;
 use crate::channel::{self, ArtifactFile};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs::Mode;
-use fabkube_model::network::{Beginning, Channel, Network, Stage};
+use fabkube_model::network::{Channel, CreatedBy, Network, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::Store;
 use std::path::Path;
@@ -97,7 +97,7 @@ pub fn anchors_transaction(
         &network,
         problems,
     )?;
-    let was_created = channel.begins_with == Beginning::Transaction
+    let was_created = channel.created_by == CreatedBy::Transaction
         || store.has(Path::new(&channel.transaction_file()))?;
     channel::anchor_peers(
         channel,
@@ -120,7 +120,7 @@ fn created_channels<'a>(network: &'a Network, project: &Project) -> Vec<&'a Chan
         .is_some_and(|choice| choice.profile.is_some());
     let is_created = |channel: &&Channel| {
         let could_be = channel.config.consortium.is_some() && channel.config.application.is_some();
-        channel.begins_with == Beginning::Transaction || (is_named && could_be)
+        channel.created_by == CreatedBy::Transaction || (is_named && could_be)
     };
     network.channels.iter().filter(is_created).collect()
 }

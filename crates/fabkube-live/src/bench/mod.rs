@@ -1,4 +1,5 @@
-//! The calls of a benchmark, what it measures, and what limits the network. `live` makes the calls.
+//! The calls of a benchmark, what it measures, and what limits the network. `engine` makes the
+//! calls.
 
 mod arguments;
 mod limit;

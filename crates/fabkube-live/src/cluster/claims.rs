@@ -24,7 +24,7 @@ impl Cluster {
             .collect();
         let mut claims = BTreeMap::new();
         let listed = self.list(path, &ListParams::default()).await?;
-        for objects::Claim { metadata, spec, .. } in listed {
+        for objects::PersistentVolumeClaim { metadata, spec, .. } in listed {
             let key = Key::new(namespace, &metadata.name);
             let size = spec.resources.requests.get("storage");
             let mut claim = Claim {

@@ -261,7 +261,7 @@ pub struct StateDetails {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Claim {
+pub struct PersistentVolumeClaim {
     pub metadata: Metadata,
     pub spec: ClaimSpec,
     pub status: ClaimStatus,

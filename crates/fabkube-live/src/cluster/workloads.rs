@@ -1,7 +1,7 @@
 //! Reads the workloads of a namespace, and finds out why pods do not run.
 
 use super::labels::{MANAGED_BY, MANAGER, NETWORK, selector};
-use super::objects::{self, Claim, ContainerStatus, Event};
+use super::objects::{self, ContainerStatus, Event, PersistentVolumeClaim};
 use super::tools::HELM;
 use super::{CONCURRENCY, Cluster, Error, HELPER};
 use crate::reconcile::observed::{Pod, PodState, Revision, Workload};
@@ -163,7 +163,8 @@ impl Cluster {
         for name in found.claims() {
             let path = format!("/api/v1/namespaces/{namespace}/persistentvolumeclaims");
             let selection = ListParams::default().fields(&format!("metadata.name={name}"));
-            let claims: Vec<Claim> = self.list(path, &selection).await.unwrap_or_default();
+            let claims: Vec<PersistentVolumeClaim> =
+                self.list(path, &selection).await.unwrap_or_default();
             let Some(claim) = claims.iter().find(|claim| claim.status.phase == "Pending") else {
                 continue;
             };

@@ -141,7 +141,8 @@ impl Cluster {
         let patch = json!({"metadata": {"labels": {FORMER_OWNER: label(&live, NETWORK)}}});
         let claims = collection("v1", "PersistentVolumeClaim", &set.key.namespace);
         let selection = ListParams::default().labels(&format!("app={}", set.key));
-        let listed: Vec<objects::Claim> = self.list(claims.url_path.clone(), &selection).await?;
+        let listed: Vec<objects::PersistentVolumeClaim> =
+            self.list(claims.url_path.clone(), &selection).await?;
         for claim in listed {
             let name = &claim.metadata.name;
             if set.key.is_owner_of(name) {

@@ -5,7 +5,7 @@ use super::proposals::{self, Waiting};
 use super::state::State;
 use super::target::Target;
 use super::{Error, Message, Question, User, quietly, until};
-use crate::live::Proposals;
+use crate::engine::Proposals;
 use crate::reconcile::Plan;
 use crate::reconcile::action::Action;
 use crate::reconcile::history::{Command, Outcome};

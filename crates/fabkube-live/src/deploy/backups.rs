@@ -1,10 +1,10 @@
-//! Creates, lists, verifies and deletes the backups of a project. `live::backup` copies the data.
+//! Creates, lists, verifies and deletes the backups of a project. `engine::backup` copies the data.
 
 use super::prepare::{Options, Prepared, former_keys};
 use super::{Error, Message, Question, User, quietly};
 use crate::cluster::{self, Cluster};
-use crate::live::Live;
-use crate::live::backup::{self, Run, Store};
+use crate::engine::Live;
+use crate::engine::backup::{self, Run, Store};
 use crate::reconcile::backup::Index;
 use fabkube_generate::crypto::{BackupKey, Wallet};
 use fabkube_generate::desired::{Desired, Key, digest};

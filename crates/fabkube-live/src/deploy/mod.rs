@@ -21,7 +21,7 @@ pub use repair::repair;
 pub use target::Target;
 
 use crate::cluster::{self, Cluster};
-use crate::live::{Event, StepError, backup};
+use crate::engine::{Event, StepError, backup};
 use crate::reconcile::Plan;
 use crate::reconcile::action::Step;
 use crate::reconcile::backup::Index;

@@ -1,16 +1,16 @@
 //! Prepares `plan` and `apply`: everything that the files say about a running network.
 
 use crate::cluster::Manifests;
-use crate::live::Deployment;
+use crate::engine::Deployment;
 use fabkube_generate::crypto::{self, Credentials, FormerKeys, Wallet};
-use fabkube_generate::desired::{self, Scope};
+use fabkube_generate::desired::{self, RunLimits};
 use fabkube_generate::desired::{Bundle, Desired};
 use fabkube_generate::pipeline::{self, Build, Generated, add_checksums};
 use fabkube_generate::render::{Secrets, Templates};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::Mode;
 use fabkube_model::lock::{Lock, Replacements};
-use fabkube_model::network::{Beginning, Network, Org};
+use fabkube_model::network::{CreatedBy, Network, Org};
 use fabkube_model::project::Project;
 use fabkube_model::store::Store;
 use fabric_proto::Signer;
@@ -162,7 +162,7 @@ fn assemble(build: Build, options: Options, problems: &mut Problems) -> Result<P
     }
 
     let further_admins = further_admins(network, &wallets, &signers);
-    let scope = Scope {
+    let limits = RunLimits {
         mode,
         orgs: only.map(|org| [desired.orgs[org.id.index()].name.clone()].into()),
         signers,
@@ -172,7 +172,7 @@ fn assemble(build: Build, options: Options, problems: &mut Problems) -> Result<P
             .collect(),
         checksum: Manifests::bundle_checksum(&all),
         unworkable: unworkable(&build, &desired, &options),
-        ..Scope::default()
+        ..RunLimits::default()
     };
     let deployment = Deployment {
         authorities: authorities(&stores.old_lock, &desired),
@@ -185,7 +185,7 @@ fn assemble(build: Build, options: Options, problems: &mut Problems) -> Result<P
         options,
         generated: build.generated,
         wallets,
-        desired: desired.within(scope),
+        desired: desired.within(limits),
         deployment,
     })
 }
@@ -274,7 +274,7 @@ pub(super) fn unsaved_blocks(project: &Project, network: &Network) -> Result<Vec
     for channel in network
         .channels
         .iter()
-        .filter(|channel| channel.begins_with == Beginning::Transaction)
+        .filter(|channel| channel.created_by == CreatedBy::Transaction)
     {
         if !store.has(Path::new(&format!("{}.block", channel.name)))? {
             names.push(channel.name.clone());

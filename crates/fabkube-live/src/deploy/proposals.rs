@@ -3,7 +3,7 @@
 
 use super::target::Target;
 use super::{Error, Message, User, quietly};
-use crate::live::{Journal, Proposals};
+use crate::engine::{Journal, Proposals};
 use crate::reconcile::Plan;
 use crate::reconcile::action::Wait;
 use fabkube_generate::channel::{Change, Review, Signable, Standing};
@@ -116,7 +116,7 @@ pub(super) async fn sign(
     fs::named::write(&file, &proposal.to_envelope(), Mode::Public).map_err(Stop::from)?;
     let missing: BTreeSet<_> = missing.into_iter().map(str::to_owned).collect();
     Ok(Some(Waiting {
-        own: &missing & &target.live.desired.scope.signers,
+        own: &missing & &target.live.desired.limits.signers,
         missing,
         changes: review.changes,
         file: file.to_path_buf(),

@@ -4,7 +4,7 @@
 use super::state::State;
 use super::target::Target;
 use super::{Error, Question, User, until};
-use crate::live::backup::{Cured, Run, Store};
+use crate::engine::backup::{Cured, Run, Store};
 use crate::reconcile::damage::{self, Cure, Damage, Fault};
 use crate::reconcile::history::{Command, Outcome};
 use crate::reconcile::progress::Ending;
@@ -144,7 +144,7 @@ async fn cure(
         state.journal.add(&step.title, &step.subject);
         user.note(&format!("done: {}", step.label()));
         if let Some(live) = Rc::get_mut(&mut target.live) {
-            live.desired.scope.emptied.insert(node.clone());
+            live.desired.limits.emptied.insert(node.clone());
         }
     }
     Ok(all)

@@ -6,7 +6,7 @@ use super::state::State;
 use super::target::Target;
 use super::{Error, Question, User, quietly, until};
 use crate::cluster::{self, Manifests};
-use crate::live::backup::{Missing, Restoration, Run};
+use crate::engine::backup::{Missing, Restoration, Run};
 use crate::reconcile::backup::{self, Index};
 use crate::reconcile::history::Command;
 use crate::reconcile::progress::Ending;

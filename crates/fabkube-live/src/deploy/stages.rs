@@ -10,7 +10,7 @@ use crate::cluster;
 use fabkube_generate::crypto;
 use fabkube_generate::desired::Org;
 use fabkube_model::diag::first;
-use fabkube_model::lock::{self, Replacements, Stage};
+use fabkube_model::lock::{self, Replacements, RotationStage};
 
 /// The orgs that this run may change, each with its key in [`Replacements`].
 fn managed(target: &Target) -> impl Iterator<Item = (String, &Org)> {
@@ -21,7 +21,7 @@ fn managed(target: &Target) -> impl Iterator<Item = (String, &Org)> {
 }
 
 /// The earliest stage of these orgs.
-fn earliest(target: &Target) -> Option<Stage> {
+fn earliest(target: &Target) -> Option<RotationStage> {
     let all = managed(target).filter_map(|(key, _)| target.replacing.get(&key));
     all.map(|replacing| replacing.stage).min()
 }
@@ -72,10 +72,10 @@ impl Target {
         };
         let mut replacing = self.replacing.clone();
         for (key, _) in managed(self) {
-            if stage == Stage::Switch {
+            if stage == RotationStage::Switch {
                 replacing.remove(&key);
             } else if let Some(replacing) = replacing.get_mut(&key) {
-                replacing.stage = Stage::Switch;
+                replacing.stage = RotationStage::Switch;
             }
         }
         self.enter(replacing).map(|()| true)
@@ -85,7 +85,7 @@ impl Target {
     pub(super) fn announce_stage(&self, user: &impl User) {
         let what = match earliest(self) {
             None => return,
-            Some(Stage::Switch) => "2 of 3: nodes and administrators get their new keys",
+            Some(RotationStage::Switch) => "2 of 3: nodes and administrators get their new keys",
             Some(_) => "1 of 3: nodes and channels get the new CA beside the old one",
         };
         let orgs = managed(self).filter(|(_, org)| org.is_replacing_ca());

@@ -3,7 +3,7 @@
 use super::target::Target;
 use super::{Error, Message, User};
 use crate::cluster::Outdated;
-use crate::live::{self, Engine, Journal, Run};
+use crate::engine::{self, ClusterDriver, Journal, Run};
 use crate::reconcile::Plan;
 use crate::reconcile::history::{Command, Outcome};
 use crate::reconcile::progress::{Consent, Ending, Progress};
@@ -16,7 +16,7 @@ use tokio::time::Instant;
 pub(super) struct State {
     pub journal: Journal,
     progress: Progress,
-    /// See [`live::summary`].
+    /// See [`engine::summary`].
     pub summary: (Outcome, Option<String>),
 }
 
@@ -43,7 +43,7 @@ impl State {
         user: &impl User,
     ) -> Result<Ending, Error> {
         let run = Run {
-            outside: &Engine {
+            driver: &ClusterDriver {
                 live: &target.live,
                 deployment: &target.deployment,
                 journal: &self.journal,
@@ -57,7 +57,7 @@ impl State {
         self.progress = Progress::new(plan);
         let ending = run.converge(&mut self.progress).await;
         self.summary = match &ending {
-            Ok(ending) => live::summary(ending),
+            Ok(ending) => engine::summary(ending),
             Err(error) => (Outcome::Failed, Some(error.to_string())),
         };
         Ok(ending?)

@@ -3,7 +3,7 @@
 use super::prepare::{Options, Prepared};
 use super::{Error, User};
 use crate::cluster::{Cluster, IN_CLUSTER};
-use crate::live::{Deployment, Live};
+use crate::engine::{Deployment, Live};
 use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::{self, Observed, Plan};
 use fabkube_generate::chaincode::image;

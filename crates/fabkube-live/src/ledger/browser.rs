@@ -210,7 +210,7 @@ impl<S: Source> Ledger<S> {
         Ok(found.unwrap_or_else(|| search.give_up(depth)))
     }
 
-    /// The configuration by which a block was judged, if it is known.
+    /// The configuration by which a block was validated, if it is known.
     async fn config_before(&self, block: &Block) -> Result<Option<Config>, Error> {
         let number = match block.last_config() {
             _ if block.number() == 0 => None,

@@ -100,7 +100,7 @@ pub struct Inventory {
 impl Inventory {
     /// The namespaces that records name, but the files do not, such as those of removed orgs.
     pub fn former_namespaces(&self, desired: &desired::Desired) -> BTreeSet<&str> {
-        if desired.scope.orgs.is_some() {
+        if desired.limits.orgs.is_some() {
             return BTreeSet::new();
         }
         let named = desired.named_namespaces();

@@ -8,7 +8,7 @@ use super::status::Commands;
 use fabkube_generate::crypto::Revocations;
 use fabkube_generate::desired::{Desired, Key, Node, Org};
 use fabkube_model::diag::{Code, Problem};
-use fabkube_model::lock::{Replacing, Stage};
+use fabkube_model::lock::{CaRotation, RotationStage};
 use std::collections::BTreeSet;
 
 /// The remedy for older files. Applying them would complete the harm.
@@ -35,11 +35,11 @@ pub(super) fn refusal(desired: &Desired, inventory: &Inventory) -> Option<Proble
 
 impl Inventory {
     /// Moves the replacement of CAs on to the stage in the records. `None` if it has ended.
-    pub fn advance(&self, mut replacing: Replacing) -> Option<Replacing> {
+    pub fn advance(&self, mut replacing: CaRotation) -> Option<CaRotation> {
         let former = &mut replacing.former;
         former.retain(|ca| self.retirement(ca) != Some(Retirement::Dropped));
         if former.iter().all(|ca| self.retirement(ca).is_some()) {
-            replacing.stage = Stage::Switch;
+            replacing.stage = RotationStage::Switch;
         }
         (!replacing.former.is_empty()).then_some(replacing)
     }

@@ -102,7 +102,7 @@ pub struct Signature {
     pub channel: String,
     /// Of the configuration that the update changes.
     pub sequence: u64,
-    /// See [`fabkube_generate::desired::Scope::checksum`].
+    /// See [`fabkube_generate::desired::RunLimits::checksum`].
     pub checksum: String,
     pub edit: Edit,
     pub msp_id: String,

@@ -6,8 +6,8 @@ use super::api::{Api, Controller, Objects, client};
 use super::files::{Files, key, org};
 use super::world::World;
 use crate::cluster::{Cluster, REQUEST_DEADLINE};
+use crate::engine::{Deployment, Executor, Live, Nodes, StepError};
 use crate::ledger::Failure;
-use crate::live::{Deployment, Executor, Live, Nodes, StepError};
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Step};
 use crate::reconcile::observed::PodState;
@@ -172,7 +172,7 @@ impl Fake {
     /// What a new process has. Without a `mode`, it applies the manifests.
     pub fn process(&self, mode: Option<Mode>) -> (Live, Deployment) {
         let mut desired = self.api().controller.desired();
-        desired.scope.mode = mode.unwrap_or(desired.scope.mode);
+        desired.limits.mode = mode.unwrap_or(desired.limits.mode);
         let cluster = Cluster::with_client("fake".to_owned(), "fake".to_owned(), client(&self.0));
         let mut live = Live::new(desired, Vec::new(), cluster);
         live.nodes = Box::new(self.clone());

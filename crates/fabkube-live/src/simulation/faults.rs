@@ -5,8 +5,8 @@ use super::block_on;
 use super::cluster::{Fake, manifests, path};
 use super::files::key;
 use super::world::World;
-use crate::live::backup::{self, Store};
-use crate::live::{Agent, Engine, Journal, Loaded, Run, Volumes, summary};
+use crate::engine::backup::{self, Store};
+use crate::engine::{Agent, ClusterDriver, Journal, Loaded, Run, Volumes, summary};
 use crate::reconcile::backup::Volume;
 use crate::reconcile::history::{Command, Entry, Outcome};
 use crate::reconcile::progress::{Consent, Ending, Progress};
@@ -131,7 +131,7 @@ async fn apply(fake: &Fake) -> Exit {
     let live = &Rc::new(live);
     let journal = &Journal::new(Command::Apply, None);
     let run = Run {
-        outside: &Engine {
+        driver: &ClusterDriver {
             live,
             deployment: &deployment,
             journal,

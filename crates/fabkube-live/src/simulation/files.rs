@@ -3,10 +3,10 @@
 use fabkube_generate::channel::{
     Comparison, ConsensusState, Membership, Part, Setting, SettingKey, Settings,
 };
-use fabkube_generate::desired::{self, Desired, Genesis, Key, Mode, ObjectKey, Scope, digest};
+use fabkube_generate::desired::{self, Desired, Genesis, Key, Mode, ObjectKey, RunLimits, digest};
 use fabkube_model::diag::Place;
 use fabkube_model::network::{
-    Beginning, FabricVersion, JoinBy, Lifecycle, Principal, PrincipalRole, Role, Rule,
+    CreatedBy, FabricVersion, JoinBy, Lifecycle, Principal, PrincipalRole, Role, Rule,
 };
 use fabric_proto::msp::MspPrincipal;
 use fabric_proto::policies::SignaturePolicyEnvelope;
@@ -248,7 +248,7 @@ impl Files {
             name: name.to_string(),
             consenters: consenters.iter().map(|name| key(name)).collect(),
             chaincodes: vec![self.chaincode(name)],
-            beginning: Beginning::Block,
+            created_by: CreatedBy::Block,
             is_bft: self.consensus == "BFT",
             has_other_consenters: false,
             genesis: Some(Genesis {
@@ -300,7 +300,7 @@ impl Files {
             cluster_domain: String::new(),
             allowed: BTreeSet::new(),
             local: desired::Local::default(),
-            scope: Scope {
+            limits: RunLimits {
                 mode: Mode::WithManifests(self.objects()),
                 signers: self
                     .peers
@@ -308,7 +308,7 @@ impl Files {
                     .chain(&["o"])
                     .map(ToString::to_string)
                     .collect(),
-                ..Scope::default()
+                ..RunLimits::default()
             },
         }
     }

@@ -2,7 +2,7 @@
 
 use super::actions::Consent;
 use super::files::Files;
-use super::runs::{Actor, Trouble};
+use super::runs::{Runner, Trouble};
 use super::world::{Volume, World};
 use crate::reconcile::Plan;
 use crate::reconcile::action::Wait;
@@ -175,7 +175,7 @@ fn finish(world: &mut World) -> Verdict {
     (world.unreachable, world.down) = Default::default();
     for _ in 0..30 {
         world.log.push("last run".to_owned());
-        match world.run(Actor::Person, Consent::Given, &mut ()).unwrap() {
+        match world.run(Runner::Person, Consent::Given, &mut ()).unwrap() {
             ending if follow_help(world, &ending, Consent::Given) => {}
             Ending::Done => {
                 world.assert_equals_files();
@@ -267,16 +267,16 @@ fn play(world: &mut World, events: &[u64]) -> Verdict {
             }
             2 => fault(world, &mut random),
             _ => {
-                let actor = [Actor::Person, Actor::Person, Actor::Operator][random.below(3)];
+                let runner = [Runner::Person, Runner::Person, Runner::Operator][random.below(3)];
                 let consent = [Consent::Given, Consent::Withheld][random.below(2)];
                 world
                     .log
-                    .push(format!("run by {actor:?}, consent {consent:?}"));
+                    .push(format!("run by {runner:?}, consent {consent:?}"));
                 let storm = &mut Storm {
                     rounds: random.below(20),
                     random,
                 };
-                if let Some(ending) = world.run(actor, consent, storm) {
+                if let Some(ending) = world.run(runner, consent, storm) {
                     follow_help(world, &ending, consent);
                 }
             }

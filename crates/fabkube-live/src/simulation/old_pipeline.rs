@@ -1,7 +1,7 @@
 //! kubectl applies the manifests from before new keys, and nodes restart with them.
 
 use super::actions::Consent;
-use super::runs::Actor;
+use super::runs::Runner;
 use super::world::World;
 use crate::reconcile::action::Step;
 use crate::reconcile::progress::Ending;
@@ -13,7 +13,7 @@ impl World {
         self.log.push("old pipeline".to_owned());
         let keys = std::mem::take(&mut self.files.keys);
         self.revoked = keys.keys().cloned().collect();
-        let ending = self.run(Actor::Operator, Consent::Given, &mut ());
+        let ending = self.run(Runner::Operator, Consent::Given, &mut ());
         assert!(
             matches!(&ending, Some(Ending::Refused(plan)) if plan.refusals[0].code == Code::OutdatedFiles),
             "{ending:?}"
@@ -61,7 +61,7 @@ fn one_run_recovers_whichever_nodes_have_restarted() {
                     }
                 }
                 world.files.setting = setting;
-                let ending = world.run(Actor::Person, Consent::Withheld, &mut ());
+                let ending = world.run(Runner::Person, Consent::Withheld, &mut ());
                 assert!(matches!(ending, Some(Ending::Done)), "{ending:?}");
                 world.assert_equals_files();
             }
@@ -91,7 +91,7 @@ fn an_unreachable_node_keeps_its_protection() {
     let ready: Vec<_> = world.plan().ready().map(Step::label).collect();
     assert_eq!(ready, ["restart: o0", "restart: o1"]);
 
-    world.run(Actor::Person, Consent::Withheld, &mut ());
+    world.run(Runner::Person, Consent::Withheld, &mut ());
     for node in ["o2", "o3", "o4"] {
         assert_eq!(world.workloads[node].setting, 0);
     }

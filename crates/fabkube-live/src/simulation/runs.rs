@@ -5,7 +5,7 @@ use super::block_on;
 use super::files::key;
 use super::world::World;
 use crate::cluster;
-use crate::live::{Event, Objects, Outside, Run, StepError};
+use crate::engine::{Driver, Event, Objects, Run, StepError};
 use crate::reconcile::action::{Effect, Kind, Step};
 use crate::reconcile::progress::{self, Ending, Progress};
 use crate::reconcile::status::Commands;
@@ -20,7 +20,7 @@ const OBSERVATION_TIME: Duration = Duration::from_secs(5);
 
 /// Who runs the loop.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Actor {
+pub enum Runner {
     Person,
     /// After `kubectl apply`.
     Operator,
@@ -55,7 +55,7 @@ struct Simulation<'a> {
     has_lease: Cell<bool>,
 }
 
-impl Outside for Simulation<'_> {
+impl Driver for Simulation<'_> {
     fn desired(&self) -> &Desired {
         &self.desired
     }
@@ -113,14 +113,14 @@ impl World {
     /// One run of the loop; `None` if it was killed.
     pub fn run(
         &mut self,
-        actor: Actor,
+        runner: Runner,
         consent: Consent,
         trouble: &mut dyn Trouble,
     ) -> Option<Ending> {
         let mut desired = self.desired();
-        if actor == Actor::Operator {
+        if runner == Runner::Operator {
             self.apply_all();
-            desired.scope.mode = Mode::Agent {
+            desired.limits.mode = Mode::Agent {
                 bundle: key("operator"),
             };
             if consent == Consent::Given {
@@ -143,9 +143,9 @@ impl World {
 
         block_on(async {
             let run = Run {
-                outside: &simulation,
-                consent: &match (actor, consent) {
-                    (Actor::Person, Consent::Withheld) => progress::Consent::Only([].into()),
+                driver: &simulation,
+                consent: &match (runner, consent) {
+                    (Runner::Person, Consent::Withheld) => progress::Consent::Only([].into()),
                     _ => progress::Consent::All,
                 },
                 timeout: Duration::from_secs(15 * 60),
@@ -160,7 +160,7 @@ impl World {
     /// A run with consent and without trouble, which must succeed.
     #[track_caller]
     pub fn converge(&mut self) {
-        let ending = self.run(Actor::Person, Consent::Given, &mut ());
+        let ending = self.run(Runner::Person, Consent::Given, &mut ());
         assert!(matches!(ending, Some(Ending::Done)), "{ending:?}");
     }
 
@@ -215,6 +215,6 @@ fn a_step_that_never_ends_has_a_deadline() {
         build_time: Duration::from_secs(24 * 3600),
         ..World::default()
     };
-    let ending = world.run(Actor::Operator, Consent::Withheld, &mut Faster);
+    let ending = world.run(Runner::Operator, Consent::Withheld, &mut Faster);
     assert!(matches!(ending, Some(Ending::Done)), "{ending:?}");
 }

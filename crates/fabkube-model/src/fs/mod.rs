@@ -7,7 +7,7 @@
     reason = "all access to the disk goes through this module"
 )]
 
-mod claim;
+mod dir_lock;
 mod dir;
 mod error;
 mod git;
@@ -23,8 +23,8 @@ pub mod testing;
 mod tests;
 mod write;
 
-pub use claim::Claim;
 pub use dir::Dir;
+pub use dir_lock::DirLock;
 pub use error::{Error, Reason, Refusal};
 pub use keys::{KeyDir, is_in_key_tree, is_key_file};
 pub use links::project_above;

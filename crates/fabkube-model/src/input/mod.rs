@@ -21,7 +21,7 @@ pub use load::{load, values as load_values};
 
 use crate::diag::Place;
 use crate::fs::NamedPath;
-use crate::project::{Hosts, Project};
+use crate::project::{AddressForm, Project};
 use crate::yaml::{Rules, Spanned, Unknown};
 use configtx::ConfigTx;
 use crypto_config::CryptoConfig;
@@ -47,7 +47,7 @@ pub struct Inputs {
     /// `--fabric-version`, which overrides values.yaml.
     pub fabric_version: Option<String>,
     /// `--as-written`.
-    pub hosts: Hosts,
+    pub hosts: AddressForm,
 }
 
 /// configtx.yaml, and the folder that its paths are relative to.

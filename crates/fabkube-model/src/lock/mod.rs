@@ -61,29 +61,29 @@ pub struct Lock {
     /// Nodes of other companies (`fabkube import`), by the org's folder in `crypto-config`, then
     /// by common name.
     #[serde(rename = "externalNodes", skip_serializing_if = "BTreeMap::is_empty")]
-    pub external_nodes: BTreeMap<String, BTreeMap<String, ToldNode>>,
+    pub external_nodes: BTreeMap<String, BTreeMap<String, ExternalNodeLock>>,
 }
 
 /// By the folder of an org in `crypto-config`.
-pub type Replacements = BTreeMap<String, Replacing>;
+pub type Replacements = BTreeMap<String, CaRotation>;
 
 /// The unfinished replacement of an org's CAs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Replacing {
+pub struct CaRotation {
     /// The fingerprints of the old keys.
     pub former: BTreeSet<String>,
     /// Those of them whose successors are not completely written yet.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub unfinished: BTreeSet<String>,
-    pub stage: Stage,
+    pub stage: RotationStage,
 }
 
 /// How far the replacement of a CA has come. The last stage, which drops the old CA, needs no
 /// entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Stage {
+pub enum RotationStage {
     /// Channels and nodes get the new CA beside the old one.
     #[default]
     Trust,
@@ -126,7 +126,7 @@ impl ServerLock {
 /// Addresses of an external node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct ToldNode {
+pub struct ExternalNodeLock {
     /// `host:port`, as in channels and in its certificate.
     pub address: String,
     /// The real address, if DNS cannot resolve the host.

@@ -4,7 +4,7 @@ use super::{
     Consensus, Consenter, HostPort, Listener, Node, NodeId, OrgId, Policy, take_definitions,
 };
 use crate::diag::Place;
-use crate::project::Hosts;
+use crate::project::AddressForm;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 
@@ -17,7 +17,8 @@ pub struct Channel {
     pub name: String,
     /// Its profile in configtx.yaml.
     pub profile: String,
-    pub begins_with: Beginning,
+    #[serde(rename = "begins_with")]
+    pub created_by: CreatedBy,
     /// The local peer orgs whose peers join.
     pub members: Vec<OrgId>,
     pub config: ChannelConfig,
@@ -43,10 +44,10 @@ impl Channel {
 
     /// The file with its genesis block or its transaction, in the folder of artifacts.
     pub fn file(&self) -> String {
-        match self.begins_with {
-            Beginning::SystemBlock => SYSTEM_BLOCK.to_owned(),
-            Beginning::Block => format!("{}.block", self.name),
-            Beginning::Transaction => self.transaction_file(),
+        match self.created_by {
+            CreatedBy::SystemBlock => SYSTEM_BLOCK.to_owned(),
+            CreatedBy::Block => format!("{}.block", self.name),
+            CreatedBy::Transaction => self.transaction_file(),
         }
     }
 
@@ -60,7 +61,7 @@ impl Channel {
 /// How a channel is created.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Beginning {
+pub enum CreatedBy {
     /// By the genesis block of the system channel, with which orderers start (Fabric up to 2.5).
     SystemBlock,
     /// By a genesis block, with which orderers and peers join.
@@ -256,7 +257,7 @@ impl MemberOrg {
 
 /// A single org, which can be added to a channel.
 #[derive(Clone, Debug)]
-pub enum LoneOrg {
+pub enum StandaloneOrg {
     /// Marked `SkipAsForeign`: only its group.
     Foreign,
     /// For the Orderer group, with its endpoints.
@@ -310,12 +311,12 @@ pub struct Address {
     pub node: Option<NodeId>,
 }
 
-impl Hosts {
+impl AddressForm {
     /// An address in this form.
     pub fn of(self, address: &Address) -> &HostPort {
         match self {
-            Hosts::Deployed => address.deployed(),
-            Hosts::AsWritten => &address.written,
+            AddressForm::Deployed => address.deployed(),
+            AddressForm::AsWritten => &address.written,
         }
     }
 }

@@ -33,13 +33,13 @@ pub struct Exposure {
 pub enum ExposedBy {
     /// A Service with a port on every machine.
     NodePort {
-        behind: Behind,
+        behind: SelectedPods,
         session_affinity: Option<SessionAffinity>,
         traffic_policy: Option<TrafficPolicy>,
     },
     /// A Service with a load balancer in front of the cluster.
     LoadBalancer {
-        behind: Behind,
+        behind: SelectedPods,
         session_affinity: Option<SessionAffinity>,
         traffic_policy: Option<TrafficPolicy>,
         class: Option<String>,
@@ -60,7 +60,7 @@ pub enum ExposedBy {
 /// Which pods a Service leads to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Behind {
+pub enum SelectedPods {
     /// All, ready or not: a peer becomes ready only after it has joined a channel.
     All,
     /// Only ready ones.

@@ -15,7 +15,7 @@ pub struct ExternalNode {
 
 /// How pods get from the first address to the second.
 #[derive(Clone, Debug)]
-pub enum Way {
+pub enum Redirect {
     /// A Service with that name, for all pods of the cluster.
     Service {
         namespace: String,
@@ -31,13 +31,13 @@ pub struct ExternalService {
     pub name: String,
     pub port: u16,
     pub labels: Labels,
-    pub leads_to: LeadsTo,
+    pub leads_to: ServiceTarget,
 }
 
 /// The target of a Service.
 #[derive(Clone, Debug, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
-pub enum LeadsTo {
+pub enum ServiceTarget {
     /// An IP address in an EndpointSlice, possibly with another port.
     Address {
         ip: IpAddr,
@@ -50,7 +50,7 @@ pub enum LeadsTo {
 
 impl ExternalNode {
     /// How pods reach it; the error says why they cannot.
-    pub fn way(&self, network: &str, cluster_domain: &str) -> Result<Way, String> {
+    pub fn way(&self, network: &str, cluster_domain: &str) -> Result<Redirect, String> {
         let Self { address, at } = self;
         let ip = at.host.parse::<IpAddr>().ok();
         match ip {
@@ -72,12 +72,12 @@ impl ExternalNode {
                 return Err("its host is a Service of Kubernetes itself".to_owned());
             }
             let leads_to = match ip {
-                Some(ip) => LeadsTo::Address {
+                Some(ip) => ServiceTarget::Address {
                     ip,
                     family: if ip.is_ipv4() { "IPv4" } else { "IPv6" },
                     port: at.port,
                 },
-                None if at.port == address.port => LeadsTo::Host {
+                None if at.port == address.port => ServiceTarget::Host {
                     name: at.host.clone(),
                 },
                 None => return Err(ports_differ()),
@@ -89,7 +89,7 @@ impl ExternalNode {
                 labels,
                 leads_to,
             };
-            return Ok(Way::Service {
+            return Ok(Redirect::Service {
                 namespace: namespace.to_owned(),
                 service,
             });
@@ -104,7 +104,7 @@ impl ExternalNode {
             }
             Some(_) if at.port != address.port => Err(ports_differ()),
             // Kubernetes only accepts lower-case hosts there.
-            Some(ip) => Ok(Way::HostsFile { ip, host }),
+            Some(ip) => Ok(Redirect::HostsFile { ip, host }),
             None => Err(format!(
                 "its host is not a Service in `{cluster_domain}`, so only DNS can redirect it"
             )),
@@ -160,14 +160,14 @@ mod tests {
         })
         .way("fabric", "cluster.local")
         {
-            Ok(Way::Service { namespace, service }) => {
+            Ok(Redirect::Service { namespace, service }) => {
                 let leads_to = match service.leads_to {
-                    LeadsTo::Address { ip, family, port } => format!("{family} {ip} {port}"),
-                    LeadsTo::Host { name } => name,
+                    ServiceTarget::Address { ip, family, port } => format!("{family} {ip} {port}"),
+                    ServiceTarget::Host { name } => name,
                 };
                 format!("{namespace}/{}:{} {leads_to}", service.name, service.port)
             }
-            Ok(Way::HostsFile { ip, host }) => format!("{ip} {host}"),
+            Ok(Redirect::HostsFile { ip, host }) => format!("{ip} {host}"),
             Err(reason) => reason.split(':').next().unwrap().to_owned(),
         }
     }

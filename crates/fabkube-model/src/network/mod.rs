@@ -49,8 +49,8 @@ pub use chaincode::{
 };
 pub use chaincode_runtime::{ChaincodeRuntime, K8sBuilder};
 pub use channel::{
-    Acl, Address, AnchorPeer, ApplicationConfig, BatchSize, Beginning, Capabilities, Channel,
-    ChannelConfig, Consortium, LoneOrg, MemberOrg, MspSource, OrdererConfig, SYSTEM_BLOCK,
+    Acl, Address, AnchorPeer, ApplicationConfig, BatchSize, Capabilities, Channel, ChannelConfig,
+    Consortium, CreatedBy, MemberOrg, MspSource, OrdererConfig, SYSTEM_BLOCK, StandaloneOrg,
     check_channel_name,
 };
 pub use cli::{Cli, CliPaths};
@@ -58,8 +58,8 @@ pub use consensus::{
     BftConsenter, BftOptions, CertificateSource, Consensus, Consenter, LeaderRotation, RaftOptions,
 };
 pub use docker::{Dind, Docker, DockerHost, DockerServer, MachineDocker};
-pub use exposure::{Backend, Behind, ExposedBy, ExposedPort, Exposure, RouteParent};
-pub use external_node::{ExternalNode, ExternalService, LeadsTo, Way, is_inner};
+pub use exposure::{Backend, ExposedBy, ExposedPort, Exposure, RouteParent, SelectedPods};
+pub use external_node::{ExternalNode, ExternalService, Redirect, ServiceTarget, is_inner};
 pub use external_secrets::ExternalSecrets;
 pub use fabric::features::Features;
 pub use fabric::node_ous::{MspVersion, NodeOus};
@@ -86,7 +86,7 @@ pub use org::{
 };
 pub use overrides::Overrides;
 pub use period::Period;
-pub use pod::{AntiAffinity, HostAlias, Pod, PodSecurity, Reach, Strength};
+pub use pod::{AffinityMode, AffinityNamespaces, AntiAffinity, HostAlias, Pod, PodSecurity};
 pub use resolve::{cluster_domain, named_version, organization, resolve};
 pub use roots::OrgRoot;
 pub use stage::Stage;
@@ -337,7 +337,7 @@ impl Network {
     pub fn channels_with_block(&self) -> impl Iterator<Item = &Channel> {
         self.channels
             .iter()
-            .filter(|channel| channel.begins_with != Beginning::Transaction)
+            .filter(|channel| channel.created_by != CreatedBy::Transaction)
     }
 }
 

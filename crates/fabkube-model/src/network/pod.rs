@@ -69,16 +69,16 @@ pub struct HostAlias {
 /// Keeps pods on different machines.
 #[derive(Clone, Debug, Serialize)]
 pub struct AntiAffinity {
-    pub strength: Strength,
+    pub strength: AffinityMode,
     /// Selects all pods that should be separate, including this one.
     pub selector: Labels,
-    pub reach: Reach,
+    pub reach: AffinityNamespaces,
 }
 
 /// The namespaces that an anti-affinity covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Reach {
+pub enum AffinityNamespaces {
     /// The pod's own.
     Namespace,
     /// All namespaces. A list of them would grow with the network, and a selector needs labels that
@@ -89,7 +89,7 @@ pub enum Reach {
 /// How strict an anti-affinity is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Strength {
+pub enum AffinityMode {
     /// Pods share a machine if there is no other.
     Soft,
     /// Without another machine, the pod waits for one.

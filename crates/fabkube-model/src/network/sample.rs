@@ -13,7 +13,7 @@ use crate::diag::{Problems, Severity};
 use crate::fs::testing::repository;
 use crate::input::{self, Inputs};
 use crate::lock::Lock;
-use crate::project::{Assignment, ChannelChoice, Hosts, Project};
+use crate::project::{AddressForm, Assignment, ChannelChoice, Project};
 use crate::yaml::SetKind;
 use std::collections::BTreeMap;
 
@@ -65,7 +65,7 @@ pub fn channel_of(fixture: &str, channel: &str, profile: &str) -> Network {
     resolved_for(
         &Project {
             channel: Some(choice),
-            hosts: Hosts::AsWritten,
+            hosts: AddressForm::AsWritten,
             ..project
         },
         Stage::Channels,

@@ -7,7 +7,7 @@ mod tests;
 
 use crate::diag::{Code, Place, Problem, Progress, Stop};
 use crate::fs::{
-    self, Claim, Dir, Existing, KeyDir, Mode, NamedPath, NewFile, Reason, SecretBytes, Staging,
+    self, Dir, DirLock, Existing, KeyDir, Mode, NamedPath, NewFile, Reason, SecretBytes, Staging,
 };
 use staged::Staged;
 use std::path::{Path, PathBuf};
@@ -192,15 +192,15 @@ impl Store {
 
     /// Keeps other runs from changing the store until the result is dropped, and removes the
     /// incomplete files of a killed run. Waits for another run that has it, and shows that.
-    pub fn claim(&self, progress: &dyn Progress) -> Result<Claim, Stop> {
+    pub fn lock_exclusive(&self, progress: &dyn Progress) -> Result<DirLock, Stop> {
         let path = self.path(Path::new(""));
         let dir = path.display();
         let begun = Instant::now();
         let mut has_noted = false;
         loop {
-            if let Some(claim) = self.dir.claim()? {
+            if let Some(dir_lock) = self.dir.lock_exclusive()? {
                 self.dir.clear_scratch()?;
-                return Ok(claim);
+                return Ok(dir_lock);
             }
             if begun.elapsed() > TIME_TO_GET_CLAIM {
                 let message = format!("another fabkube is using `{dir}`");

@@ -145,7 +145,7 @@ impl Store {
     }
 
     /// A path at which a commit would meet something that this run has not read. Fails if the
-    /// changes cannot be written. Call it with the store's claim, before [`Store::commit`].
+    /// changes cannot be written. Call it with the store's lock, before [`Store::commit`].
     pub fn find_conflict(&self) -> Result<Option<PathBuf>, fs::Error> {
         let Some(staged) = self.staged().filter(|staged| !staged.changes.is_empty()) else {
             return Ok(None);

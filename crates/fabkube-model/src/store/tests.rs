@@ -20,15 +20,18 @@ fn an_existing_file_is_never_overwritten() {
 
 #[cfg(unix)]
 #[test]
-fn claim_is_exclusive_and_leaves_no_files() {
+fn dir_lock_is_exclusive_and_leaves_no_files() {
     let dir = tempfile::tempdir().unwrap();
     let folder = dir.path().join("store");
-    let first = Dir::named(&plain_path(&folder)).unwrap().claim().unwrap();
+    let first = Dir::named(&plain_path(&folder))
+        .unwrap()
+        .lock_exclusive()
+        .unwrap();
     assert!(
         first.is_some()
             && Dir::named(&plain_path(&folder))
                 .unwrap()
-                .claim()
+                .lock_exclusive()
                 .unwrap()
                 .is_none()
     );
@@ -109,7 +112,7 @@ fn replacement_is_staged_in_the_scratch_folder() {
     store.replace(path, b"new").unwrap();
     assert_eq!(store.read(path).unwrap().unwrap(), b"new");
     // Without the scratch folder, nothing is written beside the file instead.
-    store.claim(&crate::diag::Silent).unwrap();
+    store.lock_exclusive(&crate::diag::Silent).unwrap();
     fs::testing::write(&dir.path().join(".fabkube-new"), b"").unwrap();
     assert!(store.replace(path, b"newer").is_err());
     assert_eq!(store.read(path).unwrap().unwrap(), b"new");

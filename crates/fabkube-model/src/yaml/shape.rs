@@ -28,12 +28,12 @@ pub enum Shape {
 /// The shape of a Rust type. The error is that of its `Deserialize`.
 pub fn shape<T: DeserializeOwned>() -> Result<Shape, String> {
     let mut shape = Shape::Any;
-    T::deserialize(Asked { shape: &mut shape }).map_err(|e| e.to_string())?;
+    T::deserialize(ShapeRecorder { shape: &mut shape }).map_err(|e| e.to_string())?;
     Ok(shape)
 }
 
 /// A deserializer that records the requested type and returns a minimal value.
-struct Asked<'s> {
+struct ShapeRecorder<'s> {
     shape: &'s mut Shape,
 }
 
@@ -46,7 +46,7 @@ macro_rules! answers {
     };
 }
 
-impl<'de> Deserializer<'de> for Asked<'_> {
+impl<'de> Deserializer<'de> for ShapeRecorder<'_> {
     type Error = Error;
 
     answers! {
@@ -142,7 +142,7 @@ impl<'de> SeqAccess<'de> for Once<'_> {
     ) -> Result<Option<S::Value>, Error> {
         self.shape
             .take()
-            .map(|shape| seed.deserialize(Asked { shape }))
+            .map(|shape| seed.deserialize(ShapeRecorder { shape }))
             .transpose()
     }
 }
@@ -157,13 +157,13 @@ impl<'de> MapAccess<'de> for Once<'_> {
         let mut key = Shape::Any;
         self.shape
             .is_some()
-            .then(|| seed.deserialize(Asked { shape: &mut key }))
+            .then(|| seed.deserialize(ShapeRecorder { shape: &mut key }))
             .transpose()
     }
 
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, Error> {
         let mut unasked = Shape::Any;
-        seed.deserialize(Asked {
+        seed.deserialize(ShapeRecorder {
             shape: self.shape.take().unwrap_or(&mut unasked),
         })
     }
@@ -192,7 +192,7 @@ impl<'de> MapAccess<'de> for Fields<'_> {
 
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, Error> {
         let mut shape = Shape::Any;
-        let answer = seed.deserialize(Asked { shape: &mut shape })?;
+        let answer = seed.deserialize(ShapeRecorder { shape: &mut shape })?;
         if let Some((_, field)) = self.fields.last_mut() {
             *field = shape;
         }

@@ -10,7 +10,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::ask;
 use crate::cli::{duration, report};
 use fabkube_generate::desired::Desired;
-use fabkube_live::live::{Live, Teardown, Volumes};
+use fabkube_live::engine::{Live, Teardown, Volumes};
 use fabkube_live::reconcile::status::Commands;
 use fabkube_model::diag::{Code, Problem, count, first};
 use std::path::Path;

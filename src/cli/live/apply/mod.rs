@@ -24,7 +24,7 @@ use std::time::Duration;
 
 /// The options that `plan` and `apply` share.
 #[derive(Debug, Default, clap::Args)]
-pub struct Scope {
+pub struct PlanArgs {
     /// Change only the objects and nodes of this organization, and sign only as its administrator
     #[arg(long, value_name = "ORG")]
     pub org: Option<String>,
@@ -63,10 +63,10 @@ pub struct Args {
     #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::timeout)]
     timeout: Duration,
     #[command(flatten)]
-    pub scope: Scope,
+    pub plan_args: PlanArgs,
 }
 
-impl Scope {
+impl PlanArgs {
     fn options(&self, project: Project, problems: &mut Problems) -> Result<Options, Stop> {
         Ok(Options {
             templates: self.templates.load(&project, problems)?.into(),
@@ -118,7 +118,7 @@ impl Args {
     }
 
     fn new_watch(&self, project: &Project) -> Watch {
-        let named = self.scope.templates.templates.as_deref();
+        let named = self.plan_args.templates.templates.as_deref();
         Watch::with_templates(project.named(named.unwrap_or(&project.templates())))
     }
 
@@ -129,8 +129,8 @@ impl Args {
         args: &ProjectArgs,
         stop: impl Future,
     ) -> anyhow::Result<()> {
-        let prepared = args.reported(|problems| self.scope.prepare(project, problems))?;
-        let given = proposals::read(&self.scope.proposal, args)?;
+        let prepared = args.reported(|problems| self.plan_args.prepare(project, problems))?;
+        let given = proposals::read(&self.plan_args.proposal, args)?;
         let user = Terminal {
             args,
             yes: self.yes || self.watch,
@@ -138,7 +138,7 @@ impl Args {
             watch: self.watch,
             timeout: self.timeout,
         };
-        let access = self.scope.cluster.access(&prepared.generated.network);
+        let access = self.plan_args.cluster.access(&prepared.generated.network);
         let cluster_work = async |cluster| {
             Ok(deploy::apply(Target::new(prepared, cluster), given, &user, stop).await?)
         };

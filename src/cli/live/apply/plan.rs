@@ -1,6 +1,6 @@
 //! `fabkube plan`: what `apply` would change, and why.
 
-use super::{Scope, proposals, text};
+use super::{PlanArgs, proposals, text};
 use crate::cli::live::ending::refuse;
 use crate::cli::live::live_args;
 use crate::cli::live::user::Terminal;
@@ -22,7 +22,7 @@ pub struct Args {
     #[arg(short, long, value_enum, default_value_t = Format::Text, conflicts_with = "proposal")]
     output: Format,
     #[command(flatten)]
-    scope: Scope,
+    plan_args: PlanArgs,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -36,9 +36,9 @@ enum Format {
 impl Args {
     pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let prepared =
-            args.reported(|problems| self.scope.prepare(&args.project(None), problems))?;
-        let given = proposals::read(&self.scope.proposal, args)?;
-        let access = self.scope.cluster.access(&prepared.generated.network);
+            args.reported(|problems| self.plan_args.prepare(&args.project(None), problems))?;
+        let given = proposals::read(&self.plan_args.proposal, args)?;
+        let access = self.plan_args.cluster.access(&prepared.generated.network);
         live_args::block_on(access.for_changes(args, async |cluster| {
             let mut target = Target::new(prepared, cluster);
             let plan = deploy::plan(&mut target, &given, &Terminal::new(args)).await?;

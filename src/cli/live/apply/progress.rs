@@ -5,7 +5,7 @@ use crate::cli::live::status;
 use crate::cli::progress::spinner;
 use crate::cli::report::Reporter;
 use crate::cli::terminal::one_line;
-use fabkube_live::live::Event;
+use fabkube_live::engine::Event;
 use fabkube_live::reconcile::action::Step;
 use fabkube_model::diag::{first, more};
 use indicatif::ProgressBar;

@@ -1,6 +1,6 @@
 //! `fabkube repair`: cures damaged and forked nodes, and a lost quorum.
 
-use super::Scope;
+use super::PlanArgs;
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::duration;
 use crate::cli::live::user::Terminal;
@@ -39,15 +39,15 @@ pub struct Args {
 
 impl Args {
     pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
-        let scope = Scope {
+        let plan_args = PlanArgs {
             org: self.org.clone(),
             skip_manifests: self.skip_manifests,
             frozen: true,
             templates: self.templates.clone(),
-            ..Scope::default()
+            ..PlanArgs::default()
         };
-        let prepared =
-            args.quietly(|problems| scope.prepare_despite_faults(args.project(None), problems))?;
+        let prepared = args
+            .quietly(|problems| plan_args.prepare_despite_faults(args.project(None), problems))?;
         let node = self.node(&prepared.desired)?;
         let user = Terminal {
             yes: self.yes,

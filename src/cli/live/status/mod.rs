@@ -14,7 +14,7 @@ use crate::cli::{duration, print, report};
 use anyhow::anyhow;
 use fabkube_generate::desired::Desired;
 use fabkube_live::cluster;
-use fabkube_live::live::Live;
+use fabkube_live::engine::Live;
 use fabkube_live::reconcile::status::{Commands, Health, Status};
 use fabkube_model::diag::Stop;
 use fabkube_model::input::watch::Watch;

@@ -2,7 +2,7 @@
 //! others set the anchor peers of an org. They contain no MSPs, so they need no keys.
 
 use super::groups;
-use super::input::Hosts;
+use super::input::AddressForm;
 use crate::channel::config::block::{now, transaction};
 use crate::channel::config::delta::config_update;
 use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop};
@@ -85,7 +85,7 @@ pub struct AnchorsOf<'a> {
     pub network: &'a Network,
     /// Its name in crypto-config.yaml or configtx.yaml, or its MSP ID.
     pub org: &'a str,
-    pub hosts: Hosts,
+    pub hosts: AddressForm,
     /// Whether the channel was created by a transaction.
     pub was_created: bool,
 }
@@ -108,7 +108,7 @@ pub fn anchor_peers(
         .iter()
         .any(|(name, _)| !OF_EVERY_ORG.contains(&name.as_str()));
     let is_computed = of.network.fabric_version.is_from(2, 0)
-        || has_other_policies && of.hosts == Hosts::Deployed;
+        || has_other_policies && of.hosts == AddressForm::Deployed;
     if has_other_policies && !is_computed {
         let message = format!(
             "the transaction removes all policies of `{}` except {}",
@@ -156,7 +156,7 @@ fn check_needs_anchor_transaction(channel: &Channel, of: &AnchorsOf<'_>, problem
                  transaction",
                 channel.name
             ));
-        if of.hosts == Hosts::AsWritten {
+        if of.hosts == AddressForm::AsWritten {
             // configtxgen creates it anyway.
             problem.severity = Severity::Warning;
         }
@@ -217,7 +217,7 @@ const OF_EVERY_ORG: [&str; 3] = ["Readers", "Writers", "Admins"];
 
 /// As configtxgen 2.x: the difference between the org without and with its anchor peers, in a
 /// channel of version 1 (`cmd/configtxgen/main.go`, `doOutputAnchorPeersUpdate`).
-fn computed(channel_id: &str, org: &MemberOrg, hosts: Hosts) -> Option<ConfigUpdate> {
+fn computed(channel_id: &str, org: &MemberOrg, hosts: AddressForm) -> Option<ConfigUpdate> {
     let with = groups::new_application_org_with(org, &MspConfig::default(), hosts);
     let mut without = with.clone();
     without.values.remove(groups::ANCHOR_PEERS)?;
@@ -230,7 +230,7 @@ fn computed(channel_id: &str, org: &MemberOrg, hosts: Hosts) -> Option<ConfigUpd
 
 /// As configtxgen 1.4: built by hand, with exactly three policies for every org (fabric 1.4
 /// `common/tools/configtxgen/main.go`).
-fn by_hand(channel_id: &str, org: &MemberOrg, hosts: Hosts) -> ConfigUpdate {
+fn by_hand(channel_id: &str, org: &MemberOrg, hosts: AddressForm) -> ConfigUpdate {
     let policies = OF_EVERY_ORG.map(|name| (name.to_owned(), ConfigPolicy::default()));
     let read = ConfigGroup {
         values: BTreeMap::from([(groups::MSP.to_owned(), ConfigValue::default())]),

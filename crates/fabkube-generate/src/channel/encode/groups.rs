@@ -2,7 +2,7 @@
 //! own encoder (`internal/configtxgen/encoder/encoder.go`). `consensus`, `msp` and `policy` encode
 //! the longer values.
 
-use super::input::{Encoding, Hosts};
+use super::input::{AddressForm, Encoding};
 use super::{consensus, msp};
 use crate::channel::config::consensus::validate_by_consenters;
 use crate::channel::config::policy;
@@ -199,7 +199,7 @@ pub(super) fn new_application_org_group(
 pub(super) fn new_application_org_with(
     org: &MemberOrg,
     msp: &MspConfig,
-    hosts: Hosts,
+    hosts: AddressForm,
 ) -> ConfigGroup {
     let mut group = new_org_group(org, msp);
     if !org.anchor_peers.is_empty() {
@@ -301,7 +301,7 @@ fn add_capabilities(group: &mut ConfigGroup, capabilities: &network::Capabilitie
     }
 }
 
-fn addresses(list: &[Address], hosts: Hosts) -> OrdererAddresses {
+fn addresses(list: &[Address], hosts: AddressForm) -> OrdererAddresses {
     let addresses = list.iter().map(|address| hosts.of(address).to_string());
     OrdererAddresses {
         addresses: addresses.collect(),

@@ -3,12 +3,12 @@
 use crate::crypto::PublicMaterial;
 use fabkube_model::network::Network;
 
-pub use fabkube_model::project::Hosts;
+pub use fabkube_model::project::AddressForm;
 
 /// The input for encoding a configuration.
 #[derive(Clone, Copy)]
 pub struct Encoding<'a> {
     pub network: &'a Network,
     pub public: &'a PublicMaterial,
-    pub hosts: Hosts,
+    pub hosts: AddressForm,
 }

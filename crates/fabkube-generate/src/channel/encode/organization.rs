@@ -2,13 +2,13 @@
 //! added to a running channel.
 
 use super::groups;
-use super::input::{Encoding, Hosts};
+use super::input::{AddressForm, Encoding};
 use super::msp::no_msp_folder;
 use crate::channel::inspect::json;
 use crate::crypto::PublicMaterial;
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs::{Dir, NamedPath};
-use fabkube_model::network::{LoneOrg, MemberOrg, MspSource, Network};
+use fabkube_model::network::{MemberOrg, MspSource, Network, StandaloneOrg};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::schema::Major;
 use prost::Message;
@@ -19,8 +19,8 @@ use std::path::Path;
 pub fn organization(
     network: &Network,
     keys: &NamedPath,
-    org: LoneOrg,
-    hosts: Hosts,
+    org: StandaloneOrg,
+    hosts: AddressForm,
     problems: &mut Problems,
 ) -> Result<String, Stop> {
     let nobody = PublicMaterial { orgs: Vec::new() };
@@ -30,19 +30,19 @@ pub fn organization(
         hosts,
     };
     let section = match org {
-        LoneOrg::Foreign | LoneOrg::Orderer(_) => "Orderer",
-        LoneOrg::Application(_) => "Application",
+        StandaloneOrg::Foreign | StandaloneOrg::Orderer(_) => "Orderer",
+        StandaloneOrg::Application(_) => "Application",
     };
     let group = match org {
-        LoneOrg::Foreign => ConfigGroup {
+        StandaloneOrg::Foreign => ConfigGroup {
             mod_policy: groups::ADMINS.into(),
             ..ConfigGroup::default()
         },
-        LoneOrg::Orderer(org) => {
+        StandaloneOrg::Orderer(org) => {
             let org = in_folder(org, network, keys, problems)?;
             groups::new_orderer_org_group(&org, encoding, problems)?
         }
-        LoneOrg::Application(org) => {
+        StandaloneOrg::Application(org) => {
             let org = in_folder(org, network, keys, problems)?;
             groups::new_application_org_group(&org, encoding, problems)?
         }

@@ -3,7 +3,7 @@
 
 use super::compatibility;
 use super::consensus::certificate_file;
-use super::input::Hosts;
+use super::input::AddressForm;
 use super::msp::{idemix_msp_config, msp_config};
 use crate::crypto::MspFolder;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
@@ -20,7 +20,7 @@ use rayon::prelude::*;
 pub fn preflight(
     network: &Network,
     keys: &Store,
-    hosts: Hosts,
+    hosts: AddressForm,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     for channel in network.channels_with_block() {
@@ -49,7 +49,7 @@ pub fn preflight(
             }
             if let CertificateSource::File(path) = &consenter.server_tls_cert
                 && let Some(bytes) = certificate_file(path, &consenter.place, problems)?
-                && hosts == Hosts::Deployed
+                && hosts == AddressForm::Deployed
             {
                 compatibility::check_names(consenter, path, &bytes, problems);
             }

@@ -6,7 +6,7 @@ use super::history::History;
 use super::imported;
 use crate::channel::config::block;
 use crate::channel::encode::groups;
-use crate::channel::encode::input::{Encoding, Hosts};
+use crate::channel::encode::input::{AddressForm, Encoding};
 use crate::crypto::PublicMaterial;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::Mode;
@@ -75,7 +75,7 @@ pub fn encode(
     let encoding = Encoding {
         network,
         public,
-        hosts: Hosts::Deployed,
+        hosts: AddressForm::Deployed,
     };
     let mut blocks = Vec::new();
     let mut made = Vec::new();

@@ -8,7 +8,7 @@ use crate::channel::config::{block, orgs};
 use crate::crypto::{Pinned, PinnedKey, Rooted, key_fingerprint};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::lock::{ChannelLock, Lock};
-use fabkube_model::network::{Beginning, Channel, HostPort, Network, Role, SYSTEM_BLOCK};
+use fabkube_model::network::{Channel, CreatedBy, HostPort, Network, Role, SYSTEM_BLOCK};
 use fabkube_model::store::Store;
 use std::path::{Path, PathBuf};
 
@@ -90,7 +90,7 @@ pub fn history(
         rooted: Vec::new(),
         former_system: None,
     };
-    let is_system = |channel: &Channel| channel.begins_with == Beginning::SystemBlock;
+    let is_system = |channel: &Channel| channel.created_by == CreatedBy::SystemBlock;
     if !network.channels.iter().any(is_system) {
         let known = Some(&lock.system_channel).filter(|name| !name.is_empty());
         history.former_system = stored_system_channel(store)?.or(known.cloned());
@@ -190,13 +190,13 @@ fn stored(
                 other.channel_id, channel.name
             );
             // The name is only on configtxgen's command line, not in any file.
-            let help = match channel.begins_with {
-                Beginning::SystemBlock => format!(
+            let help = match channel.created_by {
+                CreatedBy::SystemBlock => format!(
                     "if this is the name of your system channel, write `network: \
                      {{systemChannelID: {}}}` in network.yaml",
                     other.channel_id
                 ),
-                Beginning::Block | Beginning::Transaction => help,
+                CreatedBy::Block | CreatedBy::Transaction => help,
             };
             problems.push(
                 Problem::new(Code::BlockOfOtherChannel, message)

@@ -10,7 +10,7 @@ use fabkube_model::network::{CertificateSource, Network};
 use fabkube_model::store::Store;
 
 /// The problems reported for a stored file.
-fn judged(network: &Network, block: &[u8]) -> Problems {
+fn validated(network: &Network, block: &[u8]) -> Problems {
     let dir = tempfile::tempdir().unwrap();
     fabkube_model::fs::testing::write(&dir.path().join("mychannel.block"), block).unwrap();
     let mut problems = Problems::new();
@@ -24,7 +24,7 @@ fn judged(network: &Network, block: &[u8]) -> Problems {
 #[test]
 fn a_genesis_block_needs_a_valid_channel_name() {
     let network = raft_two_orgs();
-    let named = |name: &str| first_block(&block_of(name, group(&network, Hosts::Deployed)));
+    let named = |name: &str| first_block(&block_of(name, group(&network, AddressForm::Deployed)));
     assert!(named("mychannel").is_ok());
     assert!(named("../../mychannel").is_err());
 }
@@ -32,13 +32,13 @@ fn a_genesis_block_needs_a_valid_channel_name() {
 #[test]
 fn configtxgen_block_works_if_its_hosts_resolve() {
     let network = raft_two_orgs();
-    let problems = judged(&network, &reference_block());
+    let problems = validated(&network, &reference_block());
     assert_eq!(codes(&problems), [Code::UnresolvableBlockHosts]);
     let error = problems.iter().next().unwrap();
     assert!(error.message.contains("`orderer0.example.com`"), "{error}");
 
     let by_domain = raft_two_orgs_by_domain();
-    let problems = judged(&by_domain, &reference_block());
+    let problems = validated(&by_domain, &reference_block());
     assert!(problems.is_empty(), "{problems:?}");
 }
 

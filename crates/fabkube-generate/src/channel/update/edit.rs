@@ -123,7 +123,7 @@ pub(super) fn edited(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::channel::Hosts;
+    use crate::channel::AddressForm;
     use crate::channel::testing::group;
     use crate::channel::update::settings::{Settings, settings};
     use crate::channel::update::tests::change;
@@ -147,7 +147,7 @@ mod tests {
 
     #[test]
     fn an_edit_changes_only_its_settings() {
-        let current = group(&raft_two_orgs(), Hosts::AsWritten);
+        let current = group(&raft_two_orgs(), AddressForm::AsWritten);
         let mut target = current.clone();
         replace_consenters(&mut target, consenters(&current)[..1].to_vec());
         let orderer = target.at_mut(&["Orderer"]).unwrap();

@@ -304,7 +304,7 @@ impl<'a> Walk<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::channel::Hosts;
+    use crate::channel::AddressForm;
     use crate::channel::config::delta;
     use crate::channel::testing::{edit_consenters, group};
     use crate::channel::update::tests::{change, running};
@@ -344,7 +344,7 @@ mod tests {
 
     #[test]
     fn only_a_change_of_the_same_element_outdates_a_proposal() {
-        let base = group(&raft_two_orgs(), Hosts::AsWritten);
+        let base = group(&raft_two_orgs(), AddressForm::AsWritten);
         let update = delta::config_update("mychannel", &base, &with_timeout(&base, "7s")).unwrap();
         assert!(
             matches!(standing(&without_org2(&base), &update), Standing::Open(review) if review.changes.len() == 1)
@@ -361,7 +361,7 @@ mod tests {
 
     #[test]
     fn content_is_ignored_without_a_new_version() {
-        let base = group(&raft_two_orgs(), Hosts::AsWritten);
+        let base = group(&raft_two_orgs(), AddressForm::AsWritten);
         let mut update = delta::config_update("mychannel", &base, &without_org2(&base)).unwrap();
         // It looks as if it also changed a policy, which the read set has with the same version.
         let application = update
@@ -396,7 +396,7 @@ mod tests {
 
     #[test]
     fn a_second_consenter_at_one_address_is_shown() {
-        let base = group(&raft_two_orgs(), Hosts::AsWritten);
+        let base = group(&raft_two_orgs(), AddressForm::AsWritten);
         let mut after = base.clone();
         edit_consenters(&mut after, |list| {
             let mut hidden = list[0].clone();
@@ -413,7 +413,7 @@ mod tests {
 
     #[test]
     fn a_change_that_the_summary_omits_is_a_deviation() {
-        let base = group(&raft_two_orgs(), Hosts::AsWritten);
+        let base = group(&raft_two_orgs(), AddressForm::AsWritten);
         let mut after = base.clone();
         edit_consenters(&mut after, |list| list.reverse());
         assert_eq!(

@@ -422,13 +422,13 @@ pub(super) fn tls_key(consenter: &Consenter) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::channel::Hosts;
+    use crate::channel::AddressForm;
     use crate::channel::testing::group;
     use fabkube_model::network::sample::raft_two_orgs;
 
     #[test]
     fn adding_a_member_needs_a_majority_of_administrators() {
-        let all = settings(&group(&raft_two_orgs(), Hosts::AsWritten));
+        let all = settings(&group(&raft_two_orgs(), AddressForm::AsWritten));
         let guard = &all[&SettingKey::new(&["Application"], Part::Group)].guard;
         assert!(guard.is_open_to(|principal| principal.msp_id.starts_with("Org")));
         assert!(!guard.is_open_to(|principal| principal.msp_id == "Org1MSP"));

@@ -13,7 +13,7 @@ use crate::channel::encode::input::Encoding;
 use crate::channel::encode::known::known;
 use crate::crypto::{Certificate, MspFolder, OwnCertificates, Usage};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::network::{Beginning, Channel, Network, Role};
+use fabkube_model::network::{Channel, CreatedBy, Network, Role};
 use fabkube_model::yaml::Mapping;
 use fabric_proto::configtx::ConfigGroup;
 use prost::Message;
@@ -116,7 +116,7 @@ impl Wanted {
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
         let mut group = groups::new_channel_group(channel, encoding, problems)?;
-        let keeps_root = channel.begins_with == Beginning::Transaction;
+        let keeps_root = channel.created_by == CreatedBy::Transaction;
         // Profiles for Fabric 1 may contain an Orderer section that nothing uses.
         if keeps_root && channel.config.orderer_orgs().is_empty() {
             group.groups.remove("Orderer");
@@ -394,7 +394,7 @@ mod tests {
     use super::*;
     use crate::channel::testing::{application, codes, group, public};
     use crate::channel::update::tests::{printed, running};
-    use crate::channel::{Form, Hosts};
+    use crate::channel::{AddressForm, Form};
     use fabkube_model::network::MspSource;
     use fabkube_model::network::sample::raft_two_orgs;
 
@@ -406,7 +406,7 @@ mod tests {
         let encoding = Encoding {
             network: &network,
             public: &material,
-            hosts: Hosts::AsWritten,
+            hosts: AddressForm::AsWritten,
         };
         let bytes = wanted(encoding, local, &mut problems).unwrap()[0].to_bytes();
         let place = Place::option("mychannel.wanted");
@@ -426,7 +426,7 @@ mod tests {
         let mut network = raft_two_orgs();
         let orgs = &mut application(&mut network).orgs;
         orgs[1].msp = MspSource::Folder("nowhere".into());
-        let mut known = group(&raft_two_orgs(), Hosts::AsWritten);
+        let mut known = group(&raft_two_orgs(), AddressForm::AsWritten);
         assert_eq!(
             lines(network.clone(), &running(known.clone())),
             Ok(Vec::new())

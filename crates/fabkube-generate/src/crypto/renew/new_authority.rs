@@ -3,7 +3,7 @@
 //! the other.
 //!
 //! The old state is copied first. Everything else is written from that copy while the lock file
-//! has [`Replacing::unfinished`], so the next run can repeat it after an interruption.
+//! has [`CaRotation::unfinished`], so the next run can repeat it after an interruption.
 
 use super::authority::{files, is_called};
 use super::checks::unknown_authorities;
@@ -21,7 +21,7 @@ use crate::crypto::{
 };
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::guard;
-use fabkube_model::lock::{self, Lock, Replacing, Stage};
+use fabkube_model::lock::{self, CaRotation, Lock, RotationStage};
 use fabkube_model::network::{Network, Org, OrgKind};
 use fabkube_model::store::Store;
 use std::path::{Path, PathBuf};
@@ -130,7 +130,7 @@ impl<'a> Succession<'a> {
             .collect()
     }
 
-    fn check_authorities(&self, replacing: Option<&Replacing>, problems: &mut Problems) {
+    fn check_authorities(&self, replacing: Option<&CaRotation>, problems: &mut Problems) {
         let Self { org, found, .. } = *self;
         for &usage in &self.usages {
             let pair = found.authority(usage);
@@ -143,7 +143,7 @@ impl<'a> Succession<'a> {
             };
             let is_pending = replacing.is_some_and(|replacing| {
                 let mut former = found.former.iter().filter(|former| former.usage == usage);
-                replacing.stage == Stage::Switch
+                replacing.stage == RotationStage::Switch
                     || former.any(|former| replacing.former.contains(former.key()))
             });
             if is_pending {

@@ -1,7 +1,7 @@
 //! The files that the scripts of the Jobs read. None of them is secret.
 
 use super::replace_command;
-use crate::channel::{self, AnchorsOf, Hosts, Start};
+use crate::channel::{self, AddressForm, AnchorsOf, Start};
 use crate::crypto::MspFolder;
 use crate::desired::joins;
 use crate::pipeline::Generated;
@@ -14,7 +14,7 @@ use fabkube_model::network::agent::Agent;
 use fabkube_model::network::job::chaincodes::{self, Packaged};
 use fabkube_model::network::job::{elsewhere, variables};
 use fabkube_model::network::{
-    Beginning, Channel, Network, Org, OrgId, OrgKind, OrgRoot, Role, names,
+    Channel, CreatedBy, Network, Org, OrgId, OrgKind, OrgRoot, Role, names,
 };
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
@@ -210,9 +210,9 @@ impl ChannelFiles {
         let network = &generated.network;
         let name = &channel.name;
         let mut files = Files::new();
-        match channel.begins_with {
-            Beginning::SystemBlock => {}
-            Beginning::Block => {
+        match channel.created_by {
+            CreatedBy::SystemBlock => {}
+            CreatedBy::Block => {
                 let block = generated
                     .artifacts
                     .blocks
@@ -220,7 +220,7 @@ impl ChannelFiles {
                     .find(|block| block.channel == *name);
                 files.extend(block.map(|block| (block.file.clone(), block.bytes.clone())));
             }
-            Beginning::Transaction => {
+            CreatedBy::Transaction => {
                 let creation = channel::without_time(&channel::channel_creation(channel)?)?;
                 files.insert(channel.transaction_file(), creation);
             }
@@ -230,11 +230,11 @@ impl ChannelFiles {
         for member in channel.config.application_orgs() {
             let Some(org) = member.org() else { continue };
             let mut transaction = start.anchors.get(&member.msp_id).cloned();
-            if channel.begins_with == Beginning::Transaction && !member.anchor_peers.is_empty() {
+            if channel.created_by == CreatedBy::Transaction && !member.anchor_peers.is_empty() {
                 let of = AnchorsOf {
                     network,
                     org: &member.msp_id,
-                    hosts: Hosts::Deployed,
+                    hosts: AddressForm::Deployed,
                     was_created: true,
                 };
                 let file = channel::anchor_peers(channel, &of, problems)?;
@@ -271,7 +271,7 @@ fn stale_start(channel: &Channel, start: &Start) -> String {
         first(2, start.differences.iter())
     );
     // Orderers start a system channel at once.
-    if channel.begins_with == Beginning::Block {
+    if channel.created_by == CreatedBy::Block {
         text += &format!("; or, if it never ran, {}", replace_command(channel));
     }
     text + "\n"

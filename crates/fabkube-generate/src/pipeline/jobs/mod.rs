@@ -9,7 +9,7 @@ use crate::desired::digest;
 use crate::render::{Object, Renderer, Scope, Scripts};
 use fabkube_model::diag::{Code, Problem, Problems, Stop, first};
 use fabkube_model::network::agent::Agent;
-use fabkube_model::network::{Beginning, Channel, Network, names};
+use fabkube_model::network::{Channel, CreatedBy, Network, names};
 use files::ScriptFiles;
 use sha2::{Digest, Sha256};
 
@@ -88,7 +88,7 @@ pub(super) fn note_old_blocks(network: &Network, starts: &[Start], problems: &mu
     let mut facts = Vec::new();
     let mut commands = Vec::new();
     for (channel, start) in network.channels.iter().zip(starts) {
-        if channel.begins_with != Beginning::Transaction && !start.differences.is_empty() {
+        if channel.created_by != CreatedBy::Transaction && !start.differences.is_empty() {
             facts.push(format!(
                 "`{}` ({:.200})",
                 channel.name,

@@ -15,7 +15,7 @@ use crate::channel::Artifacts;
 use crate::crypto::{self, Material, OrgPublic};
 use crate::profile::{self, Profile};
 use fabkube_model::network::{
-    Beginning, Kafka, Network, Node, Org, Role, StateDatabase, Workload, backup, names,
+    CreatedBy, Kafka, Network, Node, Org, Role, StateDatabase, Workload, backup, names,
 };
 use rayon::prelude::*;
 use serde_json::{Value, json};
@@ -73,7 +73,7 @@ fn network_variable(network: &Network) -> Variable {
     } = network;
     let has_system_channel = channels
         .iter()
-        .any(|channel| channel.begins_with == Beginning::SystemBlock);
+        .any(|channel| channel.created_by == CreatedBy::SystemBlock);
     let channels: Vec<&str> = channels
         .iter()
         .map(|channel| channel.name.as_str())

@@ -29,7 +29,7 @@ pub fn check_orderers(desired: &Desired) -> Result<(), Problem> {
     if !all.iter().any(|orderer| desired.manages(&orderer.org)) {
         return Ok(());
     }
-    let message = if desired.scope.orgs.is_some() {
+    let message = if desired.limits.orgs.is_some() {
         "orderers can only be saved and restored with the whole network".to_owned()
     } else if let Some(other) = all.iter().find(|node| node.channels != all[0].channels) {
         format!(

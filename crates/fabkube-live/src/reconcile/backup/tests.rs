@@ -56,7 +56,7 @@ fn peer_missing_from_the_backup_is_reset_with_the_orderers() {
     assert_eq!(targets(&case.desired, &index, &[]).unwrap().len(), 7);
 
     index.authorities.insert("a".into(), ["ca".into()].into());
-    case.desired.scope.orgs = Some(["a".into()].into());
+    case.desired.limits.orgs = Some(["a".into()].into());
     assert_eq!(targets(&case.desired, &index, &[]).unwrap().len(), 1);
 }
 

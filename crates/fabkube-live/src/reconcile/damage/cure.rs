@@ -18,13 +18,13 @@ pub enum Cure<'a> {
     Rebuild(&'a Node),
     /// Deletes all ledgers of a node, unless it has the last copy of a block.
     Empty(&'a Node),
-    Rescue(Rescue<'a>),
+    QuorumRecovery(QuorumRecovery<'a>),
 }
 
 /// Gives all other consenters of a channel the ledger and the Raft log of one. Raft logs from
 /// different times could not be combined.
 #[derive(Clone, Debug)]
-pub struct Rescue<'a> {
+pub struct QuorumRecovery<'a> {
     pub channel: &'a str,
     pub survivor: &'a Node,
     pub others: Vec<&'a Node>,
@@ -70,9 +70,9 @@ pub fn cures<'a>(
             .filter(|damage| damage.is_of(&node.key))
             .filter_map(|damage| damage.fault()?.depth());
         let Some(depth) = of_node.max() else { continue };
-        let had = done
-            .iter()
-            .rfind(|cure| cure.nodes()[0].key == node.key && !matches!(cure, Cure::Rescue(_)));
+        let had = done.iter().rfind(|cure| {
+            cure.nodes()[0].key == node.key && !matches!(cure, Cure::QuorumRecovery(_))
+        });
         cures.push(match (depth, had) {
             (Depth::Databases, None) => Cure::Rebuild(node),
             (_, Some(Cure::Empty(_))) => {
@@ -106,13 +106,15 @@ pub fn cures<'a>(
         let name = &channel.name;
         let is_done = done
             .iter()
-            .any(|cure| matches!(cure, Cure::Rescue(had) if had.channel == name));
+            .any(|cure| matches!(cure, Cure::QuorumRecovery(had) if had.channel == name));
         if let Some(survivor) = desired
             .members(channel)
             .find(|node| Some(&node.key) == survivor)
             && !is_done
         {
-            cures.push(Cure::Rescue(rescue(desired, observed, channel, survivor)?));
+            cures.push(Cure::QuorumRecovery(rescue(
+                desired, observed, channel, survivor,
+            )?));
         }
     }
     Ok(cures)
@@ -152,7 +154,7 @@ fn rescue<'a>(
     observed: &Observed,
     channel: &'a Channel,
     survivor: &'a Node,
-) -> Result<Rescue<'a>, Problem> {
+) -> Result<QuorumRecovery<'a>, Problem> {
     let name = &channel.name;
     let unknown: Vec<_> = desired
         .members(channel)
@@ -177,7 +179,7 @@ fn rescue<'a>(
         return Err(Problem::new(Code::Damage, message).help("leave out `--org`"));
     }
     others.retain(|node| node.key != survivor.key);
-    Ok(Rescue {
+    Ok(QuorumRecovery {
         channel: name,
         survivor,
         others,
@@ -190,7 +192,7 @@ impl<'a> Cure<'a> {
     pub fn nodes(&self) -> Vec<&'a Node> {
         match self {
             Self::Rebuild(node) | Self::Empty(node) => vec![node],
-            Self::Rescue(rescue) => [&[rescue.survivor], &rescue.others[..]].concat(),
+            Self::QuorumRecovery(rescue) => [&[rescue.survivor], &rescue.others[..]].concat(),
         }
     }
 
@@ -215,7 +217,7 @@ impl<'a> Cure<'a> {
                     Role::Orderer => step,
                 }
             }
-            Self::Rescue(rescue) => {
+            Self::QuorumRecovery(rescue) => {
                 let title = format!("copy `{}` from {}", rescue.channel, rescue.survivor.key);
                 let others = first(usize::MAX, rescue.others.iter().map(|node| &node.key.name));
                 let mut step = Step::new(Action::Prepare, Effect::Change, title, &others);

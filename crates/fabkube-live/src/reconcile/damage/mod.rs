@@ -6,7 +6,7 @@ mod forks;
 #[cfg(test)]
 mod tests;
 
-pub use cure::{Cure, Rescue, cures};
+pub use cure::{Cure, QuorumRecovery, cures};
 pub use forks::has_other_values;
 
 use super::Observed;
@@ -143,7 +143,7 @@ fn of_node(desired: &Desired, observed: &Observed, node: &Node) -> Option<Damage
     // Otherwise, it has emptied its CouchDB at its start, or when it left a former channel.
     let is_stale = desired.keeps_state(node)
         || !ledgers.is_empty() && observed.channels.contains_key(&channel);
-    (is_stale && !desired.scope.emptied.contains(&node.key))
+    (is_stale && !desired.limits.emptied.contains(&node.key))
         .then(|| damage(Fault::StaleState { channel }, &[]))
 }
 

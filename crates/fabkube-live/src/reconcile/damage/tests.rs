@@ -235,6 +235,6 @@ fn a_peer_does_not_join_again_until_its_external_couchdb_is_empty() {
         (case.ready(), case.damaged()),
         (Vec::new(), vec!["a0".into()])
     );
-    case.desired.scope.emptied.insert(key("a0"));
+    case.desired.limits.emptied.insert(key("a0"));
     assert_eq!(case.ready(), ["join `one`: a0"]);
 }

@@ -24,7 +24,7 @@ pub(super) fn other_files(desired: &Desired, observed: &Observed) -> Option<Prob
     });
     let other = found
         .iter()
-        .find(|(_, checksum)| **checksum != desired.scope.checksum);
+        .find(|(_, checksum)| **checksum != desired.limits.checksum);
     let key = other.map(|(key, _)| key).or(missing.as_ref())?;
 
     let message = format!("`{}` was rendered from other files", key.qualified());

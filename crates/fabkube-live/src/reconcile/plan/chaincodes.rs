@@ -129,7 +129,7 @@ impl<'a> Planner<'a> {
     }
 
     pub(super) fn is_selected(&self, chaincode: &Chaincode) -> bool {
-        let selected = self.desired.scope.chaincodes.as_ref();
+        let selected = self.desired.limits.chaincodes.as_ref();
         selected.is_none_or(|names| names.contains(&chaincode.name))
     }
 

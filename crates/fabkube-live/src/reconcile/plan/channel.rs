@@ -7,7 +7,7 @@ use crate::reconcile::action::{Action, Effect, Kind, Step, Wait};
 use crate::reconcile::observed::Object;
 use crate::reconcile::record::Record;
 use fabkube_generate::desired::{Key, Node};
-use fabkube_model::network::Beginning;
+use fabkube_model::network::CreatedBy;
 use fabric_client::Error;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,7 +43,7 @@ impl<'a> Planner<'a> {
             };
             self.record_keys(view, out);
             if view.is_new
-                && let Some(problem) = self.desired.scope.unworkable.get(view.name())
+                && let Some(problem) = self.desired.limits.unworkable.get(view.name())
             {
                 out.plan.refuse(problem.clone());
             }
@@ -69,7 +69,7 @@ impl<'a> Planner<'a> {
             };
 
             is_system_changing |=
-                view.desired.beginning == Beginning::SystemBlock && out.is_changing;
+                view.desired.created_by == CreatedBy::SystemBlock && out.is_changing;
             has_snapshot |= plan
                 .ready()
                 .any(|step| step.action.kind() == Kind::Snapshot);

@@ -68,7 +68,7 @@ impl<'a> Planner<'a> {
     /// Whether an empty plan shows that the files are carried out in a namespace.
     fn has_seen_all(&self, namespace: &str) -> bool {
         let desired = self.desired;
-        desired.scope.chaincodes.is_none()
+        desired.limits.chaincodes.is_none()
             && desired
                 .orgs
                 .iter()

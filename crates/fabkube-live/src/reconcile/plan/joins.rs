@@ -8,7 +8,7 @@ use crate::reconcile::hazard::Harm;
 use fabkube_generate::channel::{Comparison, Part};
 use fabkube_generate::desired::{Key, Node};
 use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::{Beginning, JoinBy, Role};
+use fabkube_model::network::{CreatedBy, JoinBy, Role};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps by which orderers leave channels, and the channels that each peer has to leave.
@@ -21,7 +21,7 @@ pub(super) struct Departures<'a> {
 impl<'a> Planner<'a> {
     /// Creates a channel through the system channel.
     pub(super) fn create(&self, view: &View<'a>, wait: Option<Wait>, out: &mut Draft<'a>) {
-        if view.desired.beginning != Beginning::Transaction || !view.is_new {
+        if view.desired.created_by != CreatedBy::Transaction || !view.is_new {
             return;
         }
 
@@ -36,10 +36,10 @@ impl<'a> Planner<'a> {
         }
         let members: BTreeSet<_> = view.peers.iter().map(|peer| peer.msp_id.clone()).collect();
         // The policy for new channels is not observed, so all administrators sign.
-        let further = self.desired.scope.further_admins.iter();
+        let further = self.desired.limits.further_admins.iter();
         let mut step = Step {
             signers: members
-                .intersection(&self.desired.scope.signers)
+                .intersection(&self.desired.limits.signers)
                 .chain(further.filter(|msp_id| members.contains(*msp_id)))
                 .cloned()
                 .collect(),
@@ -182,7 +182,7 @@ impl<'a> Planner<'a> {
         }
         let members = view.members();
         // See `View::is_new`.
-        let is_early = view.desired.beginning == Beginning::Block
+        let is_early = view.desired.created_by == CreatedBy::Block
             && view.desired.others.is_empty()
             && self.manages_any(&view.quorum.own)
             && view

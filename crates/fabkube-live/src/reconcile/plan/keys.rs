@@ -193,7 +193,7 @@ impl<'a> Planner<'a> {
             && quorum
                 .own
                 .iter()
-                .all(|consenter| self.desired.scope.signers.contains(&consenter.msp_id))
+                .all(|consenter| self.desired.limits.signers.contains(&consenter.msp_id))
     }
 
     /// Why a channel cannot get the new key of a consenter now.

@@ -15,7 +15,7 @@ impl Planner<'_> {
             .filter(|chaincode| self.is_selected(chaincode))
             .flat_map(|chaincode| chaincode.packages.values())
             .collect();
-        let has_selection = self.desired.scope.chaincodes.is_some();
+        let has_selection = self.desired.limits.chaincodes.is_some();
         for peer in self
             .managed_nodes()
             .filter(|node| !node.packages.is_empty())

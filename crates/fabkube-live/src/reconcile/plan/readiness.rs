@@ -51,7 +51,7 @@ impl Planner<'_> {
 
         for workload in desired.managed_workloads() {
             // Without all chaincodes, a peer or a server may never be ready.
-            let is_needed = desired.scope.chaincodes.is_none()
+            let is_needed = desired.limits.chaincodes.is_none()
                 || workload.component == Role::Orderer.as_str()
                 || workload.component == Role::Peer.as_str()
                     && !observed.nodes.contains_key(&workload.key);

@@ -20,14 +20,14 @@ impl<'a> Planner<'a> {
     /// An MSP ID for each administrator who signs here, and for one of each of `others`. Further
     /// administrators come first.
     fn admins_with(&self, others: impl IntoIterator<Item = &'a str>) -> Vec<&'a str> {
-        let own = self.desired.scope.signers.iter().map(String::as_str);
+        let own = self.desired.limits.signers.iter().map(String::as_str);
         let orgs: BTreeSet<_> = own.chain(others).collect();
-        let further = self.desired.scope.further_admins.iter();
+        let further = self.desired.limits.further_admins.iter();
         further.map(String::as_str).chain(orgs).collect()
     }
 
     pub(super) fn signs_for(&self, msp_id: &str) -> bool {
-        self.desired.scope.signers.contains(msp_id)
+        self.desired.limits.signers.contains(msp_id)
     }
 
     /// An update with the signatures that its `guards` need.
@@ -56,7 +56,7 @@ impl<'a> Planner<'a> {
             .map(str::to_owned)
             .collect();
         // Further administrators sign only if that makes a difference.
-        for i in (0..self.desired.scope.further_admins.len()).rev() {
+        for i in (0..self.desired.limits.further_admins.len()).rev() {
             let msp_id = admins.remove(i);
             if missing(&admins) != others {
                 admins.push(msp_id);
@@ -102,7 +102,7 @@ impl<'a> Planner<'a> {
 
     /// The signatures that fit these files and the running configuration. Only agents use them.
     fn published(&self, view: &View<'a>) -> impl Iterator<Item = &'a Signature> {
-        let checksum = &self.desired.scope.checksum;
+        let checksum = &self.desired.limits.checksum;
         let inventory = &self.observed.inventory;
         let signatures = self
             .desired

@@ -7,7 +7,7 @@ use crate::reconcile::quorum::{Quorum, is_consenter};
 use crate::reconcile::record::{Origin, Record};
 use fabkube_generate::channel::{Comparison, Membership};
 use fabkube_generate::desired::{Channel, Digests, Node};
-use fabkube_model::network::{Beginning, Role};
+use fabkube_model::network::{CreatedBy, Role};
 use std::collections::BTreeSet;
 
 /// One channel with its nodes.
@@ -130,7 +130,7 @@ impl<'a> Planner<'a> {
                 views.push(self.view(channel));
             }
         }
-        views.sort_by_key(|view| view.desired.beginning != Beginning::SystemBlock);
+        views.sort_by_key(|view| view.desired.created_by != CreatedBy::SystemBlock);
         views
     }
 
@@ -143,7 +143,7 @@ impl<'a> Planner<'a> {
         let found = self.observed.channels.get(name);
         let recorded = self.observed.inventory.records.get(name);
         // Peers join only after the record lists an orderer, so they need not answer before.
-        let is_founding = desired.beginning == Beginning::Block
+        let is_founding = desired.created_by == CreatedBy::Block
             && !orderers.is_empty()
             && recorded.is_some_and(|record| record.orderers.is_empty());
         // If a partner's nodes have the channel, its record says so.

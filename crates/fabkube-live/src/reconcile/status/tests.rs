@@ -6,7 +6,7 @@ use fabkube_generate::channel::Membership;
 use fabkube_generate::crypto::EntryRole;
 use fabkube_generate::desired::{self, Key};
 use fabkube_model::diag::Place;
-use fabkube_model::network::{Beginning, FabricVersion, JoinBy, Lifecycle, Role};
+use fabkube_model::network::{CreatedBy, FabricVersion, JoinBy, Lifecycle, Role};
 use fabric_client::Error;
 use fabric_proto::rpc::lifecycle;
 use std::collections::{BTreeMap, BTreeSet};
@@ -87,7 +87,7 @@ fn desired() -> Desired {
             name: "trade".into(),
             consenters: ORDERERS.map(key).into(),
             chaincodes: vec![chaincode],
-            beginning: Beginning::Block,
+            created_by: CreatedBy::Block,
             is_bft: false,
             has_other_consenters: false,
             genesis: None,
@@ -103,7 +103,7 @@ fn desired() -> Desired {
         backup_key: None,
         cluster_domain: String::new(),
         allowed: BTreeSet::new(),
-        scope: desired::Scope::default(),
+        limits: desired::RunLimits::default(),
     }
 }
 

@@ -39,7 +39,7 @@ fn path(line: &'static str, version: FabricVersion) -> Option<Vec<&'static str>>
 
 /// The meaning of a path in a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fit {
+pub enum KeyMatch {
     /// A key, or something within its value.
     Key,
     /// A map of keys.
@@ -65,14 +65,14 @@ impl Keys {
     }
 
     /// Looks up a path. As in Fabric, upper and lower case are the same.
-    pub fn fit(&self, path: &[&str]) -> Fit {
+    pub fn fit(&self, path: &[&str]) -> KeyMatch {
         let fitting: Vec<&Vec<&str>> = self.0.iter().filter(|key| fits(key, path)).collect();
         if fitting.iter().any(|key| key.len() <= path.len()) {
-            Fit::Key
+            KeyMatch::Key
         } else if fitting.is_empty() {
-            Fit::Unknown
+            KeyMatch::Unknown
         } else {
-            Fit::Section
+            KeyMatch::Section
         }
     }
 
@@ -113,14 +113,14 @@ mod tests {
     fn path_is_classified_as_key_section_or_unknown() {
         let core = Keys::of(Role::Peer, V25).unwrap();
         for (path, fit) in [
-            ("peer.gossip.pullInterval", Fit::Key),
-            ("PEER.Gossip.pullinterval", Fit::Key),
-            ("peer.gossip", Fit::Section),
-            ("peer.handlers.endorsers.mine.library", Fit::Key),
-            ("peer.handlers.endorsers.mine", Fit::Section),
-            ("chaincode.externalBuilders.0.name", Fit::Key),
-            ("peer.gosip.pullInterval", Fit::Unknown),
-            ("peer.deliveryclient.policy", Fit::Unknown),
+            ("peer.gossip.pullInterval", KeyMatch::Key),
+            ("PEER.Gossip.pullinterval", KeyMatch::Key),
+            ("peer.gossip", KeyMatch::Section),
+            ("peer.handlers.endorsers.mine.library", KeyMatch::Key),
+            ("peer.handlers.endorsers.mine", KeyMatch::Section),
+            ("chaincode.externalBuilders.0.name", KeyMatch::Key),
+            ("peer.gosip.pullInterval", KeyMatch::Unknown),
+            ("peer.deliveryclient.policy", KeyMatch::Unknown),
         ] {
             assert_eq!(
                 core.fit(&path.split('.').collect::<Vec<_>>()),
@@ -135,18 +135,18 @@ mod tests {
         let fit = |version: FabricVersion, path: &[&str]| {
             Keys::of(Role::Orderer, version).map(|keys| keys.fit(path))
         };
-        assert_eq!(fit(V25, &["Kafka", "Verbose"]), Some(Fit::Key));
+        assert_eq!(fit(V25, &["Kafka", "Verbose"]), Some(KeyMatch::Key));
         assert_eq!(
             fit(FabricVersion::new(3, 1, 5), &["Kafka", "Verbose"]),
-            Some(Fit::Unknown)
+            Some(KeyMatch::Unknown)
         );
         assert_eq!(
             fit(FabricVersion::new(2, 2, 15), &["Admin", "ListenAddress"]),
-            Some(Fit::Unknown)
+            Some(KeyMatch::Unknown)
         );
         assert_eq!(
             fit(FabricVersion::new(1, 4, 12), &["General", "LedgerType"]),
-            Some(Fit::Key)
+            Some(KeyMatch::Key)
         );
         // Removed in one release, and added again later.
         let shift = |minor| {
@@ -157,7 +157,11 @@ mod tests {
         };
         assert_eq!(
             [shift(0), shift(1), shift(2)],
-            [Some(Fit::Unknown), Some(Fit::Unknown), Some(Fit::Key)]
+            [
+                Some(KeyMatch::Unknown),
+                Some(KeyMatch::Unknown),
+                Some(KeyMatch::Key)
+            ]
         );
         assert_eq!(fit(FabricVersion::new(2, 6, 0), &["Kafka"]), None);
     }

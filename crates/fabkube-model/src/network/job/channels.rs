@@ -2,14 +2,14 @@
 //! created first.
 
 use super::variables::{Variables, with_peers};
-use crate::network::{Beginning, Listener, Network, Node, Org, OrgRoot, ServicePort};
+use crate::network::{CreatedBy, Listener, Network, Node, Org, OrgRoot, ServicePort};
 
 /// Orderers join channels with a genesis block. Those of a system channel create the other channels
 /// automatically.
 pub(super) fn orderer_joins(network: &Network, org: &Org) -> String {
     let mut lines = Vec::new();
     for channel in &network.channels {
-        if channel.begins_with == Beginning::Block && channel.config.is_ordered_by(org.id) {
+        if channel.created_by == CreatedBy::Block && channel.config.is_ordered_by(org.id) {
             for address in org.nodes.iter().filter_map(admin) {
                 lines.push(format!("{} {address}", channel.name));
             }
@@ -22,13 +22,13 @@ pub(super) fn of_peers(network: &Network, org: &Org) -> Variables {
     let mut joins = Vec::new();
     let mut created = Vec::new();
     for channel in &network.channels {
-        if channel.begins_with == Beginning::SystemBlock || !channel.members.contains(&org.id) {
+        if channel.created_by == CreatedBy::SystemBlock || !channel.members.contains(&org.id) {
             continue;
         }
         for node in &org.nodes {
             joins.push(format!("{} {}", channel.name, node.address));
         }
-        if channel.begins_with == Beginning::Transaction {
+        if channel.created_by == CreatedBy::Transaction {
             // One org creates the channel, and the others wait.
             let is_first = with_peers(network, &channel.members)
                 .next()
@@ -64,7 +64,7 @@ pub(super) fn metrics(network: &Network) -> String {
 pub(super) fn consenters(network: &Network) -> String {
     let mut lines = Vec::new();
     for channel in &network.channels {
-        if channel.begins_with != Beginning::Block {
+        if channel.created_by != CreatedBy::Block {
             continue;
         }
         for consenter in channel.config.consenters() {

@@ -9,7 +9,7 @@ use crate::network::Stage;
 use crate::network::resolve::others::OtherNodes;
 use crate::network::resolve::wanted::{self, WantedChannels};
 use crate::network::{Addressing, FabricVersion, Period, Tls, addresses, names};
-use crate::project::Hosts;
+use crate::project::AddressForm;
 use crate::yaml::Spanned;
 use std::cell::RefCell;
 use time::Duration;
@@ -121,7 +121,7 @@ impl<'a> Context<'a> {
 
     /// Whether channels are read exactly as configtxgen reads them, without any guess.
     pub fn is_as_written(&self) -> bool {
-        self.inputs.hosts == Hosts::AsWritten
+        self.inputs.hosts == AddressForm::AsWritten
     }
 
     /// Runs a step. If only keys are needed, its problems are dropped, and so is its result after an

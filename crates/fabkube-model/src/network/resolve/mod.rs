@@ -21,7 +21,7 @@ pub(super) mod testing;
 #[cfg(test)]
 pub(super) mod tests;
 
-use super::{LoneOrg, Network, Stage};
+use super::{Network, Stage, StandaloneOrg};
 use crate::diag::{Problems, Stop};
 use crate::input::Inputs;
 use crate::lock::Lock;
@@ -95,7 +95,7 @@ pub fn organization(
     name: &str,
     profile: Option<&str>,
     problems: &mut Problems,
-) -> Result<LoneOrg, Stop> {
+) -> Result<StandaloneOrg, Stop> {
     let cx = Context::new(inputs, previous, Stage::Channels, std::mem::take(problems));
     let found = lone_organization(&cx, name, profile);
     *problems = cx.problems.into_inner();
@@ -103,7 +103,7 @@ pub fn organization(
     found.ok_or(Stop::Reported)
 }
 
-fn lone_organization(cx: &Context<'_>, name: &str, profile: Option<&str>) -> Option<LoneOrg> {
+fn lone_organization(cx: &Context<'_>, name: &str, profile: Option<&str>) -> Option<StandaloneOrg> {
     let roster = Roster::new(cx);
     let exposures = Exposures::new(cx, &roster.orgs, &Ordering::new(cx));
     channels::organization(cx, &roster, &exposures, name, profile)

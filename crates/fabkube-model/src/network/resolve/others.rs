@@ -103,11 +103,11 @@ impl OtherNodes {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::lock::ToldNode;
+    use crate::lock::ExternalNodeLock;
 
     #[test]
     fn external_nodes_are_matched_by_name_or_unique_host() {
-        let node = |address: &str| ToldNode {
+        let node = |address: &str| ExternalNodeLock {
             address: address.to_owned(),
             at: None,
         };

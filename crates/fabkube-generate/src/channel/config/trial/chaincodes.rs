@@ -1,8 +1,8 @@
 //! Tries the chaincodes of network.yaml in a channel: can they be approved, committed, initialized
 //! and endorsed?
 
-use super::cast::{Actor, Assumption, Cast, Identity, Kind, signs};
-use super::duties::{
+use super::evaluator::{Assumption, ChannelSigner, Identity, Kind, PolicyEvaluator, signs};
+use super::requirements::{
     APPLICATION_READERS, APPLICATION_WRITERS, BLOCK_VALIDATION, READERS, WRITERS, absolute, acl,
 };
 use crate::channel::config::consensus::is_bft;
@@ -68,20 +68,20 @@ pub fn try_chaincodes(
         return Vec::new();
     }
     let root = with_able_partners(root, channel);
-    let cast = Cast::new(&root, identities, certificates);
+    let evaluator = PolicyEvaluator::new(&root, identities, certificates);
     // The channel has a warning for that, and an error would stand in the way of a revocation.
-    let own = cast.actors(
+    let own = evaluator.signers(
         &[Kind::Orderer, Kind::Peer, Kind::Admin],
         Assumption::Nothing,
     );
-    if !own.iter().all(|actor| actor.is_valid()) {
+    if !own.iter().all(|signer| signer.is_valid()) {
         return Vec::new();
     }
 
     let mut found = Vec::new();
     for defined in all {
         let trial = Trial {
-            cast: &cast,
+            evaluator: &evaluator,
             network,
             channel,
             defined,
@@ -127,7 +127,7 @@ fn with_able_partners(root: &ConfigGroup, channel: &Channel) -> ConfigGroup {
 
 /// One chaincode in one channel.
 struct Trial<'a> {
-    cast: &'a Cast<'a>,
+    evaluator: &'a PolicyEvaluator<'a>,
     network: &'a Network,
     channel: &'a Channel,
     defined: Defined<'a>,
@@ -143,8 +143,10 @@ impl Trial<'_> {
     /// Finds the first step of a deployment that fails.
     fn deploy(&self) -> Result<(), Obstacle> {
         let Defined { chaincode, of } = self.defined;
-        if !is_bft(self.cast.root) {
-            let orderers = self.cast.actors(&[Kind::Orderer], Assumption::Generous);
+        if !is_bft(self.evaluator.root) {
+            let orderers = self
+                .evaluator
+                .signers(&[Kind::Orderer], Assumption::Generous);
             self.any_satisfies(&orderers, "orderer", BLOCK_VALIDATION)?;
         }
         if chaincode.lifecycle == Lifecycle::Instantiation {
@@ -204,7 +206,7 @@ impl Trial<'_> {
 
         // Without this policy, any member will do (fabric `core/chaincode/lifecycle`).
         let policy = absolute(&["Application", &member.name], "Endorsement");
-        if !self.has(&policy) || self.cast.satisfies(&peers, &policy) {
+        if !self.has(&policy) || self.evaluator.satisfies(&peers, &policy) {
             return Ok(());
         }
         Err(Obstacle {
@@ -248,7 +250,7 @@ impl Trial<'_> {
             Some(application) if !self.has(LIFECYCLE) => {
                 application.commit_rule().is_endorsed_by(&msp_ids(&peers))
             }
-            _ => self.cast.satisfies(&peers, LIFECYCLE),
+            _ => self.evaluator.satisfies(&peers, LIFECYCLE),
         };
         if is_met {
             return Ok(());
@@ -274,7 +276,7 @@ impl Trial<'_> {
                 let path = application_policy(endorsement)
                     .channel_config_policy_reference
                     .unwrap_or_default();
-                let is_met = self.cast.satisfies(&peers, &path);
+                let is_met = self.evaluator.satisfies(&peers, &path);
                 (path, is_met)
             }
         };
@@ -351,7 +353,7 @@ impl Trial<'_> {
 
     /// An administrator of one of `orgs` must pass the ACL of a resource.
     fn call(&self, orgs: &[OrgId], resource: &str, default: &str) -> Result<(), Obstacle> {
-        let policy = acl(self.cast.root, resource, default);
+        let policy = acl(self.evaluator.root, resource, default);
         self.any_satisfies(&self.own(Kind::Admin, orgs), "administrator", &policy)
             .map_err(|obstacle| Obstacle {
                 reason: format!("{}, the ACL of `{resource}`", obstacle.reason),
@@ -359,16 +361,21 @@ impl Trial<'_> {
             })
     }
 
-    /// One of the actors must satisfy a policy without help, if there are any.
-    fn any_satisfies(&self, actors: &[&Actor], who: &str, policy: &str) -> Result<(), Obstacle> {
-        if actors.is_empty()
-            || actors
+    /// One of the signers must satisfy a policy without help, if there are any.
+    fn any_satisfies(
+        &self,
+        signers: &[&ChannelSigner],
+        who: &str,
+        policy: &str,
+    ) -> Result<(), Obstacle> {
+        if signers.is_empty()
+            || signers
                 .iter()
-                .any(|actor| self.cast.permits(actor, &[policy]))
+                .any(|signer| self.evaluator.permits(signer, &[policy]))
         {
             return Ok(());
         }
-        let mut orgs = msp_ids(actors);
+        let mut orgs = msp_ids(signers);
         orgs.dedup();
         Err(Obstacle {
             reason: format!("no {who} of `{}` satisfies `{policy}`", orgs.join("`, `")),
@@ -380,18 +387,18 @@ impl Trial<'_> {
     }
 
     /// The project's identities of a kind in some of its orgs.
-    fn own(&self, kind: Kind, orgs: &[OrgId]) -> Vec<&Actor> {
-        let mut actors = self.cast.actors(&[kind], Assumption::Nothing);
-        actors.retain(|actor| {
+    fn own(&self, kind: Kind, orgs: &[OrgId]) -> Vec<&ChannelSigner> {
+        let mut signers = self.evaluator.signers(&[kind], Assumption::Nothing);
+        signers.retain(|signer| {
             orgs.iter()
-                .any(|org| self.network.org(*org).msp_id == actor.msp_id)
+                .any(|org| self.network.org(*org).msp_id == signer.msp_id)
         });
-        actors
+        signers
     }
 
     /// The peers of some of the project's orgs, and plenty for each member whose peers run
     /// elsewhere. For an org of the project, only its anchor peers show that it has such peers.
-    fn endorsers(&self, orgs: &[OrgId]) -> Vec<&Actor> {
+    fn endorsers(&self, orgs: &[OrgId]) -> Vec<&ChannelSigner> {
         let elsewhere: Vec<_> = self
             .channel
             .config
@@ -400,13 +407,13 @@ impl Trial<'_> {
             .filter(|member| member.org().is_none() || !member.anchor_peers.is_empty())
             .map(|member| &member.msp_id)
             .collect();
-        let mut assumed = self.cast.actors(&[Kind::Peer], Assumption::Generous);
+        let mut assumed = self.evaluator.signers(&[Kind::Peer], Assumption::Generous);
         assumed.retain(|peer| peer.is_assumed() && elsewhere.contains(&&peer.msp_id));
         [self.own(Kind::Peer, orgs), assumed].concat()
     }
 
     fn has(&self, policy: &str) -> bool {
-        find(self.cast.root, &[], policy).is_some()
+        find(self.evaluator.root, &[], policy).is_some()
     }
 
     fn problem(&self, code: Code, task: &str, obstacle: Obstacle) -> Problem {
@@ -421,12 +428,12 @@ impl Trial<'_> {
     }
 }
 
-fn msp_ids<'a>(actors: &[&'a Actor]) -> Vec<&'a str> {
-    actors.iter().map(|actor| &*actor.msp_id).collect()
+fn msp_ids<'a>(signers: &[&'a ChannelSigner]) -> Vec<&'a str> {
+    signers.iter().map(|signer| &*signer.msp_id).collect()
 }
 
 /// Says that some peers do not satisfy the policy for something.
-fn unmet(what: &str, policy: &str, peers: &[&Actor]) -> String {
+fn unmet(what: &str, policy: &str, peers: &[&ChannelSigner]) -> String {
     let mut orgs = Vec::new();
     for org in peers.chunk_by(|one, other| one.msp_id == other.msp_id) {
         let number = if org[0].is_assumed() {

@@ -3,22 +3,22 @@
 //!
 //! What orderers refuse does no harm, and is left to them. This finds what they accept.
 
-mod cast;
+mod evaluator;
 mod chaincodes;
-mod duties;
+mod requirements;
 mod undo;
 
-pub use cast::{Identity, Kind, Known};
 pub use chaincodes::{try_capabilities, try_chaincodes};
-pub use duties::ENDORSERS;
+pub use evaluator::{Identity, Kind, Known};
+pub use requirements::ENDORSERS;
 
 use crate::crypto::OwnCertificates;
-use cast::{Assumption, Cast};
-use duties::Weight;
+use evaluator::{Assumption, PolicyEvaluator};
 use fabkube_model::diag::{Code, Place, Problem};
-use fabkube_model::network::{Beginning, Channel};
+use fabkube_model::network::{Channel, CreatedBy};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::policies::Policy;
+use requirements::Weight;
 use std::collections::BTreeMap;
 use undo::Undo;
 
@@ -47,29 +47,31 @@ pub fn try_config(
     if before == Some(after) {
         return found;
     }
-    let old = before.map(|root| Cast::new(root, &known.identities, certificates));
-    let new = Cast::new(after, &known.identities, certificates);
+    let old = before.map(|root| PolicyEvaluator::new(root, &known.identities, certificates));
+    let new = PolicyEvaluator::new(after, &known.identities, certificates);
     let undo = Undo::new(before, after);
     // For the old configuration, the change itself takes the place of the undo.
     let former: BTreeMap<_, _> = old
         .iter()
-        .flat_map(|cast| duties::all(cast, known, &Undo::new(Some(after), cast.root)))
-        .map(|duty| (duty.key, duty.needs))
+        .flat_map(|evaluator| {
+            requirements::all(evaluator, known, &Undo::new(Some(after), evaluator.root))
+        })
+        .map(|requirement| (requirement.key, requirement.needs))
         .collect();
     // A user who admits a company expects the channel to rely on its identities.
     let admits_others = old
         .as_ref()
         .is_none_or(|old| !new.others.is_subset(&old.others) && has_same_policies(old.root, after));
 
-    for duty in duties::all(&new, known, &undo) {
-        let needed_before = match former.get(&duty.key) {
+    for requirement in requirements::all(&new, known, &undo) {
+        let needed_before = match former.get(&requirement.key) {
             Some(Some(needed)) => *needed,
             // It was already impossible.
             Some(None) => continue,
             None => Assumption::Usual,
         };
-        let failure = duty.failure;
-        let text = match duty.needs {
+        let failure = requirement.failure;
+        let text = match requirement.needs {
             Some(needs) if needs <= needed_before => continue,
             Some(Assumption::Usual) if admits_others => continue,
             // Other companies have the identities that their own policies need.
@@ -77,13 +79,13 @@ pub fn try_config(
             Some(_) => {
                 format!("{failure}, unless identities that your project lacks make up for it")
             }
-            None if duty.weight == Weight::Vital => {
+            None if requirement.weight == Weight::Vital => {
                 found.fatal.get_or_insert(failure);
                 continue;
             }
             None => failure,
         };
-        found.doubts.insert(duty.key, text);
+        found.doubts.insert(requirement.key, text);
     }
     found
 }
@@ -164,7 +166,7 @@ impl Objections {
             help += ", or add an administrator in values.yaml: \
                      `orgs: {DOMAIN: {users: {bob: {role: admin}}}}`";
         }
-        if channel.begins_with != Beginning::Transaction {
+        if channel.created_by != CreatedBy::Transaction {
             help += &format!(
                 "; if the channel has a genesis block but never ran, then run `fabkube channel \
                  genesis --replace --channel {name}`"

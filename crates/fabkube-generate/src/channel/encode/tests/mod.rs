@@ -43,7 +43,7 @@ fn acl_without_a_policy_is_encoded_like_go() {
         policy_ref: policy.into(),
     };
     application(&mut network).acls = acls.map(acl).to_vec();
-    let group = group(&network, Hosts::AsWritten);
+    let group = group(&network, AddressForm::AsWritten);
     let value = &group.groups["Application"].values["ACLs"].value;
     let of_b = format!(
         "0a230a016212{:02x}0a{:02x}{}",
@@ -57,8 +57,8 @@ fn acl_without_a_policy_is_encoded_like_go() {
 #[test]
 fn deployed_and_written_blocks_differ_only_in_addresses() {
     let network = raft_two_orgs();
-    let mut written = group(&network, Hosts::AsWritten);
-    let mut deployed = group(&network, Hosts::Deployed);
+    let mut written = group(&network, AddressForm::AsWritten);
+    let mut deployed = group(&network, AddressForm::Deployed);
     assert_ne!(written, deployed);
     for group in [&mut written, &mut deployed] {
         group.values.remove("OrdererAddresses").unwrap();
@@ -79,7 +79,7 @@ fn missing_capabilities_differ_from_empty_ones() {
     let mut network = raft_two_orgs();
     network.channels[0].config.capabilities = None;
     application(&mut network).capabilities = Some(Vec::new());
-    let group = group(&network, Hosts::Deployed);
+    let group = group(&network, AddressForm::Deployed);
     assert!(!group.values.contains_key("Capabilities"));
     assert!(
         group.groups["Application"].values["Capabilities"]
@@ -93,7 +93,7 @@ fn a_consortium_and_max_channels_are_encoded_where_they_are_set() {
     let mut network = raft_two_orgs();
     network.channels[0].config.consortium = Some("SampleConsortium".into());
     orderer(&mut network).max_channels = 7;
-    let group = group(&network, Hosts::Deployed);
+    let group = group(&network, AddressForm::Deployed);
     assert_eq!(
         group.values["Consortium"].value,
         b"\x0a\x10SampleConsortium"
@@ -110,7 +110,7 @@ fn genesis() -> Vec<u8> {
     let encoding = Encoding {
         network: &network,
         public: &public,
-        hosts: Hosts::Deployed,
+        hosts: AddressForm::Deployed,
     };
     genesis_block(&network.channels[0], encoding, &mut Problems::new()).unwrap()
 }
@@ -154,7 +154,7 @@ fn encoding_is_deterministic_for_a_given_stamp() {
     let bytes = |nonce| {
         block::genesis(
             "mychannel",
-            group(&network, Hosts::Deployed),
+            group(&network, AddressForm::Deployed),
             network.fabric_version,
             &block::Stamp {
                 seconds: 1,
@@ -180,7 +180,7 @@ fn with_files(msp: &Path, certificate: &Path) -> Network {
 fn preflighted(network: &Network) -> Problems {
     let mut problems = Problems::new();
     let keys = Store::open(&plain_path(fixture().join("crypto-config"))).unwrap();
-    preflight(network, &keys, Hosts::AsWritten, &mut problems).unwrap();
+    preflight(network, &keys, AddressForm::AsWritten, &mut problems).unwrap();
     problems
 }
 
@@ -197,7 +197,7 @@ fn external_files_are_encoded_like_stored_ones() {
     );
     assert!(preflighted(&network).is_empty());
     assert_eq!(
-        group(&network, Hosts::Deployed),
-        group(&raft_two_orgs(), Hosts::Deployed)
+        group(&network, AddressForm::Deployed),
+        group(&raft_two_orgs(), AddressForm::Deployed)
     );
 }

@@ -66,7 +66,7 @@ impl Reference {
         let project = Project {
             fabric_version: Some(self.version.to_owned()),
             channel: Some(choice),
-            hosts: Hosts::AsWritten,
+            hosts: AddressForm::AsWritten,
             ..Project::in_dir(&self.dir)
         };
         let mut problems = Problems::new();
@@ -88,7 +88,7 @@ impl Reference {
             let of = AnchorsOf {
                 network: &network,
                 org,
-                hosts: Hosts::AsWritten,
+                hosts: AddressForm::AsWritten,
                 was_created: true,
             };
             anchor_peers(channel, &of, &mut problems).map(|transaction| transaction.bytes)
@@ -99,7 +99,7 @@ impl Reference {
             let encoding = Encoding {
                 network: &network,
                 public: &public,
-                hosts: Hosts::AsWritten,
+                hosts: AddressForm::AsWritten,
             };
             genesis_block(channel, encoding, &mut problems)
         };

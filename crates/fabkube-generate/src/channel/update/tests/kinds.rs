@@ -10,7 +10,7 @@ use crate::channel::*;
 use fabkube_model::diag::{Code, Place};
 use fabkube_model::network::sample::{channel_of, raft_two_orgs};
 use fabkube_model::network::{
-    Beginning, CertificateSource, Consensus, Consortium, MspSource, Network,
+    CertificateSource, Consensus, Consortium, CreatedBy, MspSource, Network,
 };
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::policies::Policy;
@@ -25,7 +25,7 @@ fn encoded(network: &Network, fixture: &str) -> ConfigGroup {
     group_of(
         network,
         &public_in(network, &fixture_of(fixture)),
-        Hosts::AsWritten,
+        AddressForm::AsWritten,
     )
 }
 
@@ -55,7 +55,7 @@ fn refusals(network: Network, fixture: &str, current: &Current) -> Vec<Code> {
 fn channel_created_by_transaction_only_updates_its_profile_sections() {
     // The orderers of the system channel created this from the transaction: it has their own
     // Orderer section and root values.
-    let mut known = group(&raft_two_orgs(), Hosts::AsWritten);
+    let mut known = group(&raft_two_orgs(), AddressForm::AsWritten);
     known.policies.remove("Readers");
     known.values.remove("Capabilities");
     let current = running(known);
@@ -72,7 +72,7 @@ fn channel_created_by_transaction_only_updates_its_profile_sections() {
         )
     );
     let mut with_orderers = raft_two_orgs();
-    with_orderers.channels[0].begins_with = Beginning::Transaction;
+    with_orderers.channels[0].created_by = CreatedBy::Transaction;
     orderer(&mut with_orderers).batch_size.max_message_count += 1;
     let mut without_orgs = with_orderers.clone();
     orderer(&mut without_orgs).orgs.clear();

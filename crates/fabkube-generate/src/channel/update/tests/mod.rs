@@ -52,7 +52,7 @@ pub(super) fn updates_of(
     let encoding = Encoding {
         network: &network,
         public,
-        hosts: Hosts::AsWritten,
+        hosts: AddressForm::AsWritten,
     };
     let updates = wanted(encoding, local, &mut problems)
         .and_then(|mut wanted| wanted.remove(0).target(current, &mut problems))
@@ -113,7 +113,7 @@ fn encode_capabilities_differently(group: &mut ConfigGroup) {
 #[test]
 fn equivalent_content_keeps_the_bytes_of_the_channel() {
     let network = raft_two_orgs();
-    let mut known = group(&network, Hosts::AsWritten);
+    let mut known = group(&network, AddressForm::AsWritten);
     // Renewed certificates with the same keys, another order of consenters and capabilities, and
     // settings that the files cannot contain.
     edit_consenters(&mut known, |consenters| {
@@ -144,7 +144,7 @@ fn equivalent_content_keeps_the_bytes_of_the_channel() {
 #[test]
 fn changes_are_described_in_words() {
     let mut network = raft_two_orgs();
-    let current = running(group(&network, Hosts::AsWritten));
+    let current = running(group(&network, AddressForm::AsWritten));
     orderer(&mut network).batch_timeout = "7s".into();
     // The channel keeps these, because `apply` would add them again.
     application(&mut network).orgs[0].anchor_peers.clear();
@@ -186,7 +186,7 @@ fn changes_are_described_in_words() {
 #[test]
 fn consenters_are_added_and_removed_one_at_a_time() {
     let network = raft_two_orgs();
-    let files = group(&network, Hosts::AsWritten);
+    let files = group(&network, AddressForm::AsWritten);
     let certificate = |n: u8| vec![n];
     let mut known = files.clone();
     // The channel lacks two of the three consenters. It has two others, one of them at an address
@@ -235,7 +235,7 @@ fn consenters_are_added_and_removed_one_at_a_time() {
 #[test]
 fn changes_that_orderers_refuse_are_errors() {
     let network = raft_two_orgs();
-    let files = group(&network, Hosts::AsWritten);
+    let files = group(&network, AddressForm::AsWritten);
     let mut solo = files.clone();
     change(
         at(&mut solo, &["Orderer"]),
@@ -270,7 +270,7 @@ fn changes_that_orderers_refuse_are_errors() {
 #[test]
 fn the_consensus_state_changes_in_its_own_update() {
     let network = raft_two_orgs();
-    let current = running(group(&network, Hosts::AsWritten));
+    let current = running(group(&network, AddressForm::AsWritten));
     let mut problems = Problems::new();
     let target = current
         .target_of_state(ConsensusState::Maintenance, &mut problems)
@@ -291,7 +291,7 @@ fn the_consensus_state_changes_in_its_own_update() {
             .unwrap()
             .is_empty()
     );
-    let mut old = group(&network, Hosts::AsWritten);
+    let mut old = group(&network, AddressForm::AsWritten);
     at(&mut old, &["Orderer"]).values.remove("Capabilities");
     assert!(
         running(old)
@@ -305,7 +305,7 @@ fn the_consensus_state_changes_in_its_own_update() {
 fn a_configuration_from_a_file_is_used_unchanged() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("config.pb");
-    let known = group(&raft_two_orgs(), Hosts::AsWritten);
+    let known = group(&raft_two_orgs(), AddressForm::AsWritten);
     let current = running(known.clone());
     let target = |group: ConfigGroup| {
         let config = fabric_proto::configtx::Config {
@@ -345,7 +345,7 @@ fn a_configuration_from_a_file_is_used_unchanged() {
 
 #[test]
 fn an_org_cannot_leave_while_a_policy_needs_its_signature() {
-    let mut group = group(&raft_two_orgs(), Hosts::AsWritten);
+    let mut group = group(&raft_two_orgs(), AddressForm::AsWritten);
     let current = running(group.clone());
     let application = at(&mut group, &["Application"]);
     let second = application.groups.remove("Org2MSP").unwrap();
@@ -372,7 +372,7 @@ fn arbitrary_bytes_do_not_panic() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("file");
     let network = raft_two_orgs();
-    let known = group(&network, Hosts::AsWritten);
+    let known = group(&network, AddressForm::AsWritten);
     let current = running(known.clone());
     let mut other = known.clone();
     other.groups.remove("Application");

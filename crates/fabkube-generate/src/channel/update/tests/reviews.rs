@@ -156,7 +156,7 @@ fn add_acl(channel: &mut ConfigGroup, mod_policy: &str) {
 
 #[test]
 fn changing_any_field_of_an_update_changes_its_review() {
-    let mut after = group(&raft_two_orgs(), Hosts::AsWritten);
+    let mut after = group(&raft_two_orgs(), AddressForm::AsWritten);
     let mut before = after.clone();
     let orgs = &mut before.at_mut(&["Application"]).unwrap().groups;
     orgs.remove("Org2MSP");
@@ -194,7 +194,7 @@ fn changing_any_field_of_an_update_changes_its_review() {
 
 #[test]
 fn the_mod_policy_of_a_new_element_is_shown_unless_it_is_the_usual_one() {
-    let before = group(&raft_two_orgs(), Hosts::AsWritten);
+    let before = group(&raft_two_orgs(), AddressForm::AsWritten);
     for (mod_policy, is_shown) in [
         ("/Channel/Application/Org2MSP/Admins", true),
         ("Admins", false),
@@ -217,11 +217,11 @@ fn only_an_administrator_asks_for_the_signatures_of_others() {
     strangers.generate();
     let network = &own.network;
     let material = own.generate();
-    let current = running(group_of(network, material.public(), Hosts::AsWritten));
+    let current = running(group_of(network, material.public(), AddressForm::AsWritten));
     let encoding = Encoding {
         network,
         public: material.public(),
-        hosts: Hosts::AsWritten,
+        hosts: AddressForm::AsWritten,
     };
     let problems = &mut Problems::new();
     let local = local_parts(network.channels.clone(), Some(&current), problems).unwrap();

@@ -11,7 +11,7 @@ use fabkube_model::network::Rule;
 /// The plan is that of the only operator.
 fn operated(change: impl FnOnce(&mut World)) -> Case {
     let mut case = Case::new(change);
-    case.desired.scope.mode = Mode::Agent {
+    case.desired.limits.mode = Mode::Agent {
         bundle: key("operator"),
     };
     case.observed.inventory.objects.clear();
@@ -25,8 +25,8 @@ fn operated(change: impl FnOnce(&mut World)) -> Case {
 /// The plan is that of the operator of `a`. The other orgs have their own.
 fn with_partners(change: impl FnOnce(&mut World)) -> Case {
     let mut case = operated(change);
-    case.desired.scope.orgs = Some(["a".into()].into());
-    case.desired.scope.signers = ["a".into()].into();
+    case.desired.limits.orgs = Some(["a".into()].into());
+    case.desired.limits.signers = ["a".into()].into();
     case.desired.orgs.extend(["b", "o"].map(|name| Org {
         msp_id: name.into(),
         secret: Key::new(name, "msp"),
@@ -115,7 +115,7 @@ fn an_operator_removes_nothing_even_with_consent() {
 #[test]
 fn an_operator_with_older_files_does_nothing() {
     let mut case = operated(outdate);
-    case.desired.scope.checksum = "old".into();
+    case.desired.limits.checksum = "old".into();
     assert_eq!(case.refusals(), [Code::OperatorDiffers]);
 }
 

@@ -3,7 +3,7 @@
 use super::*;
 use crate::reconcile::observed::PodState;
 use crate::reconcile::quorum::{Quorum, Vote};
-use fabkube_model::network::Beginning;
+use fabkube_model::network::CreatedBy;
 
 const NOTHING: [&str; 0] = [];
 const REMOVAL: [&str; 1] = ["remove consenter o2: one"];
@@ -53,7 +53,7 @@ impl Case {
     fn without_rights_to(mut self, name: &str) -> Self {
         let mut nodes = self.desired.nodes.iter_mut();
         nodes.find(|node| node.key.name == name).unwrap().org = "p".into();
-        self.desired.scope.orgs = Some(["o", "a", "b"].map(Into::into).into());
+        self.desired.limits.orgs = Some(["o", "a", "b"].map(Into::into).into());
         self
     }
 
@@ -148,7 +148,7 @@ fn a_lost_consenter_is_only_removed_if_it_can_be_added_again() {
     assert!(!lost().first().interrupts && lost().plan().obstacles.is_empty());
 
     let mut with_system_channel = lost();
-    with_system_channel.desired.channels[0].beginning = Beginning::SystemBlock;
+    with_system_channel.desired.channels[0].created_by = CreatedBy::SystemBlock;
     for mut case in [
         with_system_channel,
         lost().without_rights_to("o2"),

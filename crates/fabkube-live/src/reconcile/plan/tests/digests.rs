@@ -45,7 +45,7 @@ fn digests_are_replaced_when_nothing_else_is_left() {
 #[test]
 fn a_run_that_skips_chaincodes_keeps_the_old_digests() {
     let mut case = Case::running().with_digests(digests("old"));
-    case.desired.scope.chaincodes = Some(BTreeSet::new());
+    case.desired.limits.chaincodes = Some(BTreeSet::new());
     assert_eq!(case.written_digests(), []);
 }
 

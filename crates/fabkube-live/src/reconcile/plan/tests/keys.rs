@@ -3,7 +3,7 @@
 use super::*;
 use crate::reconcile::observed::{PodState, Runnable};
 use fabkube_generate::desired::FormerCa;
-use fabkube_model::lock::{Replacing, Stage};
+use fabkube_model::lock::{CaRotation, RotationStage};
 
 impl Case {
     /// Gives consenters new keys in the files. Their Secrets and StatefulSets are not applied yet.
@@ -158,7 +158,7 @@ fn without_recorded_keys_only_the_revocation_of_a_node_waits() {
 #[test]
 fn a_revocation_does_not_wait_for_the_signatures_of_others() {
     let mut case = Case::new(|world| world.files.batch_size = 1);
-    case.desired.scope.signers.remove("o");
+    case.desired.limits.signers.remove("o");
     case.revoke("a");
     let plan = case.plan();
     assert_eq!(
@@ -241,10 +241,10 @@ fn a_dropped_ca_never_comes_back() {
     let org = &mut case.desired.orgs[0];
     org.former.insert("ca".into(), FormerCa::default());
     org.authorities.insert("new".into());
-    let in_old_secret = Replacing {
+    let in_old_secret = CaRotation {
         former: ["ca".into()].into(),
         unfinished: BTreeSet::new(),
-        stage: Stage::Trust,
+        stage: RotationStage::Trust,
     };
     let stage = |case: &Case| {
         Some(
@@ -254,9 +254,9 @@ fn a_dropped_ca_never_comes_back() {
                 .stage,
         )
     };
-    assert_eq!(stage(&case), Some(Stage::Trust));
+    assert_eq!(stage(&case), Some(RotationStage::Trust));
     case.plan();
-    assert_eq!(stage(&case), Some(Stage::Switch));
+    assert_eq!(stage(&case), Some(RotationStage::Switch));
     case.desired.orgs[0].authorities.remove("ca");
     case.plan();
     assert_eq!(stage(&case), None);

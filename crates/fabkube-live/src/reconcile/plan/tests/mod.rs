@@ -64,7 +64,8 @@ impl Case {
     }
 
     fn add_manifest(&mut self, object: ObjectKey) {
-        self.desired.scope.mode = Mode::WithManifests([self.desired.objects(), &[object]].concat());
+        self.desired.limits.mode =
+            Mode::WithManifests([self.desired.objects(), &[object]].concat());
     }
 
     /// The IDs of all hazards.
@@ -255,7 +256,7 @@ fn a_lost_approval_leads_to_the_next_sequence() {
 #[test]
 fn update_lists_its_required_signers() {
     let mut case = Case::new(|world| world.files.batch_size = 1);
-    case.desired.scope.signers.remove("o");
+    case.desired.limits.signers.remove("o");
     let steps = case.plan().steps;
     assert_eq!(
         (&steps[0].wait, &steps[0].others),

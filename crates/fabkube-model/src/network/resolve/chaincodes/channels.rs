@@ -1,13 +1,13 @@
 //! How channels define a chaincode: which orgs run it there, and who has to endorse.
 
-use super::{Reading, endorsement};
+use super::{ChaincodeReader, endorsement};
 use crate::diag::{Code, Problem, names_or};
 use crate::input::given_text;
 use crate::input::network_file::ChaincodeChannelEntry;
 use crate::network::{ChaincodeChannel, Channel, Endorsement, Lifecycle, OrgId};
 use crate::yaml::Spanned;
 
-impl Reading<'_> {
+impl ChaincodeReader<'_> {
     pub(super) fn channel(
         &self,
         entry: &Spanned<ChaincodeChannelEntry>,

@@ -1,7 +1,7 @@
 //! How an org's peers run a chaincode: as a server that they connect to, as a Job that they start,
 //! or from sources that they build. `servers` builds the servers.
 
-use super::{Reading, revision};
+use super::{ChaincodeReader, revision};
 use crate::diag::{Code, Place};
 use crate::input::choices::{RuntimeKind, Sharing};
 use crate::input::given_text;
@@ -24,13 +24,13 @@ const SOURCES: &str = "chaincode";
 
 /// How peers run one chaincode.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Way {
+enum LaunchMethod {
     Service,
     Job,
     Source,
 }
 
-impl Reading<'_> {
+impl ChaincodeReader<'_> {
     /// What an org installs; `None` if its peers run no chaincodes, or if a problem was reported.
     pub(super) fn install(
         &self,
@@ -41,9 +41,9 @@ impl Reading<'_> {
         let org = &self.orgs[org.index()];
         let label = names::package_label(name, version);
         let (label, content) = match self.way(org)? {
-            Way::Service => (label, self.service(org, name, version)),
-            Way::Job => self.job(name, version)?,
-            Way::Source => (label, self.source(name)?),
+            LaunchMethod::Service => (label, self.service(org, name, version)),
+            LaunchMethod::Job => self.job(name, version)?,
+            LaunchMethod::Source => (label, self.source(name)?),
         };
         Some(Install {
             org: org.id,
@@ -54,12 +54,12 @@ impl Reading<'_> {
 
     /// The chaincode's own `runtime` if the org's peers support it, or else the runtime of these
     /// peers.
-    fn way(&self, org: &OrgDraft) -> Option<Way> {
+    fn way(&self, org: &OrgDraft) -> Option<LaunchMethod> {
         let runtime = self.runtimes.of(org.id)?;
         let of_org = match runtime {
-            ChaincodeRuntime::Ccaas => Some(Way::Service),
-            ChaincodeRuntime::K8s(_) => Some(Way::Job),
-            ChaincodeRuntime::Docker(_) => Some(Way::Source),
+            ChaincodeRuntime::Ccaas => Some(LaunchMethod::Service),
+            ChaincodeRuntime::K8s(_) => Some(LaunchMethod::Job),
+            ChaincodeRuntime::Docker(_) => Some(LaunchMethod::Source),
             ChaincodeRuntime::None => None,
         };
         let wanted = &self.entry.runtime;
@@ -75,7 +75,7 @@ impl Reading<'_> {
             (RuntimeKind::Ccaas, ChaincodeRuntime::K8s(_) | ChaincodeRuntime::Docker(_))
                 if self.cx.version.features().ccaas_builder =>
             {
-                Some(Way::Service)
+                Some(LaunchMethod::Service)
             }
             _ => {
                 let message = format!(

@@ -18,7 +18,7 @@ use crate::input::network_file::{ChaincodeChannelEntry, ChaincodeEntry};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
-    Beginning, Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, Channel, Content,
+    Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, Channel, Content, CreatedBy,
     Install, Lifecycle, OrgId, OrgKind,
 };
 use crate::yaml::Spanned;
@@ -58,7 +58,7 @@ pub fn build(
         return chaincodes;
     };
     for entry in &network.content.network.chaincodes {
-        let reading = Reading {
+        let reading = ChaincodeReader {
             entry,
             channel_entries: channel_entries(entry, channels),
             orgs,
@@ -84,7 +84,7 @@ fn channel_entries(
 ) -> Vec<Spanned<ChaincodeChannelEntry>> {
     let candidates: Vec<_> = channels
         .iter()
-        .filter(|channel| channel.begins_with != Beginning::SystemBlock)
+        .filter(|channel| channel.created_by != CreatedBy::SystemBlock)
         .collect();
     match (&entry.channels, &candidates[..]) {
         (Some(listed), _) => listed.clone(),
@@ -106,7 +106,7 @@ fn revision<'a>(cx: &Context<'a>, org: &OrgDraft, name: &str, version: &str) -> 
 }
 
 /// One chaincode of network.yaml, and the data needed to read it.
-struct Reading<'a> {
+struct ChaincodeReader<'a> {
     entry: &'a Spanned<ChaincodeEntry>,
     /// See [`channel_entries`].
     channel_entries: Vec<Spanned<ChaincodeChannelEntry>>,
@@ -116,7 +116,7 @@ struct Reading<'a> {
     cx: &'a Context<'a>,
 }
 
-impl Reading<'_> {
+impl ChaincodeReader<'_> {
     fn chaincode(&self, known: &[Chaincode]) -> Option<Chaincode> {
         let entry = self.entry;
         let name = &entry.name;

@@ -1,6 +1,6 @@
 //! Checks the names and versions of chaincodes.
 
-use super::Reading;
+use super::ChaincodeReader;
 use crate::diag::{Code, Problem};
 use crate::input::place_or;
 use crate::network::{Chaincode, names};
@@ -9,7 +9,7 @@ use crate::yaml::Spanned;
 /// Peers' system chaincodes (fabric `core/chaincode/lifecycle/scc.go`, systemChaincodeNames).
 const OF_PEERS: &[&str] = &["cscc", "escc", "lscc", "qscc", "vscc"];
 
-impl Reading<'_> {
+impl ChaincodeReader<'_> {
     /// Reports a name or version that Fabric does not accept.
     pub(super) fn has_valid_name(&self, name: &Spanned<String>, version: &Spanned<String>) -> bool {
         let checks = [

@@ -1,7 +1,7 @@
 //! The chaincode servers of an org: one for all its peers, or one for each peer. `install` builds
 //! what the peers install.
 
-use super::{Reading, revision};
+use super::{ChaincodeReader, revision};
 use crate::diag::{Code, Problem};
 use crate::input::choices::{PullPolicy, Sharing};
 use crate::input::given_text;
@@ -14,7 +14,8 @@ use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
-    Build, Chaincode, ChaincodeServer, ChaincodeTls, Content, EnvVar, Image, OrgId, Reach, names,
+    AffinityNamespaces, Build, Chaincode, ChaincodeServer, ChaincodeTls, Content, EnvVar, Image,
+    OrgId, names,
 };
 use crate::yaml::Spanned;
 use std::collections::BTreeMap;
@@ -46,7 +47,7 @@ const LOCAL: &str = "localhost";
 /// Where a server's TLS key and certificate are mounted.
 const TLS: &str = "/etc/hyperledger/tls";
 
-impl Reading<'_> {
+impl ChaincodeReader<'_> {
     /// The servers of a chaincode, each with the org that runs it.
     pub(super) fn servers(&self, chaincode: &Chaincode) -> Vec<(OrgId, ChaincodeServer)> {
         let with_service = chaincode
@@ -218,7 +219,7 @@ impl Servers<'_> {
         let base = pod::Base {
             siblings: Some(pod::Siblings {
                 selector: names::node_selector(name),
-                reach: Reach::Namespace,
+                reach: AffinityNamespaces::Namespace,
             }),
             ..pod::Base::new(labels, image)
         };

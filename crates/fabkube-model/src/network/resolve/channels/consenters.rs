@@ -6,7 +6,7 @@ use crate::diag::{Code, Place, Problem};
 use crate::input::configtx;
 use crate::input::given;
 use crate::network::resolve::context::Context;
-use crate::network::resolve::reach::hosts::Meaning;
+use crate::network::resolve::reach::hosts::ResolvedHost;
 use crate::network::resolve::roster::orgs::Known;
 use crate::network::{CertificateSource, Consenter, HostPort, NodeId, OrdererConfig, Role};
 use crate::yaml::Spanned;
@@ -98,7 +98,7 @@ impl Reader<'_> {
     /// a mistake, and Raft would fail.
     fn check_host_of_certificate(&self, written: &HostPort, node: NodeId, place: &Place) {
         match self.hosts.meaning_of_host(&written.host, Role::Orderer) {
-            Meaning::Node(other) | Meaning::OtherNamespace(other) if other != node => {
+            ResolvedHost::Node(other) | ResolvedHost::OtherNamespace(other) if other != node => {
                 let message = format!(
                     "the consenter `{written}` has the certificate of `{}`, but its host belongs \
                      to `{}`",
@@ -116,7 +116,7 @@ impl Reader<'_> {
     /// A certificate that is not one of our nodes' needs a host outside of the cluster.
     fn check_certificate_of_host(&self, written: &HostPort, path: &Spanned<String>) -> Option<()> {
         let meaning = self.hosts.meaning_of_host(&written.host, Role::Orderer);
-        let (Meaning::Node(node), Some(_)) = (meaning, self.in_store(path)) else {
+        let (ResolvedHost::Node(node), Some(_)) = (meaning, self.in_store(path)) else {
             return Some(());
         };
         let name = self.common_name(node);

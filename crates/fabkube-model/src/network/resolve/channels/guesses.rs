@@ -4,7 +4,7 @@
 use super::Reader;
 use crate::diag::{Code, Place, Problem, Severity};
 use crate::input::configtx::Organization;
-use crate::network::resolve::reach::hosts::Meaning;
+use crate::network::resolve::reach::hosts::ResolvedHost;
 use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
 use crate::network::resolve::roster::orgs::Known;
 use crate::network::resolve::wanted::Wanted;
@@ -29,7 +29,7 @@ impl Reader<'_> {
             || self.known == Known::Some
             || !matches!(
                 self.hosts.meaning_of_host(host, role),
-                Meaning::External | Meaning::Unknown
+                ResolvedHost::External | ResolvedHost::Unknown
             )
         {
             return false;
@@ -163,7 +163,7 @@ impl Reader<'_> {
                 continue;
             };
             let meaning = self.hosts.meaning(&address, Role::Orderer);
-            if !matches!(meaning, Meaning::Loopback | Meaning::Unknown) {
+            if !matches!(meaning, ResolvedHost::Loopback | ResolvedHost::Unknown) {
                 continue;
             }
             let Some(nodes) = self.nodes_of(&section.organizations, Role::Orderer) else {

@@ -1,10 +1,10 @@
 //! Addresses that mean a node because of their context in configtx.yaml. They are collected from
 //! all profiles before any profile is read. `hosts` knows the names of nodes.
 
-use super::{Reader, TakenFor};
+use super::{HostFallback, Reader};
 use crate::diag::{Code, Place};
 use crate::input::configtx::Profile;
-use crate::network::resolve::reach::hosts::Meaning;
+use crate::network::resolve::reach::hosts::ResolvedHost;
 use crate::network::{HostPort, NodeId, Role};
 
 impl Reader<'_> {
@@ -72,7 +72,7 @@ impl Reader<'_> {
                 let Ok(address) = text.parse::<HostPort>() else {
                     continue;
                 };
-                if self.hosts.meaning(&address, Role::Orderer) != Meaning::Loopback {
+                if self.hosts.meaning(&address, Role::Orderer) != ResolvedHost::Loopback {
                     continue;
                 }
                 let Some((node, name)) = nodes
@@ -117,7 +117,8 @@ impl Reader<'_> {
             let Ok(address) = text.parse::<HostPort>() else {
                 continue;
             };
-            let Meaning::OtherNamespace(node) = self.hosts.meaning(&address, Role::Orderer) else {
+            let ResolvedHost::OtherNamespace(node) = self.hosts.meaning(&address, Role::Orderer)
+            else {
                 continue;
             };
             if org.is_none_or(|org| self.is_of(org, node))
@@ -127,7 +128,7 @@ impl Reader<'_> {
             }
         }
         for (address, node, place) in found {
-            self.warn_of_other_namespace(&address.host, node, TakenFor::Ours, place);
+            self.warn_of_other_namespace(&address.host, node, HostFallback::Ours, place);
             self.hosts.learn_consenter(address, node);
         }
     }

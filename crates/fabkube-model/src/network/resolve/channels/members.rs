@@ -2,15 +2,15 @@
 
 use super::consenters::and;
 use super::policies::Group;
-use super::{Reader, TakenFor, keys};
+use super::{HostFallback, Reader, keys};
 use crate::diag::{Code, Place, Problem};
 use crate::input::configtx::{self, Organization};
 use crate::input::{given, given_text, place_or};
 use crate::network::resolve::context::Context;
-use crate::network::resolve::reach::hosts::Meaning;
+use crate::network::resolve::reach::hosts::ResolvedHost;
 use crate::network::resolve::roster::drafts::NodeDraft;
 use crate::network::{
-    AnchorPeer, Beginning, ChannelConfig, HostPort, MemberOrg, MspSource, NodeId, OrgKind, Policy,
+    AnchorPeer, ChannelConfig, CreatedBy, HostPort, MemberOrg, MspSource, NodeId, OrgKind, Policy,
     PrincipalRole, Role,
 };
 use crate::yaml::Spanned;
@@ -20,7 +20,7 @@ use crate::yaml::Spanned;
 pub enum Section {
     Orderer,
     /// With the way in which the channel begins.
-    Application(Beginning),
+    Application(CreatedBy),
     Consortium,
 }
 
@@ -211,10 +211,10 @@ impl Reader<'_> {
             let meaning = self.hosts.meaning(&written, Role::Peer);
             let guess = match meaning {
                 // The files were written for a single machine, so a peer of this org is meant.
-                Meaning::Loopback => self.first_peer(org),
+                ResolvedHost::Loopback => self.first_peer(org),
                 // Usually the name of another deployment's Service. Names of PIVT's Services say
                 // which node they mean.
-                Meaning::Unknown
+                ResolvedHost::Unknown
                     if !written.host.contains('.')
                         && !written.host.starts_with("hlf-")
                         && !self.cx.is_as_written() =>
@@ -235,8 +235,8 @@ impl Reader<'_> {
                 continue;
             }
             let address = match meaning {
-                Meaning::OtherNamespace(peer) if self.is_of(org, peer) => {
-                    self.warn_of_other_namespace(&written.host, peer, TakenFor::Ours, place);
+                ResolvedHost::OtherNamespace(peer) if self.is_of(org, peer) => {
+                    self.warn_of_other_namespace(&written.host, peer, HostFallback::Ours, place);
                     self.resolved(written, Some(peer))
                 }
                 _ => self.address(written, Role::Peer, place),

@@ -22,17 +22,18 @@ use crate::input::configtx::ConfigTx;
 use crate::network::fabric::versions::{self, ConfigTxGen};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::reach::exposure::{self, Exposures};
-use crate::network::resolve::reach::hosts::{self, Hosts, Meaning};
+use crate::network::resolve::reach::hosts::{self, HostIndex, ResolvedHost};
 use crate::network::resolve::roster::Roster;
 use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
 use crate::network::resolve::roster::orgs::Known;
-use crate::network::resolve::wanted::{Asked, keys_of_versions};
+use crate::network::resolve::wanted::{RequiredFeatures, keys_of_versions};
 use crate::network::{
-    Address, Addressing, Channel, HostPort, Listener, LoneOrg, NodeId, OrgKind, Role, addresses,
+    Address, Addressing, Channel, HostPort, Listener, NodeId, OrgKind, Role, StandaloneOrg,
+    addresses,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use unsure::TakenFor;
+use unsure::HostFallback;
 
 /// The help if there is no configtx.yaml.
 const WHERE: &str =
@@ -46,8 +47,8 @@ struct Reader<'a> {
     cx: &'a Context<'a>,
     /// Whether the channel that is being read already has its genesis block.
     has_begun: bool,
-    asked: Asked,
-    hosts: Hosts,
+    asked: RequiredFeatures,
+    hosts: HostIndex,
     /// The MSP IDs of the orgs that order for the channels of a consortium, by the name of the
     /// consortium.
     ordering: BTreeMap<String, BTreeSet<String>>,
@@ -71,7 +72,7 @@ pub fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures) -> Ve
     for problem in cx.wanted.problems.iter() {
         cx.report(problem.clone());
     }
-    let asked = Asked::new(&configtx.content, wanted, cx.inputs.hosts);
+    let asked = RequiredFeatures::new(&configtx.content, wanted, cx.inputs.hosts);
     let mut reader = Reader::new(cx, roster, exposures, configtx, asked);
     reader.check_keys_of_version(&configtx.content);
     for (_, profile) in configtx.content.profiles.iter() {
@@ -102,14 +103,14 @@ pub fn organization(
     exposures: &Exposures,
     wanted: &str,
     profile: Option<&str>,
-) -> Option<LoneOrg> {
+) -> Option<StandaloneOrg> {
     let Some(configtx) = &cx.inputs.configtx else {
         let message =
             format!("the organization `{wanted}` needs configtx.yaml, which was not found");
         cx.report(Problem::new(Code::UnknownProfile, message).help(WHERE));
         return None;
     };
-    let asked = Asked::new(&configtx.content, &[], cx.inputs.hosts);
+    let asked = RequiredFeatures::new(&configtx.content, &[], cx.inputs.hosts);
     let mut reader = Reader::new(cx, roster, exposures, configtx, asked);
     reader.check_keys_of_version(&configtx.content);
     reader.organization(wanted, profile, &configtx.content)
@@ -141,10 +142,10 @@ impl<'a> Reader<'a> {
         roster: &'a Roster<'a>,
         exposures: &'a Exposures,
         configtx: &'a ConfigTxFile,
-        asked: Asked,
+        asked: RequiredFeatures,
     ) -> Self {
         let outside = exposure::hosts(cx, &roster.orgs);
-        let hosts = Hosts::new(cx, &roster.orgs, &outside);
+        let hosts = HostIndex::new(cx, &roster.orgs, &outside);
         Self {
             orgs: &roster.orgs,
             known: roster.known,
@@ -226,10 +227,10 @@ impl Reader<'_> {
     /// An address in configtx.yaml, and the node that it means.
     fn address(&self, written: HostPort, role: Role, place: &Place) -> Address {
         let node = match self.hosts.meaning(&written, role) {
-            Meaning::Node(node) => Some(node),
+            ResolvedHost::Node(node) => Some(node),
             // fabkube does not decide who is dialled: the host stays as it is written.
             _ if self.cx.is_as_written() => None,
-            Meaning::External => {
+            ResolvedHost::External => {
                 if let Some(address) = self.cx.others.address(&written, role) {
                     return Address {
                         inside: address.clone(),
@@ -242,15 +243,15 @@ impl Reader<'_> {
                 self.warn_of_missing_address(&written, role, place);
                 None
             }
-            Meaning::OtherNamespace(node) => {
-                self.warn_of_other_namespace(&written.host, node, TakenFor::External, place);
+            ResolvedHost::OtherNamespace(node) => {
+                self.warn_of_other_namespace(&written.host, node, HostFallback::External, place);
                 None
             }
-            Meaning::Loopback => {
+            ResolvedHost::Loopback => {
                 self.report_loopback(&written, role, place);
                 None
             }
-            Meaning::Ambiguous(nodes) => {
+            ResolvedHost::Ambiguous(nodes) => {
                 let message = format!(
                     "the host `{}` is ambiguous: it can mean `{}`",
                     written.host,
@@ -261,13 +262,13 @@ impl Reader<'_> {
                 None
             }
             // It may be one of the nodes that were left out.
-            Meaning::Unknown if self.known == Known::Some => None,
-            Meaning::Unknown
+            ResolvedHost::Unknown if self.known == Known::Some => None,
+            ResolvedHost::Unknown
                 if role == Role::Orderer && self.is_orderer_among_peers(&written.host) =>
             {
                 None
             }
-            Meaning::Unknown => {
+            ResolvedHost::Unknown => {
                 self.report_unknown_host(&written, role, place);
                 None
             }
@@ -309,7 +310,10 @@ impl Reader<'_> {
 
     /// Whether a host without its port is valid: the name of a node, or any DNS name or IP address.
     fn check_host(&self, host: &str, role: Role, place: &Place) -> bool {
-        if matches!(self.hosts.meaning_of_host(host, role), Meaning::Node(_)) {
+        if matches!(
+            self.hosts.meaning_of_host(host, role),
+            ResolvedHost::Node(_)
+        ) {
             return true;
         }
         let checked = addresses::check_host(host);
@@ -352,6 +356,6 @@ impl Reader<'_> {
         }
         // The cluster's DNS does not resolve the name of a Service with the wrong namespace.
         let meaning = self.hosts.meaning_of_host(host, draft.role);
-        !matches!(meaning, Meaning::OtherNamespace(_))
+        !matches!(meaning, ResolvedHost::OtherNamespace(_))
     }
 }

@@ -4,7 +4,7 @@ use super::Reader;
 use super::members::Section;
 use crate::diag::{Code, Place, Problem, names_or};
 use crate::input::configtx::{ConfigTx, Organization};
-use crate::network::{Beginning, LoneOrg};
+use crate::network::{CreatedBy, StandaloneOrg};
 use crate::yaml::Spanned;
 
 impl Reader<'_> {
@@ -16,7 +16,7 @@ impl Reader<'_> {
         wanted: &str,
         profile: Option<&str>,
         configtx: &ConfigTx,
-    ) -> Option<LoneOrg> {
+    ) -> Option<StandaloneOrg> {
         let sections = if let Some(name) = profile {
             let Some(profile) = configtx.profiles.get(name) else {
                 self.cx.report(unknown_profile(name, configtx));
@@ -83,21 +83,21 @@ impl Reader<'_> {
     /// The form of the organization depends on the release of configtxgen (fabric
     /// `cmd/configtxgen/main.go`, `doPrintOrg`): an ordering org; from 3.0 on an application
     /// org, if it has no orderer endpoints; up to 1.4 an org without endpoints.
-    fn lone(&self, org: &Spanned<Organization>) -> Option<LoneOrg> {
+    fn lone(&self, org: &Spanned<Organization>) -> Option<StandaloneOrg> {
         let version = self.cx.version;
         if Self::foreign(org).is_some() {
-            return Some(LoneOrg::Foreign);
+            return Some(StandaloneOrg::Foreign);
         }
         if version.major >= 3 && org.orderer_endpoints.is_empty() {
             return self
-                .member(org, Section::Application(Beginning::Block))
-                .map(LoneOrg::Application);
+                .member(org, Section::Application(CreatedBy::Block))
+                .map(StandaloneOrg::Application);
         }
         let mut member = self.member(org, Section::Orderer)?;
         if version.major < 2 {
             member.orderer_endpoints.clear();
         }
-        Some(LoneOrg::Orderer(member))
+        Some(StandaloneOrg::Orderer(member))
     }
 }
 

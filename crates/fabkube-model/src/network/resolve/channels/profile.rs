@@ -12,7 +12,7 @@ use crate::network::fabric::versions::{self, Level};
 use crate::network::resolve::roster::orgs::Known;
 use crate::network::resolve::wanted::Wanted;
 use crate::network::{
-    Acl, ApplicationConfig, Beginning, Capabilities, Channel, ChannelConfig, Consortium, MemberOrg,
+    Acl, ApplicationConfig, Capabilities, Channel, ChannelConfig, Consortium, CreatedBy, MemberOrg,
     OrgId, OrgKind, take_definitions,
 };
 use crate::yaml::{Ordered, Spanned};
@@ -26,7 +26,7 @@ impl Reader<'_> {
             profile,
             ..
         } = wanted;
-        let begins_with = wanted.begins_with;
+        let created_by = wanted.created_by;
         let whose = format!("the profile `{profile_name}`");
         self.check_sections(wanted)?;
         let before = self.cx.mark();
@@ -45,9 +45,9 @@ impl Reader<'_> {
         let application = profile
             .application
             .as_ref()
-            .map(|section| self.application(section, profile_name, begins_with));
+            .map(|section| self.application(section, profile_name, created_by));
         let consortiums = match &profile.consortiums {
-            Some(section) if begins_with != Beginning::Transaction => {
+            Some(section) if created_by != CreatedBy::Transaction => {
                 Some(self.consortiums(section))
             }
             _ => None,
@@ -80,7 +80,7 @@ impl Reader<'_> {
         Some(Channel {
             name: name.clone(),
             profile: profile_name.clone(),
-            begins_with,
+            created_by,
             members,
             config,
             place: wanted.place.clone(),
@@ -94,30 +94,30 @@ impl Reader<'_> {
             name,
             profile_name,
             profile,
-            begins_with,
+            created_by,
             place,
             ..
         } = wanted;
         // Only orderers with a system channel create a channel from a transaction.
         let needs_block = self.cx.stage == Stage::Deployment && !self.cx.wanted.has_system_channel;
-        let begins_with = if needs_block {
-            Beginning::Block
+        let created_by = if needs_block {
+            CreatedBy::Block
         } else {
-            *begins_with
+            *created_by
         };
         let mut missing = Vec::new();
         let mut remedies = Vec::new();
-        if begins_with != Beginning::Transaction && profile.orderer.is_none() {
+        if created_by != CreatedBy::Transaction && profile.orderer.is_none() {
             missing.push("Orderer");
             remedies.push("`Orderer: {<<: *OrdererDefaults, Organizations: […]}`");
         }
-        if begins_with == Beginning::Transaction && given_text(&profile.consortium).is_none() {
+        if created_by == CreatedBy::Transaction && given_text(&profile.consortium).is_none() {
             missing.push("Consortium");
             remedies.push(
                 "`Consortium: NAME` (a name from `Consortiums` in the system channel's profile)",
             );
         }
-        if begins_with != Beginning::SystemBlock && profile.application.is_none() {
+        if created_by != CreatedBy::SystemBlock && profile.application.is_none() {
             missing.push("Application");
             remedies.push("`Application: {<<: *ApplicationDefaults, Organizations: […]}`");
         }
@@ -153,7 +153,7 @@ impl Reader<'_> {
             self.cx
                 .report(self.with_severity(problem.help(self.asked.remedy())));
         };
-        if !versions::SYSTEM_CHANNEL.has(version) && wanted.begins_with != Beginning::Block {
+        if !versions::SYSTEM_CHANNEL.has(version) && wanted.created_by != CreatedBy::Block {
             refuse(
                 "system channels, or channels created with them",
                 &profile.place,
@@ -184,7 +184,7 @@ impl Reader<'_> {
         &self,
         application: &Spanned<configtx::Application>,
         profile: &str,
-        begins_with: Beginning,
+        created_by: CreatedBy,
     ) -> ApplicationConfig {
         let whose = format!("the Application section of `{profile}`");
         let capabilities = self.capabilities(Level::Application, application.capabilities.as_ref());
@@ -195,7 +195,7 @@ impl Reader<'_> {
             &application.place,
         );
         if take_definitions(&capabilities)
-            && begins_with != Beginning::SystemBlock
+            && created_by != CreatedBy::SystemBlock
             && !policies.is_empty()
             && !policies.iter().any(|(name, _)| name == "Endorsement")
         {
@@ -225,10 +225,7 @@ impl Reader<'_> {
                     policy_ref: policy.value.clone(),
                 })
                 .collect(),
-            orgs: self.member_orgs(
-                &application.organizations,
-                Section::Application(begins_with),
-            ),
+            orgs: self.member_orgs(&application.organizations, Section::Application(created_by)),
             capabilities,
             policies,
         }
@@ -278,8 +275,7 @@ impl Reader<'_> {
 
     /// The orgs of this network whose peers join.
     fn members(&self, wanted: &Wanted, application: &[MemberOrg]) -> Vec<OrgId> {
-        if wanted.begins_with == Beginning::SystemBlock || self.has_peers_of_other_cas(application)
-        {
+        if wanted.created_by == CreatedBy::SystemBlock || self.has_peers_of_other_cas(application) {
             return Vec::new();
         }
         let in_profile: Vec<OrgId> = self

@@ -8,7 +8,7 @@ use crate::network::{HostPort, NodeId, Role, addresses};
 
 /// How the host of a Service that does not exist is treated.
 #[derive(Clone, Copy)]
-pub(super) enum TakenFor {
+pub(super) enum HostFallback {
     /// As the node with this name in another namespace.
     Ours,
     External,
@@ -20,7 +20,7 @@ impl Reader<'_> {
         &self,
         host: &str,
         node: NodeId,
-        taken_for: TakenFor,
+        taken_for: HostFallback,
         place: &Place,
     ) {
         let draft = self.node(node);
@@ -28,11 +28,11 @@ impl Reader<'_> {
         let role = draft.role.as_str();
         let namespace = &draft.namespace;
         let message = match taken_for {
-            TakenFor::Ours => format!(
+            HostFallback::Ours => format!(
                 "`{host}` does not exist, so it is treated as `{name}`, which is in the namespace \
                  `{namespace}`"
             ),
-            TakenFor::External => format!(
+            HostFallback::External => format!(
                 "`{host}` is treated as an external node: `{name}` has a similar name, but is in \
                  the namespace `{namespace}`"
             ),

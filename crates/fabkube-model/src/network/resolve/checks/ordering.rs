@@ -3,7 +3,7 @@
 use crate::diag::{Code, Problem};
 use crate::network::fabric::versions;
 use crate::network::resolve::context::Context;
-use crate::network::{Beginning, Channel, Consensus, Node, Org, Role};
+use crate::network::{Channel, Consensus, CreatedBy, Node, Org, Role};
 
 /// Reports orderers that would not start, or would not serve their channels. The channels must have
 /// no other errors.
@@ -17,7 +17,7 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
     };
     check_system_channel(cx, first, channels);
     for channel in channels {
-        if channel.begins_with == Beginning::SystemBlock {
+        if channel.created_by == CreatedBy::SystemBlock {
             check_consortiums(cx, channel, channels);
             check_system_consenters(cx, channel, &orderers);
         }
@@ -30,7 +30,7 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
             }
             None => continue,
         };
-        if channel.begins_with == Beginning::Block {
+        if channel.created_by == CreatedBy::Block {
             // Orderers can only join channels with consenters (fabric
             // `orderer/common/multichannel/registrar.go`, JoinChannel).
             let message = format!(
@@ -78,7 +78,7 @@ fn check_consortiums(cx: &Context<'_>, system: &Channel, channels: &[Channel]) {
     let known = system.config.consortiums();
     for channel in channels {
         if let Some(name) = &channel.config.consortium
-            && channel.begins_with == Beginning::Transaction
+            && channel.created_by == CreatedBy::Transaction
             && known.iter().all(|consortium| consortium.name != *name)
         {
             let message = format!(
@@ -122,7 +122,7 @@ fn check_system_consenters(cx: &Context<'_>, system: &Channel, orderers: &[&Org]
 fn check_system_channel(cx: &Context<'_>, first: &Org, channels: &[Channel]) {
     let system: Vec<&Channel> = channels
         .iter()
-        .filter(|channel| channel.begins_with == Beginning::SystemBlock)
+        .filter(|channel| channel.created_by == CreatedBy::SystemBlock)
         .collect();
     let version = cx.version;
     let needs_none = versions::DEFAULT;

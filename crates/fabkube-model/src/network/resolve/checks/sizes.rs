@@ -3,7 +3,7 @@
 use crate::diag::{Code, Place, Problem};
 use crate::network::fabric::units;
 use crate::network::resolve::context::Context;
-use crate::network::{Beginning, Channel, Network, Node, Org, OrgKind, Role, StateDatabase};
+use crate::network::{Channel, CreatedBy, Network, Node, Org, OrgKind, Role, StateDatabase};
 use crate::yaml::{Free, FreeMap};
 
 /// The default of `max_document_size` since CouchDB 3.0.
@@ -26,7 +26,7 @@ pub fn check(cx: &Context<'_>, network: &Network) {
     let inherited = network
         .channels
         .iter()
-        .find(|channel| channel.begins_with == Beginning::SystemBlock)
+        .find(|channel| channel.created_by == CreatedBy::SystemBlock)
         .and_then(absolute_max_bytes);
     for org in &network.orgs {
         let largest = network

@@ -1,12 +1,12 @@
 //! The StatefulSets of Kafka and ZooKeeper: the settings and the deployment that they have in
 //! common.
 
-use super::brokers::Asked;
+use super::brokers::KafkaLayout;
 use crate::diag::Code;
 use crate::input::values::NodeSettings;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
-use crate::network::{Budget, PodSet, Reach, names};
+use crate::network::{AffinityNamespaces, Budget, PodSet, names};
 use crate::yaml::{Free, Spanned};
 use std::collections::BTreeMap;
 
@@ -25,7 +25,7 @@ impl Set<'_> {
     pub fn pods(
         &self,
         cx: &Context<'_>,
-        asked: &Asked,
+        asked: &KafkaLayout,
         heap: &Spanned<String>,
         given: &NodeSettings,
     ) -> PodSet {
@@ -34,7 +34,7 @@ impl Set<'_> {
         let base = pod::Base {
             siblings: Some(pod::Siblings {
                 selector: selector.clone(),
-                reach: Reach::Namespace,
+                reach: AffinityNamespaces::Namespace,
             }),
             ..pod::Base::new(labels.clone(), settings::image(cx, &given.image, ""))
         };

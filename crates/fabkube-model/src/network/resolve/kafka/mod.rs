@@ -12,7 +12,7 @@ use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{BrokerService, Channel, Consensus, DataPaths, Kafka, ZooKeeper};
 use crate::yaml::Spanned;
-use brokers::{Asked, Surroundings};
+use brokers::{KafkaLayout, NetworkNames};
 use ensemble::{Set, hosts, number, properties};
 use std::collections::BTreeMap;
 
@@ -51,7 +51,7 @@ pub fn kafka(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft]) -> Optio
         .filter(|org| org.has_orderers())
         .map(|org| org.namespace.as_str())
         .collect();
-    let around = Surroundings {
+    let around = NetworkNames {
         cluster_domain: &cx.cluster_domain,
         namespaces: &namespaces,
         of_orderers: &of_orderers,
@@ -132,7 +132,7 @@ fn replication(brokers: usize) -> (usize, usize) {
 
 /// The number of brokers: at least as many as the channels name. Clients learn about more of them
 /// from the others.
-fn replicas(cx: &Context<'_>, asked: &Asked, given: &Spanned<i64>) -> usize {
+fn replicas(cx: &Context<'_>, asked: &KafkaLayout, given: &Spanned<i64>) -> usize {
     let least = asked.named.unwrap_or(1);
     if given.value == 0 {
         return asked.named.unwrap_or(USUAL);
@@ -166,7 +166,7 @@ fn warn_of_few(cx: &Context<'_>, replicas: usize, place: &Place) {
 /// server.properties (fabric `docs/source/kafka.rst`, step 6).
 fn server_properties(
     cx: &Context<'_>,
-    asked: &Asked,
+    asked: &KafkaLayout,
     largest: u32,
     brokers: usize,
     zookeeper: &ZooKeeper,

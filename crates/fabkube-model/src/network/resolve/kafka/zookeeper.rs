@@ -1,7 +1,7 @@
 //! The ZooKeeper in which brokers keep their state.
 
 use super::USUAL;
-use super::brokers::Asked;
+use super::brokers::KafkaLayout;
 use super::ensemble::{Set, hosts, number, properties};
 use crate::diag::{Code, count};
 use crate::input::values::is_default;
@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 const ZOOKEEPER_ONLY: &[&str] = &["dataLogDir"];
 
 /// The ZooKeeper ensemble, in the namespace of the brokers.
-pub fn zookeeper(cx: &Context<'_>, asked: &Asked) -> ZooKeeper {
+pub fn zookeeper(cx: &Context<'_>, asked: &KafkaLayout) -> ZooKeeper {
     let given = &cx.inputs.values.settings.zookeeper;
     let replicas = replicas(cx, &given.replicas);
     let name = format!("{}-zookeeper", asked.name);
@@ -65,7 +65,7 @@ fn replicas(cx: &Context<'_>, setting: &Spanned<i64>) -> usize {
     replicas
 }
 
-fn check_name(cx: &Context<'_>, asked: &Asked, name: &str, limit: usize) {
+fn check_name(cx: &Context<'_>, asked: &KafkaLayout, name: &str, limit: usize) {
     if let Err(reason) = names::check_label(name, limit) {
         let message = format!(
             "the ZooKeeper of the brokers `{}-…` cannot have the name `{name}`: {reason}",

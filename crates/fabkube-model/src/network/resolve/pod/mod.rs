@@ -17,8 +17,8 @@ use crate::input::values::{EnvSettings, NodeSettings, is_default};
 use crate::network::pod::{ANNOTATIONS, CONTAINERS, SOME_VOLUMES, VOLUMES};
 use crate::network::resolve::context::Context;
 use crate::network::{
-    AntiAffinity, EnvVar, Image, Labels, Pod, PodSecurity, PodTemplate, Reach, Strength, Workload,
-    names,
+    AffinityMode, AffinityNamespaces, AntiAffinity, EnvVar, Image, Labels, Pod, PodSecurity,
+    PodTemplate, Workload, names,
 };
 use crate::yaml::{Free, FreeMap, Ordered, Spanned, Value};
 use std::collections::BTreeMap;
@@ -42,7 +42,7 @@ pub struct Base<'a> {
 /// Selects pods of the same kind.
 pub struct Siblings {
     pub selector: Labels,
-    pub reach: Reach,
+    pub reach: AffinityNamespaces,
 }
 
 impl Base<'_> {
@@ -272,8 +272,8 @@ fn anti_affinity(
     let wanted = settings::choice(cx, &settings.pod_anti_affinity, "anti-affinity");
     let strength = match wanted.unwrap_or(PodAntiAffinity::Soft) {
         PodAntiAffinity::None => return None,
-        PodAntiAffinity::Hard => Strength::Hard,
-        PodAntiAffinity::Soft => Strength::Soft,
+        PodAntiAffinity::Hard => AffinityMode::Hard,
+        PodAntiAffinity::Soft => AffinityMode::Soft,
     };
     let is_replaced = settings
         .affinity

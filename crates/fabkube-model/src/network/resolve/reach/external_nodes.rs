@@ -2,10 +2,10 @@
 //! their addresses.
 
 use crate::diag::Code;
-use crate::lock::{self, ToldNode};
+use crate::lock::{self, ExternalNodeLock};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{ExternalNode, ExternalService, Way, names};
+use crate::network::{ExternalNode, ExternalService, Redirect, names};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The external nodes, with the Services and hosts file entries for them.
@@ -39,7 +39,7 @@ impl ExternalNodes {
             if orgs.iter().any(|own| own.folder() == *org) {
                 continue;
             }
-            for ToldNode { address, at } in nodes.values() {
+            for ExternalNodeLock { address, at } in nodes.values() {
                 let Some(at) = at else { continue };
                 let Err(reason) = found.add(cx, org, address, at) else {
                     continue;
@@ -86,7 +86,7 @@ impl ExternalNodes {
             at: at.parse()?,
         };
         match node.way(&cx.network, &cx.cluster_domain)? {
-            Way::Service { namespace, service } => {
+            Redirect::Service { namespace, service } => {
                 let is_duplicate = self
                     .services
                     .iter()
@@ -96,7 +96,7 @@ impl ExternalNodes {
                 }
                 self.services.push((namespace, service));
             }
-            Way::HostsFile { ip, host } => {
+            Redirect::HostsFile { ip, host } => {
                 let domain = org.rsplit('/').next().unwrap_or(org).to_ascii_lowercase();
                 if !host.ends_with(&format!(".{domain}")) {
                     return Err(format!("only its hosts in `{domain}` can be redirected"));

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The meaning of a host.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Meaning {
+pub enum ResolvedHost {
     Node(NodeId),
     /// A host with a dot, or an IP address, that belongs to no node of this network.
     External,
@@ -22,7 +22,7 @@ pub enum Meaning {
 
 /// All names of all nodes.
 #[derive(Debug)]
-pub struct Hosts {
+pub struct HostIndex {
     /// Common names, which take precedence.
     common_names: BTreeMap<String, BTreeSet<NodeId>>,
     other_names: BTreeMap<String, BTreeSet<NodeId>>,
@@ -34,7 +34,7 @@ pub struct Hosts {
     cluster_domain: String,
 }
 
-impl Hosts {
+impl HostIndex {
     /// Collects all names of nodes; `outside` are their external hosts.
     pub fn new(cx: &Context<'_>, orgs: &[OrgDraft], outside: &[(NodeId, String)]) -> Self {
         let mut hosts = Self {
@@ -75,20 +75,20 @@ impl Hosts {
     }
 
     /// What an address means where a node of `role` is expected.
-    pub fn meaning(&self, address: &HostPort, role: Role) -> Meaning {
+    pub fn meaning(&self, address: &HostPort, role: Role) -> ResolvedHost {
         if role == Role::Orderer
             && let Some(node) = self.consenters.get(address)
         {
-            return Meaning::Node(*node);
+            return ResolvedHost::Node(*node);
         }
         let meaning = self.meaning_of_host(&address.host, role);
         let may_be_consenter = role == Role::Orderer
             && matches!(
                 meaning,
-                Meaning::External | Meaning::OtherNamespace(_) | Meaning::Unknown
+                ResolvedHost::External | ResolvedHost::OtherNamespace(_) | ResolvedHost::Unknown
             );
         match self.consenter_at(&address.host) {
-            Some(consenter) if may_be_consenter => Meaning::Node(consenter),
+            Some(consenter) if may_be_consenter => ResolvedHost::Node(consenter),
             _ => meaning,
         }
     }
@@ -110,10 +110,10 @@ impl Hosts {
     }
 
     /// What a host without a port means.
-    pub fn meaning_of_host(&self, host: &str, role: Role) -> Meaning {
+    pub fn meaning_of_host(&self, host: &str, role: Role) -> ResolvedHost {
         let host = addresses::plain(host);
         if addresses::is_loopback(&host) {
-            return Meaning::Loopback;
+            return ResolvedHost::Loopback;
         }
         for names in [&self.common_names, &self.other_names] {
             let Some(nodes) = names.get(&host) else {
@@ -121,9 +121,9 @@ impl Hosts {
             };
             let mut of_role = nodes.iter().filter(|id| self.has_role(**id, role));
             return match (of_role.next(), of_role.next()) {
-                (Some(node), None) => Meaning::Node(*node),
-                (None, _) => Meaning::Unknown,
-                _ => Meaning::Ambiguous(
+                (Some(node), None) => ResolvedHost::Node(*node),
+                (None, _) => ResolvedHost::Unknown,
+                _ => ResolvedHost::Ambiguous(
                     nodes
                         .iter()
                         .filter_map(|id| self.nodes.get(id))
@@ -133,9 +133,9 @@ impl Hosts {
             };
         }
         match self.of_other_namespace(&host, role) {
-            Some(node) => Meaning::OtherNamespace(node),
-            None if host.contains('.') || host.contains(':') => Meaning::External,
-            None => Meaning::Unknown,
+            Some(node) => ResolvedHost::OtherNamespace(node),
+            None if host.contains('.') || host.contains(':') => ResolvedHost::External,
+            None => ResolvedHost::Unknown,
         }
     }
 

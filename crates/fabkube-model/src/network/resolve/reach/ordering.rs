@@ -2,7 +2,7 @@
 
 use crate::network::resolve::context::Context;
 use crate::network::resolve::wanted::Wanted;
-use crate::network::{Beginning, Listener, Probe, Tls, names};
+use crate::network::{CreatedBy, Listener, Probe, Tls, names};
 
 /// Settings that all orderers share.
 #[derive(Clone, Debug)]
@@ -50,7 +50,7 @@ impl Ordering {
         let wanted = &cx.wanted.list;
         let system = wanted
             .iter()
-            .find(|channel| channel.begins_with == Beginning::SystemBlock);
+            .find(|channel| channel.created_by == CreatedBy::SystemBlock);
         // Without a system channel, an orderer can always become one of several.
         let cluster = match (system.and_then(Wanted::orderer_type), cx.tls) {
             (Some("solo" | "kafka"), _) => ClusterPort::None,

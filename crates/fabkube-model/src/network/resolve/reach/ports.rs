@@ -1,6 +1,6 @@
 //! The ports of a node's containers and of its Service.
 
-use super::exposure::{Exposures, Outside};
+use super::exposure::{Exposures, ExternalAddress};
 use super::hosts;
 use super::ordering::{ClusterPort, Ordering};
 use crate::diag::Code;
@@ -120,7 +120,7 @@ fn discovery_port(cx: &Context<'_>, org: &OrgDraft, node: &NodeDraft) -> Option<
 fn written<'a>(
     channels: &'a [Channel],
     ordering: &Ordering,
-    outside: &'a [Outside],
+    outside: &'a [ExternalAddress],
 ) -> BTreeMap<NodeId, Vec<Written<'a>>> {
     let mut addresses: BTreeMap<NodeId, Vec<Written>> = BTreeMap::new();
     for config in channels.iter().map(|channel| &channel.config) {
@@ -140,7 +140,7 @@ fn written<'a>(
     }
     // If the cluster's DNS resolves an external host to the Service, the Service must also offer
     // the external port.
-    for Outside { node, listener, at } in outside {
+    for ExternalAddress { node, listener, at } in outside {
         addresses.entry(*node).or_default().push(Written {
             at,
             listener: *listener,

@@ -6,7 +6,7 @@ use crate::input::choices::NamespaceMode;
 use crate::input::values::{NamespaceSettings, is_default};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
-use crate::network::{Reach, names};
+use crate::network::{AffinityNamespaces, names};
 use crate::yaml::{Choice, Ordered, Spanned};
 
 /// The namespaces of the orgs.
@@ -20,11 +20,11 @@ pub enum Placement<'a> {
 }
 
 /// The namespaces in which an orderer finds the others.
-pub fn reach_of_orderers(cx: &Context<'_>) -> Reach {
+pub fn reach_of_orderers(cx: &Context<'_>) -> AffinityNamespaces {
     if are_per_org(cx) {
-        Reach::Cluster
+        AffinityNamespaces::Cluster
     } else {
-        Reach::Namespace
+        AffinityNamespaces::Namespace
     }
 }
 

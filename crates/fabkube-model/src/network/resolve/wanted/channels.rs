@@ -8,7 +8,7 @@ use crate::input::configtx::{ConfigTx, Profile};
 use crate::input::{Inputs, given_text, place_or};
 use crate::lock::Lock;
 use crate::network::fabric::versions::Level;
-use crate::network::{Beginning, MspVersion, check_channel_name};
+use crate::network::{CreatedBy, MspVersion, check_channel_name};
 use crate::yaml::Spanned;
 use std::path::Path;
 
@@ -17,7 +17,7 @@ pub struct Wanted<'a> {
     pub name: String,
     pub profile_name: String,
     pub profile: &'a Spanned<Profile>,
-    pub begins_with: Beginning,
+    pub created_by: CreatedBy,
     /// The local orgs whose peers join, if the user lists them.
     pub members: Option<&'a [Spanned<String>]>,
     pub place: Place,
@@ -85,7 +85,7 @@ impl<'a> WantedChannels<'a> {
         );
         let has_system_block = list
             .iter()
-            .any(|channel| channel.begins_with == Beginning::SystemBlock);
+            .any(|channel| channel.created_by == CreatedBy::SystemBlock);
         Self {
             has_system_channel: system.is_some() || has_system_block,
             list,
@@ -100,7 +100,7 @@ impl<'a> WantedChannels<'a> {
         let msp_dir = org_dir.join("msp");
         let channels = self.list.iter().filter(|channel| {
             let mut orgs = channel.profile.organizations().into_iter();
-            channel.begins_with != Beginning::Transaction
+            channel.created_by != CreatedBy::Transaction
                 && orgs.any(|org| Path::new(&org.msp_dir.value).ends_with(&msp_dir))
         });
         let versions = channels.map(|channel| {
@@ -142,13 +142,13 @@ fn is_created_channel(profile: &Profile) -> bool {
 
 /// How the channel of a profile is created. With a system channel, all others are created by
 /// transactions.
-fn beginning(profile: &Profile, system: Option<&SystemChannel<'_>>) -> Beginning {
+fn created_by(profile: &Profile, system: Option<&SystemChannel<'_>>) -> CreatedBy {
     match system {
-        Some(_) if is_created_channel(profile) => Beginning::Transaction,
-        _ if profile.consortiums.is_some() => Beginning::SystemBlock,
-        Some(_) => Beginning::Transaction,
-        None if is_created_channel(profile) && profile.orderer.is_none() => Beginning::Transaction,
-        None => Beginning::Block,
+        Some(_) if is_created_channel(profile) => CreatedBy::Transaction,
+        _ if profile.consortiums.is_some() => CreatedBy::SystemBlock,
+        Some(_) => CreatedBy::Transaction,
+        None if is_created_channel(profile) && profile.orderer.is_none() => CreatedBy::Transaction,
+        None => CreatedBy::Block,
     }
 }
 
@@ -190,7 +190,7 @@ fn wanted<'a>(
                     name: name.value.clone(),
                     profile_name: profile_name.value.clone(),
                     profile,
-                    begins_with: beginning(profile, system),
+                    created_by: created_by(profile, system),
                     members: entry.orgs.as_deref(),
                     place: name.place.clone(),
                 });
@@ -262,7 +262,7 @@ fn from_profiles<'a>(
             name,
             profile_name: key.value.clone(),
             profile,
-            begins_with: beginning(profile, system),
+            created_by: created_by(profile, system),
             members: None,
             place: key.place.clone(),
         });

@@ -6,7 +6,7 @@ use crate::diag::{Code, Place, Problem, Problems};
 use crate::input::configtx::ConfigTx;
 use crate::input::{Inputs, given};
 use crate::network::fabric::versions;
-use crate::network::{Beginning, FabricVersion};
+use crate::network::{CreatedBy, FabricVersion};
 use crate::yaml::Spanned;
 
 /// The version as the user wrote it; empty if it is not set.
@@ -79,7 +79,7 @@ fn chosen(inputs: &Inputs, channels: &WantedChannels<'_>) -> FabricVersion {
     let has_system_channel = channels
         .list
         .iter()
-        .any(|channel| channel.begins_with != Beginning::Block);
+        .any(|channel| channel.created_by != CreatedBy::Block);
     let knows_more = configtx
         .organizations()
         .any(|org| org.skip_as_foreign.is_some());

@@ -9,7 +9,7 @@ use crate::input::Inputs;
 use crate::input::configtx::{ConfigTx, Profile};
 use crate::input::crypto_config::CryptoConfig;
 use crate::lock::Lock;
-use crate::network::{Beginning, check_channel_name};
+use crate::network::{CreatedBy, check_channel_name};
 use crate::yaml::Spanned;
 
 /// The default name of a system channel (fabric 1.4 `common/genesis`).
@@ -120,7 +120,7 @@ pub fn wanted_system_channel<'a>(
         name: name.value,
         profile_name: system.profile.value.clone(),
         profile,
-        begins_with: Beginning::SystemBlock,
+        created_by: CreatedBy::SystemBlock,
         members: None,
         place: name.place,
     })

@@ -130,8 +130,8 @@ fn env(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft, own: &CliSettings) -> 
 /// the name, so that no name leads to another variable of the pod.
 fn endpoints(plan: &Plan<'_>, own: &OrgDraft) -> String {
     let orgs = &plan.roster.orgs;
-    let of_orgs = Words::of(orgs.iter().map(|org| org.name.as_str()));
-    let of_nodes = Words::of(
+    let of_orgs = VariableNames::of(orgs.iter().map(|org| org.name.as_str()));
+    let of_nodes = VariableNames::of(
         orgs.iter()
             .flat_map(|org| &org.nodes)
             .map(|node| node.name.as_str()),
@@ -162,11 +162,11 @@ fn export(name: &str, value: &str) -> String {
 
 /// Turns names into parts of variable names. A name that exists in several namespaces gets its
 /// namespace as prefix.
-struct Words<'a> {
+struct VariableNames<'a> {
     uses: BTreeMap<&'a str, usize>,
 }
 
-impl<'a> Words<'a> {
+impl<'a> VariableNames<'a> {
     fn of(names: impl Iterator<Item = &'a str>) -> Self {
         let mut uses = BTreeMap::new();
         for name in names {

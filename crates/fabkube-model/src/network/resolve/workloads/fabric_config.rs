@@ -3,7 +3,7 @@
 //! Fabric.
 
 use crate::diag::{Code, Place, Problem, near};
-use crate::network::fabric::config_keys::{Fit, Keys};
+use crate::network::fabric::config_keys::{KeyMatch, Keys};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::own;
 use crate::network::{EnvVar, FabricVersion, Role};
@@ -86,10 +86,10 @@ impl Checker<'_> {
             return;
         }
         match (self.keys.as_ref().map(|keys| keys.fit(path)), value) {
-            (Some(Fit::Unknown), _) => self.unknown(path, place),
-            (Some(Fit::Section) | None, Free::Map(inner)) => self.map(path, inner),
-            (Some(Fit::Key) | None, _) | (Some(Fit::Section), Free::Null) => {}
-            (Some(Fit::Section), _) => {
+            (Some(KeyMatch::Unknown), _) => self.unknown(path, place),
+            (Some(KeyMatch::Section) | None, Free::Map(inner)) => self.map(path, inner),
+            (Some(KeyMatch::Key) | None, _) | (Some(KeyMatch::Section), Free::Null) => {}
+            (Some(KeyMatch::Section), _) => {
                 let message = format!(
                     "`{}` must be a map, because it is a section of {}",
                     path.join("."),

@@ -14,8 +14,9 @@ use crate::network::resolve::pod::{self, settings};
 use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
 use crate::network::resolve::roster::placement;
 use crate::network::{
-    ChaincodeRuntime, EnvVar, Listener, Node, Operations, Overrides, Paths, PodSecurity, Probe,
-    Probes, Reach, Role, Service, ServicePort, StateDatabase, Workload, addresses, names,
+    AffinityNamespaces, ChaincodeRuntime, EnvVar, Listener, Node, Operations, Overrides, Paths,
+    PodSecurity, Probe, Probes, Role, Service, ServicePort, StateDatabase, Workload, addresses,
+    names,
 };
 use crate::yaml::Value;
 use std::collections::BTreeMap;
@@ -37,7 +38,7 @@ struct Configuration {
 }
 
 impl NodeBuilder<'_> {
-    pub fn node(&self, draft: &NodeDraft, databases: &mut state_database::Taken) -> Node {
+    pub fn node(&self, draft: &NodeDraft, databases: &mut state_database::UsedCouchDbs) -> Node {
         let values = &self.cx.inputs.values;
         let mut settings = values.node(draft.role.as_str(), &self.org.domain, &draft.hostname);
         let hsm = hsm::env(self.cx, &settings.hsm, draft.role);
@@ -315,7 +316,7 @@ impl NodeBuilder<'_> {
         draft: &NodeDraft,
         settings: &NodeSettings,
         secret: &str,
-        databases: &mut state_database::Taken,
+        databases: &mut state_database::UsedCouchDbs,
     ) -> Option<StateDatabase> {
         if draft.role == Role::Orderer {
             let written = settings
@@ -348,7 +349,7 @@ impl NodeBuilder<'_> {
         match role {
             Role::Peer => pod::Siblings {
                 selector: names::org_selector(&self.org.name, role.as_str()),
-                reach: Reach::Namespace,
+                reach: AffinityNamespaces::Namespace,
             },
             Role::Orderer => pod::Siblings {
                 selector: names::orderers_selector(&self.cx.network),

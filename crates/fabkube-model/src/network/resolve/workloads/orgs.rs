@@ -17,7 +17,7 @@ use crate::network::{
 /// Every org of the roster.
 pub fn build(cx: &Context<'_>, plan: &Plan<'_>) -> Vec<Org> {
     operations::check(cx);
-    let mut databases = state_database::Taken::default();
+    let mut databases = state_database::UsedCouchDbs::default();
     plan.roster
         .orgs
         .iter()
@@ -29,7 +29,7 @@ fn org(
     cx: &Context<'_>,
     plan: &Plan<'_>,
     draft: &OrgDraft,
-    databases: &mut state_database::Taken,
+    databases: &mut state_database::UsedCouchDbs,
 ) -> Org {
     let exposure = plan.exposures.gateway(draft.id);
     let service = service(cx, draft, exposure);

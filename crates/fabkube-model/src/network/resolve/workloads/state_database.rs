@@ -277,11 +277,11 @@ pub fn credentials(database: &StateDatabase) -> Vec<EnvVar> {
 /// chaincode (`ConstructCouchDBNames`): two peers with one CouchDB would overwrite each other's
 /// state.
 #[derive(Default)]
-pub struct Taken {
+pub struct UsedCouchDbs {
     by: BTreeMap<String, String>,
 }
 
-impl Taken {
+impl UsedCouchDbs {
     /// Reports a CouchDB that another peer already uses.
     pub fn claim(&mut self, cx: &Context<'_>, peer: &str, address: &Spanned<String>) {
         let known = self

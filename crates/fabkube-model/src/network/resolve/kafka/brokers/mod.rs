@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The Kafka cluster that the lists of brokers describe.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Asked {
+pub struct KafkaLayout {
     /// The StatefulSet.
     pub name: String,
     /// The Service that gives each pod its name.
@@ -35,7 +35,7 @@ pub struct Asked {
 
 /// The names of the network against which brokers are read.
 #[derive(Clone, Copy, Debug)]
-pub struct Surroundings<'a> {
+pub struct NetworkNames<'a> {
     pub cluster_domain: &'a str,
     /// Namespaces of the network.
     pub namespaces: &'a BTreeSet<&'a str>,
@@ -45,7 +45,7 @@ pub struct Surroundings<'a> {
 
 /// A broker of this cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Here {
+struct LocalBroker {
     /// The StatefulSet and the number of the pod; `None` for the Service over all pods.
     pod: Option<(String, usize)>,
     service: String,
@@ -59,8 +59,8 @@ struct Here {
 pub fn asked(
     cx: &Context<'_>,
     brokers: &[&Spanned<String>],
-    around: Surroundings<'_>,
-) -> Option<Asked> {
+    around: NetworkNames<'_>,
+) -> Option<KafkaLayout> {
     let here = local_brokers(cx, brokers, around)?;
     let (first, broker) = here.first()?;
     let services = services(&here);
@@ -82,7 +82,7 @@ pub fn asked(
         [only] => (Some(only.clone()), Vec::new()),
         _ => (None, services),
     };
-    let asked = Asked {
+    let asked = KafkaLayout {
         name,
         headless,
         namespace: broker.namespace.clone(),
@@ -102,9 +102,9 @@ pub fn asked(
 fn local_brokers<'b>(
     cx: &Context<'_>,
     brokers: &[&'b Spanned<String>],
-    around: Surroundings<'_>,
-) -> Option<Vec<(&'b Spanned<String>, Here)>> {
-    let mut here: Vec<(&Spanned<String>, Here)> = Vec::new();
+    around: NetworkNames<'_>,
+) -> Option<Vec<(&'b Spanned<String>, LocalBroker)>> {
+    let mut here: Vec<(&Spanned<String>, LocalBroker)> = Vec::new();
     let mut elsewhere: Vec<&Spanned<String>> = Vec::new();
     let mut wrong = false;
     for broker in brokers {
@@ -145,7 +145,7 @@ fn local_brokers<'b>(
 }
 
 /// The Services that the lists name instead of pods, each once, in their order.
-fn services(here: &[(&Spanned<String>, Here)]) -> Vec<String> {
+fn services(here: &[(&Spanned<String>, LocalBroker)]) -> Vec<String> {
     let mut services: Vec<String> = Vec::new();
     for (_, one) in here.iter().filter(|(_, one)| one.pod.is_none()) {
         if !services.contains(&one.service) {
@@ -172,7 +172,10 @@ fn common_name(services: &[String]) -> String {
 
 /// The broker that a `host:port` means; `None` if it is external. The error has the reason and the
 /// help.
-fn meaning(broker: &str, around: Surroundings<'_>) -> Result<Option<Here>, (String, String)> {
+fn meaning(
+    broker: &str,
+    around: NetworkNames<'_>,
+) -> Result<Option<LocalBroker>, (String, String)> {
     const HELP: &str = "to let fabkube run Kafka, write `Kafka: {Brokers: [kafka:9092]}`; if you \
                         run Kafka yourself, list its brokers, and write `kafka: {create: false}` \
                         in values.yaml";
@@ -231,7 +234,7 @@ fn meaning(broker: &str, around: Surroundings<'_>) -> Result<Option<Here>, (Stri
         .split_once('.')
         .map_or("", |(_, domain)| domain)
         .to_owned();
-    Ok(Some(Here {
+    Ok(Some(LocalBroker {
         service: service.to_owned(),
         namespace: namespace.to_owned(),
         pod,
@@ -245,7 +248,7 @@ fn default_namespace<'a>(
     broker: &str,
     host: &str,
     port: u16,
-    around: Surroundings<'a>,
+    around: NetworkNames<'a>,
 ) -> Result<&'a str, (String, String)> {
     let known: Vec<&str> = around.of_orderers.iter().copied().collect();
     let reason = match known[..] {
@@ -274,7 +277,7 @@ fn numbered(label: &str) -> Option<(String, usize)> {
 }
 
 /// Why two brokers belong to different Kafka clusters, and the help.
-fn difference(one: &Here, other: &Here) -> Option<(String, String)> {
+fn difference(one: &LocalBroker, other: &LocalBroker) -> Option<(String, String)> {
     let what = match (&one.pod, &other.pod) {
         (Some(_), None) | (None, Some(_)) => {
             return Some((
@@ -295,7 +298,7 @@ fn difference(one: &Here, other: &Here) -> Option<(String, String)> {
 }
 
 /// The number of brokers; `None` if a number is missing among their pods.
-fn counted(cx: &Context<'_>, set: &str, here: &[(&Spanned<String>, Here)]) -> Option<usize> {
+fn counted(cx: &Context<'_>, set: &str, here: &[(&Spanned<String>, LocalBroker)]) -> Option<usize> {
     let pods = here
         .iter()
         .filter_map(|(broker, one)| one.pod.as_ref().map(|(_, number)| (*number, *broker)));
@@ -336,9 +339,9 @@ fn note_elsewhere(cx: &Context<'_>, brokers: &[&Spanned<String>]) {
 /// `kafka-0.example.com` could also be an external host, so an unknown namespace is reported.
 fn note_unknown_namespace(
     cx: &Context<'_>,
-    asked: &Asked,
+    asked: &KafkaLayout,
     first: &Spanned<String>,
-    around: Surroundings<'_>,
+    around: NetworkNames<'_>,
 ) {
     let namespace = asked.namespace.as_str();
     let in_full =

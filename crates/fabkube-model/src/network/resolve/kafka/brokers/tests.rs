@@ -5,14 +5,14 @@ use crate::network::resolve::testing::in_context;
 use crate::network::sample;
 
 /// The Kafka cluster of these lists, or the messages about them.
-fn read(brokers: &[&str]) -> Result<Option<Asked>, Vec<String>> {
+fn read(brokers: &[&str]) -> Result<Option<KafkaLayout>, Vec<String>> {
     let brokers: Vec<Spanned<String>> = brokers
         .iter()
         .map(|broker| Spanned::nowhere((*broker).to_owned()))
         .collect();
     let namespaces = BTreeSet::from(["ord", "org1"]);
     let of_orderers = BTreeSet::from(["ord"]);
-    let around = Surroundings {
+    let around = NetworkNames {
         cluster_domain: "cluster.local",
         namespaces: &namespaces,
         of_orderers: &of_orderers,
@@ -31,7 +31,7 @@ fn read(brokers: &[&str]) -> Result<Option<Asked>, Vec<String>> {
 }
 
 fn fine(brokers: &[&str]) -> (String, String, String, u16, String, Option<usize>) {
-    let Asked {
+    let KafkaLayout {
         name,
         headless,
         namespace,
@@ -190,7 +190,7 @@ fn brokers_from_different_clusters_are_rejected() {
 fn bare_name_requires_orderers_in_one_namespace() {
     let broker = Spanned::nowhere("kafka:9092".to_owned());
     let none = BTreeSet::new();
-    let around = Surroundings {
+    let around = NetworkNames {
         cluster_domain: "cluster.local",
         namespaces: &none,
         of_orderers: &none,
@@ -198,7 +198,7 @@ fn bare_name_requires_orderers_in_one_namespace() {
     let two = BTreeSet::from(["a", "b"]);
     for around in [
         around,
-        Surroundings {
+        NetworkNames {
             of_orderers: &two,
             ..around
         },

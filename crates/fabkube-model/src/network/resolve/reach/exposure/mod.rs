@@ -25,7 +25,7 @@ pub struct Exposures {
 
 /// The external address of a node's listener.
 #[derive(Clone, Debug)]
-pub struct Outside {
+pub struct ExternalAddress {
     pub node: NodeId,
     pub listener: Listener,
     pub at: HostPort,
@@ -127,14 +127,14 @@ impl Exposures {
     }
 
     /// The declared external addresses of nodes.
-    pub fn addresses(&self) -> Vec<Outside> {
+    pub fn addresses(&self) -> Vec<ExternalAddress> {
         let mut addresses = Vec::new();
         for (owner, exposure) in &self.all {
             let Owner::Node(node) = *owner else { continue };
             for port in &exposure.ports {
                 let listener = port.name;
                 if let Some(at) = exposure.address(listener) {
-                    addresses.push(Outside { node, listener, at });
+                    addresses.push(ExternalAddress { node, listener, at });
                 }
             }
         }

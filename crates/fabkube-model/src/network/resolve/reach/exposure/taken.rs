@@ -17,7 +17,7 @@ pub fn check(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
 }
 
 /// The owner of a name, and how messages call it.
-struct Held<'a> {
+struct NameOwner<'a> {
     by: Owner,
     kind: Kind,
     called: String,
@@ -32,14 +32,14 @@ enum Kind {
     San,
 }
 
-type Names<'a> = BTreeMap<String, Vec<Held<'a>>>;
+type Names<'a> = BTreeMap<String, Vec<NameOwner<'a>>>;
 
 /// All names of all nodes and of the Services for them.
 fn names_of<'a>(cx: &Context<'_>, orgs: &'a [OrgDraft]) -> Names<'a> {
     let mut all = Names::new();
     for org in orgs {
         for node in &org.nodes {
-            let held = |kind| Held {
+            let held = |kind| NameOwner {
                 by: Owner::Node(node.id),
                 kind,
                 called: format!("the node `{}`", node.common_name),
@@ -56,7 +56,7 @@ fn names_of<'a>(cx: &Context<'_>, orgs: &'a [OrgDraft]) -> Names<'a> {
         let service = org.service();
         if !org.nodes.is_empty() {
             for name in cx.service_names(&service, &org.namespace) {
-                let held = Held {
+                let held = NameOwner {
                     by: Owner::Service(org.id),
                     kind: Kind::Own,
                     called: format!("the Service `{service}`"),
@@ -70,7 +70,7 @@ fn names_of<'a>(cx: &Context<'_>, orgs: &'a [OrgDraft]) -> Names<'a> {
 }
 
 /// Records the owner of a name, unless it already has that name.
-fn add<'a>(all: &mut Names<'a>, name: &str, held: Held<'a>) {
+fn add<'a>(all: &mut Names<'a>, name: &str, held: NameOwner<'a>) {
     let known = all.entry(addresses::plain(name)).or_default();
     if !known.iter().any(|other| other.by == held.by) {
         known.push(held);

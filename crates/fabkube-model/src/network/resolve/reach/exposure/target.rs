@@ -13,8 +13,8 @@ use crate::network::resolve::reach::ordering::Ordering;
 use crate::network::resolve::reach::{gateway, ports};
 use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
 use crate::network::{
-    Backend, Behind, ExposedBy, ExposedPort, Exposure, Labels, Listener, Role, SessionAffinity,
-    Tls, names,
+    Backend, ExposedBy, ExposedPort, Exposure, Labels, Listener, Role, SelectedPods,
+    SessionAffinity, Tls, names,
 };
 use crate::yaml::Spanned;
 
@@ -43,7 +43,7 @@ pub struct Target {
     labels: Labels,
     selector: Labels,
     listeners: Vec<(Listener, u16)>,
-    behind: Behind,
+    behind: SelectedPods,
     /// The session affinity of a gateway, which is the same inside and outside the cluster.
     session_affinity: Option<SessionAffinity>,
     place: Place,
@@ -69,8 +69,8 @@ impl Target {
                 .filter(|(name, _)| matches!(name, Listener::Grpc | Listener::Cluster))
                 .collect(),
             behind: match node.role {
-                Role::Peer => Behind::All,
-                Role::Orderer => Behind::Ready,
+                Role::Peer => SelectedPods::All,
+                Role::Orderer => SelectedPods::Ready,
             },
             session_affinity: None,
             place: node.place.clone(),
@@ -86,7 +86,7 @@ impl Target {
             labels: names::node_labels(&cx.network, Role::Peer, Some(&org.name)),
             selector: names::org_selector(&org.name, Role::Peer.as_str()),
             listeners: vec![(Listener::Grpc, port::PEER_GRPC)],
-            behind: Behind::Ready,
+            behind: SelectedPods::Ready,
             session_affinity: gateway::session_affinity(cx, org),
             place: org.place.clone(),
         }

@@ -3,7 +3,7 @@
 use super::store::script;
 use super::{Error, Missing, Run};
 use crate::cluster::{self, Backoff, Manifests, Restore, StatefulSet};
-use crate::live::{Journal, observe};
+use crate::engine::{Journal, observe};
 use crate::reconcile::Observed;
 use crate::reconcile::backup::{self, Index, Target, Volume};
 use crate::reconcile::history::Outcome;

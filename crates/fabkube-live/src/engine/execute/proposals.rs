@@ -1,7 +1,7 @@
 //! Updates that need the signatures of other companies, and travel as files.
 
 use super::{Error, Executor};
-use crate::live::{Deployment, Journal, Live};
+use crate::engine::{Deployment, Journal, Live};
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Step};
 use fabkube_generate::channel::{Current, Signable, Standing};
@@ -74,7 +74,7 @@ impl<'a> Proposals<'a> {
                 break;
             };
             if review.needs(id, certificate)
-                && live.desired.scope.signers.contains(id)
+                && live.desired.limits.signers.contains(id)
                 && current.accepts(id, certificate)
             {
                 proposal

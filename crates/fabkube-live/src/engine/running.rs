@@ -1,8 +1,8 @@
 //! The steps that run at the moment. Slow ones continue while the network is observed and planned
 //! again, so that they do not hold up the others.
 
+use super::driver::Driver;
 use super::execute::Error;
-use super::outside::Outside;
 use crate::cluster::CONCURRENCY;
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Kind, Step, StepId};
@@ -24,7 +24,7 @@ const TIME_FOR_SLOW_STEPS: Duration = Duration::from_secs(3);
 pub(super) type Ended = (Step, Result<(), Error>);
 
 pub(super) struct Running<'a, O> {
-    outside: &'a O,
+    driver: &'a O,
     tasks: FuturesUnordered<LocalBoxFuture<'a, (StepId, Result<(), Error>)>>,
     /// A step stays here until [`Self::settle`] returns it. So it does not start again because of
     /// an observation that began before it ended.
@@ -34,10 +34,10 @@ pub(super) struct Running<'a, O> {
     slow_slots: Rc<Semaphore>,
 }
 
-impl<'a, O: Outside> Running<'a, O> {
-    pub fn new(outside: &'a O) -> Self {
+impl<'a, O: Driver> Running<'a, O> {
+    pub fn new(driver: &'a O) -> Self {
         Self {
-            outside,
+            driver,
             tasks: FuturesUnordered::new(),
             steps: BTreeMap::new(),
             results: BTreeMap::new(),
@@ -69,14 +69,14 @@ impl<'a, O: Outside> Running<'a, O> {
             } else {
                 &self.quick_slots
             };
-            let outside = self.outside;
+            let driver = self.driver;
             let observed = observed.clone();
             let slots = slots.clone();
             self.tasks.push(Box::pin(async move {
                 let _slot = slots.acquire().await;
                 let begun = Instant::now();
                 debug!("starting: {}", step.label());
-                let result = timeout(kind.deadline(), outside.execute(&step, &observed)).await;
+                let result = timeout(kind.deadline(), driver.execute(&step, &observed)).await;
                 let result = result.unwrap_or(Err(Error::Late(kind.deadline())));
                 let verb = if result.is_ok() { "done" } else { "failed" };
                 debug!("{verb} after {:.0?}: {}", begun.elapsed(), step.label());

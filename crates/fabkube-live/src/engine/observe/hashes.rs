@@ -2,7 +2,7 @@
 
 use super::node::Probe;
 use crate::cluster::concurrently;
-use crate::live::is_unanswered;
+use crate::engine::is_unanswered;
 use fabkube_model::network::Role;
 use fabric_client::Blocks;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,7 +1,7 @@
 //! The observation for a plan, which adds objects, volume claims and records to that of the status.
 
 use crate::cluster::{self, concurrently};
-use crate::live::{Deployment, Live, Objects};
+use crate::engine::{Deployment, Live, Objects};
 use crate::reconcile::observed::Inventory;
 use crate::reconcile::observed::Object;
 use crate::reconcile::record::Record;
@@ -22,7 +22,7 @@ impl Live {
     }
 
     /// The same. `objects` are those of an earlier observation, if none was written since.
-    pub(in crate::live) async fn survey_with(
+    pub(in crate::engine) async fn survey_with(
         &self,
         deployment: &Deployment,
         objects: Option<Objects>,
@@ -105,7 +105,7 @@ impl Live {
 
     /// What Kubernetes and the records show without any call to a node, or why the cluster has
     /// another network.
-    pub(in crate::live) async fn own_objects(
+    pub(in crate::engine) async fn own_objects(
         &self,
     ) -> Result<Result<Observed, Problem>, cluster::Error> {
         let mut observed = super::objects(self).await?;

@@ -2,8 +2,8 @@
 
 use super::{Error, Executor, done};
 use crate::cluster::REQUEST_DEADLINE;
+use crate::engine::ledger::{POLL_PERIOD, at};
 use crate::ledger::Failure;
-use crate::live::ledger::{POLL_PERIOD, at};
 use crate::reconcile::action::Source;
 use fabkube_generate::desired::{Key, Node};
 use fabkube_model::network::{Listener, Role};
@@ -23,7 +23,7 @@ impl Executor<'_> {
         from: &Source,
     ) -> Result<(), Error> {
         let block = match from {
-            Source::Genesis => self.beginning(channel)?.to_vec(),
+            Source::Genesis => self.genesis_artifact(channel)?.to_vec(),
             Source::FirstBlock(source) => self.fetch(source, channel, Position::Number(0)).await?,
             Source::ConfigBlock(source) => self.fetch(source, channel, Position::Config).await?,
             Source::Snapshot(source) => {
@@ -75,9 +75,9 @@ impl Executor<'_> {
         endpoint.map(Participation::new).map_err(at(orderer))
     }
 
-    pub(super) fn beginning(&self, channel: &str) -> Result<&[u8], Error> {
-        let beginnings = &self.deployment.payload.beginnings;
-        let bytes = beginnings.get(channel).map(Vec::as_slice);
+    pub(super) fn genesis_artifact(&self, channel: &str) -> Result<&[u8], Error> {
+        let genesis_artifacts = &self.deployment.payload.genesis_artifacts;
+        let bytes = genesis_artifacts.get(channel).map(Vec::as_slice);
         bytes.ok_or_else(|| Error::Outdated(format!("`{channel}` has no genesis block")))
     }
 }

@@ -1,8 +1,8 @@
-//! The real [`Outside`]: a cluster, and the files that it should equal.
+//! The real [`Driver`]: a cluster, and the files that it should equal.
 
+use super::driver::{Driver, Objects};
 use super::execute::{self, Executor};
 use super::journal::Journal;
-use super::outside::{Objects, Outside};
 use super::{Deployment, Live};
 use crate::cluster;
 use crate::reconcile::Observed;
@@ -12,13 +12,13 @@ use std::rc::Rc;
 use std::time::Duration;
 
 /// Carries out the requests of the loop, and notes them in the history.
-pub struct Engine<'a> {
+pub struct ClusterDriver<'a> {
     pub live: &'a Rc<Live>,
     pub deployment: &'a Deployment,
     pub journal: &'a Journal,
 }
 
-impl Outside for Engine<'_> {
+impl Driver for ClusterDriver<'_> {
     fn desired(&self) -> &Desired {
         &self.live.desired
     }

@@ -1,7 +1,7 @@
 //! The questions to one node.
 
 use crate::cluster::concurrently;
-use crate::live::{Live, Session};
+use crate::engine::{Live, Session};
 use crate::reconcile::observed::{
     Fact, Ledger, Node, PackageUse, Packages, Pod, PodState, Runnable,
 };

@@ -1,7 +1,7 @@
 //! Joins a peer to a channel with a snapshot of another peer.
 
 use super::{Error, Executor, done, in_peer};
-use crate::live::ledger::{POLL_PERIOD, at};
+use crate::engine::ledger::{POLL_PERIOD, at};
 use fabkube_generate::desired::Node;
 use fabkube_model::network::Paths;
 use fabric_client::Peer;

@@ -15,7 +15,7 @@ pub type Objects = BTreeMap<ObjectKey, Object>;
 
 /// The cluster with its network, or a simulation of them.
 #[expect(async_fn_in_trait, reason = "everything runs on one thread")]
-pub trait Outside {
+pub trait Driver {
     fn desired(&self) -> &Desired;
 
     /// Everything that a plan needs. It may reuse the `objects` of an earlier observation.

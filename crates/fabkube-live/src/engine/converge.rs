@@ -2,9 +2,9 @@
 //! plan is empty or cannot shrink.
 //!
 //! It decides nothing itself. [`plan`] says what to do, [`Progress`] says when to give up, and
-//! everything else is behind [`Outside`].
+//! everything else is behind [`Driver`].
 
-use super::outside::{Objects, Outside};
+use super::driver::{Driver, Objects};
 use super::running::{Ended, Running};
 use crate::cluster;
 use crate::reconcile::action::{Action, Effect, Step};
@@ -40,7 +40,7 @@ pub enum Event<'a> {
 
 /// One run. An agent continues the same run after an ending that time can change.
 pub struct Run<'a, O> {
-    pub outside: &'a O,
+    pub driver: &'a O,
     pub consent: &'a Consent,
     /// From `begun` on.
     pub timeout: Duration,
@@ -64,7 +64,7 @@ enum Next {
     ReleaseLease,
 }
 
-impl<O: Outside> Run<'_, O> {
+impl<O: Driver> Run<'_, O> {
     /// Makes the network equal to the files. `progress` begins with the plan that the user has
     /// seen.
     ///
@@ -90,7 +90,7 @@ impl<O: Outside> Run<'_, O> {
                     };
                     let on_wait = |holder: &str| (self.report)(Event::Locked(holder));
                     let work = Box::pin(self.rounds_in_time(progress, Lease::Held));
-                    self.outside.exclusively(limit, on_wait, work).await?
+                    self.driver.exclusively(limit, on_wait, work).await?
                 }
                 Next::ReleaseLease => {
                     sleep(TIME_FOR_OTHERS).await;
@@ -104,7 +104,7 @@ impl<O: Outside> Run<'_, O> {
     async fn create_namespaces(&self, plan: &Plan) -> Option<Ending> {
         for step in plan.ready().filter(|step| step.effect == Effect::Add) {
             if matches!(&step.action, Action::Apply(object) if object.kind == "Namespace") {
-                if let Err(error) = self.outside.execute(step, &Observed::default()).await {
+                if let Err(error) = self.driver.execute(step, &Observed::default()).await {
                     return Some(Ending::Failed {
                         step: step.clone().into(),
                         reason: error.to_string(),
@@ -128,13 +128,13 @@ impl<O: Outside> Run<'_, O> {
     /// Steps that still run when it returns are dropped, as if the process had been killed. The
     /// next observation shows how far they have come.
     async fn rounds(&self, progress: &mut Progress, lease: Lease) -> Result<Next, cluster::Error> {
-        let desired = self.outside.desired();
-        let mut running = Running::new(self.outside);
+        let desired = self.driver.desired();
+        let mut running = Running::new(self.driver);
         let mut objects = None;
         loop {
             let is_fresh = objects.is_none() && running.is_empty();
             let observed = running
-                .meanwhile(self.outside.observe(objects.take()))
+                .meanwhile(self.driver.observe(objects.take()))
                 .await?;
             let plan = plan(desired, &observed);
             log(&plan);
@@ -202,7 +202,7 @@ impl<O: Outside> Run<'_, O> {
     }
 
     fn is_agent(&self) -> bool {
-        self.outside.desired().agent().is_some()
+        self.driver.desired().agent().is_some()
     }
 
     fn now(&self) -> Duration {

@@ -1,7 +1,7 @@
 //! The observation for the status, which must not blame a node for the way to it.
 
 use crate::cluster::{self, concurrently};
-use crate::live::{Live, is_unanswered};
+use crate::engine::{Live, is_unanswered};
 use crate::reconcile::Observed;
 use crate::reconcile::history::Command;
 use fabkube_generate::crypto::Certificate;

@@ -3,16 +3,16 @@
 use super::Wanted;
 use crate::diag::Place;
 use crate::input::configtx::ConfigTx;
-use crate::network::Beginning;
+use crate::network::CreatedBy;
 use crate::network::fabric::versions::{self, Span};
-use crate::project::Hosts;
+use crate::project::AddressForm;
 
 /// The features that the files need, with the releases that support each.
-pub struct Asked(Vec<(String, Span)>);
+pub struct RequiredFeatures(Vec<(String, Span)>);
 
-impl Asked {
+impl RequiredFeatures {
     /// Collects the keys of the whole file, and the features of the channels in `wanted`.
-    pub fn new(configtx: &ConfigTx, wanted: &[Wanted<'_>], hosts: Hosts) -> Self {
+    pub fn new(configtx: &ConfigTx, wanted: &[Wanted<'_>], hosts: AddressForm) -> Self {
         let mut asked = Vec::new();
         let mut ask =
             |what: String, span: Option<Span>| asked.extend(span.map(|span| (what, span)));
@@ -28,7 +28,7 @@ impl Asked {
             }
             let orderer = channel.profile.orderer.as_ref();
             if let Some(kind) = orderer.and_then(|section| section.orderer_type.as_ref()) {
-                let is_deployed_solo = kind.value == "solo" && hosts == Hosts::Deployed;
+                let is_deployed_solo = kind.value == "solo" && hosts == AddressForm::Deployed;
                 let span = if is_deployed_solo {
                     Some(versions::SOLO_ORDERERS)
                 } else {
@@ -36,7 +36,7 @@ impl Asked {
                 };
                 ask(format!("the OrdererType `{kind}`"), span);
             }
-            if channel.begins_with != Beginning::Block && hosts == Hosts::Deployed {
+            if channel.created_by != CreatedBy::Block && hosts == AddressForm::Deployed {
                 ask(
                     "the system channel".to_owned(),
                     Some(versions::SYSTEM_CHANNEL),

@@ -1,6 +1,6 @@
 //! What must be possible in a channel, and which policies and values decide that.
 
-use super::cast::{Actor, Assumption, Cast, Kind, Known, signs};
+use super::evaluator::{Assumption, ChannelSigner, Kind, Known, PolicyEvaluator, signs};
 use super::undo::Undo;
 use crate::channel::config::consensus::{
     bft_options, consenters, is_bft, of_channel, raft_metadata,
@@ -39,7 +39,7 @@ pub(super) enum Weight {
 }
 
 /// One thing that should be possible, in one configuration.
-pub(super) struct Duty {
+pub(super) struct Requirement {
     pub key: String,
     /// What happens without it, and why.
     pub failure: String,
@@ -48,41 +48,41 @@ pub(super) struct Duty {
     pub needs: Option<Assumption>,
 }
 
-/// The duties of a configuration, with the worst failure first.
-pub(super) fn all(cast: &Cast<'_>, known: &Known, undo: &Undo) -> Vec<Duty> {
-    let groups = &cast.root.groups;
-    let mut duties = Duties {
-        cast,
+/// The requirements of a configuration, with the worst failure first.
+pub(super) fn all(evaluator: &PolicyEvaluator<'_>, known: &Known, undo: &Undo) -> Vec<Requirement> {
+    let groups = &evaluator.root.groups;
+    let mut requirements = Requirements {
+        evaluator,
         list: Vec::new(),
     };
     if let Some(section) = groups.get("Orderer") {
-        duties.add_ordering();
-        duties.add_reachability();
-        duties.add_timeouts(section);
+        requirements.add_ordering();
+        requirements.add_reachability();
+        requirements.add_timeouts(section);
     }
-    duties.add_undo(undo);
-    duties.add_undo_size(undo);
-    duties.add_later_updates(undo);
+    requirements.add_undo(undo);
+    requirements.add_undo_size(undo);
+    requirements.add_later_updates(undo);
     // A system channel has no transactions.
     if groups.contains_key("Application") && !groups.contains_key("Consortiums") {
-        duties.add_for_each(Kind::Peer, Weight::Vital, READERS, "fetch blocks");
-        duties.add_for_each(Kind::Peer, Weight::Useful, APPLICATION_READERS, "gossip");
-        duties.add_transactions();
-        duties.add_endorsements(known);
+        requirements.add_for_each(Kind::Peer, Weight::Vital, READERS, "fetch blocks");
+        requirements.add_for_each(Kind::Peer, Weight::Useful, APPLICATION_READERS, "gossip");
+        requirements.add_transactions();
+        requirements.add_endorsements(known);
     }
-    for (key, failure) in oddities(cast.root) {
-        duties.add(Weight::Useful, &key, &failure, |_| false);
+    for (key, failure) in oddities(evaluator.root) {
+        requirements.add(Weight::Useful, &key, &failure, |_| false);
     }
-    duties.list
+    requirements.list
 }
 
-/// Collects the duties of one configuration.
-struct Duties<'a> {
-    cast: &'a Cast<'a>,
-    list: Vec<Duty>,
+/// Collects the requirements of one configuration.
+struct Requirements<'a> {
+    evaluator: &'a PolicyEvaluator<'a>,
+    list: Vec<Requirement>,
 }
 
-impl Duties<'_> {
+impl Requirements<'_> {
     fn add(
         &mut self,
         weight: Weight,
@@ -91,7 +91,7 @@ impl Duties<'_> {
         holds: impl Fn(Assumption) -> bool,
     ) {
         let all = [Assumption::Nothing, Assumption::Usual, Assumption::Generous];
-        self.list.push(Duty {
+        self.list.push(Requirement {
             key: key.to_owned(),
             failure: failure.to_owned(),
             weight,
@@ -101,7 +101,7 @@ impl Duties<'_> {
 
     /// In every organization, each identity of a kind must satisfy a policy without help.
     fn add_for_each(&mut self, kind: Kind, weight: Weight, policy: &str, task: &str) {
-        let cast = self.cast;
+        let evaluator = self.evaluator;
         let who = match kind {
             Kind::Orderer => "orderers",
             Kind::Peer => "peers",
@@ -113,16 +113,16 @@ impl Duties<'_> {
             (Kind::Orderer, _) | (Kind::Admin, READERS) => "Orderer",
             _ => "Application",
         };
-        for msp in orgs_in(cast.root, section).filter_map(msp_of) {
+        for msp in orgs_in(evaluator.root, section).filter_map(msp_of) {
             let msp_id = msp.name;
-            let actors_if = |assumption| {
-                let mut actors = cast.actors(&[kind], assumption);
-                actors.retain(|actor| actor.msp_id == msp_id);
-                actors
+            let signers_if = |assumption| {
+                let mut signers = evaluator.signers(&[kind], assumption);
+                signers.retain(|signer| signer.msp_id == msp_id);
+                signers
             };
-            let is_other = cast.others.contains(&msp_id);
+            let is_other = evaluator.others.contains(&msp_id);
             // This project does not depend on the administrators of other companies.
-            if actors_if(Assumption::Nothing).is_empty() && (!is_other || kind == Kind::Admin) {
+            if signers_if(Assumption::Nothing).is_empty() && (!is_other || kind == Kind::Admin) {
                 continue;
             }
 
@@ -136,27 +136,30 @@ impl Duties<'_> {
             let failure =
                 format!("the {who} of `{msp_id}` could not {task}: they do not satisfy `{policy}`");
             self.add(weight, &key, &failure, |assumption| {
-                let actors = actors_if(assumption);
-                !actors.is_empty() && actors.iter().all(|actor| cast.permits(actor, &[policy]))
+                let signers = signers_if(assumption);
+                !signers.is_empty()
+                    && signers
+                        .iter()
+                        .all(|signer| evaluator.permits(signer, &[policy]))
             });
         }
     }
 
     /// Orderers must be able to sign blocks, to order updates and to catch up.
     fn add_ordering(&mut self) {
-        let root = self.cast.root;
+        let root = self.evaluator.root;
         if is_bft(root) {
-            let actors: Vec<_> = consenters(root)
+            let signers: Vec<_> = consenters(root)
                 .iter()
                 .map(|consenter| {
-                    Actor::consenter(self.cast, &consenter.msp_id, &consenter.identity)
+                    ChannelSigner::consenter(self.evaluator, &consenter.msp_id, &consenter.identity)
                 })
                 .collect();
-            let signers: Vec<_> = actors.iter().collect();
+            let signers: Vec<_> = signers.iter().collect();
             let failure = format!(
                 "peers would accept no block: the consenters do not satisfy `{BLOCK_VALIDATION}`"
             );
-            let holds = self.cast.satisfies(&signers, BLOCK_VALIDATION);
+            let holds = self.evaluator.satisfies(&signers, BLOCK_VALIDATION);
             self.add(Weight::Vital, "consenters", &failure, |_| holds);
         } else {
             let task = "sign blocks";
@@ -174,7 +177,7 @@ impl Duties<'_> {
 
     /// Nodes must trust the TLS certificates of consenters, and know the address of one.
     fn add_reachability(&mut self) {
-        let root = self.cast.root;
+        let root = self.evaluator.root;
         let consenters = consenters(root);
         let folders: Vec<_> = orgs_in(root, "Orderer")
             .filter_map(msp_of)
@@ -182,7 +185,7 @@ impl Duties<'_> {
             .collect();
         for consenter in &consenters {
             let Some(certificate) = self
-                .cast
+                .evaluator
                 .certificates
                 .get_or_parse(&consenter.server_tls_cert)
             else {
@@ -216,7 +219,7 @@ impl Duties<'_> {
 
     /// Elections and blocks must not take too long.
     fn add_timeouts(&mut self, orderer: &ConfigGroup) {
-        let root = self.cast.root;
+        let root = self.evaluator.root;
         // Raft reads these at the next start, and an undo then needs a leader.
         let options = raft_metadata(root)
             .and_then(|raft| raft.options)
@@ -247,29 +250,31 @@ impl Duties<'_> {
             self.add_for_admins(Weight::Vital, &absolute(path, name));
         }
 
-        let cast = self.cast;
-        let policies = sender_policies(cast.root);
+        let evaluator = self.evaluator;
+        let policies = sender_policies(evaluator.root);
         let failure = format!(
             "no update could be sent: no administrator satisfies `{}`",
             policies.join("` and `")
         );
         self.add(Weight::Vital, "sender", &failure, |assumption| {
-            let admins = cast.actors(&[Kind::Admin], assumption);
-            admins.iter().any(|admin| cast.permits(admin, policies))
+            let admins = evaluator.signers(&[Kind::Admin], assumption);
+            admins
+                .iter()
+                .any(|admin| evaluator.permits(admin, policies))
         });
     }
 
     /// Orderers must accept a message as large as the undo.
     fn add_undo_size(&mut self, undo: &Undo) {
-        let orderer = self.cast.root.at(&["Orderer"]);
+        let orderer = self.evaluator.root.at(&["Orderer"]);
         let Some(batch) = orderer.and_then(|group| group.value::<BatchSize>("BatchSize")) else {
             return;
         };
-        let limit = match bft_options(self.cast.root).request_max_bytes {
+        let limit = match bft_options(self.evaluator.root).request_max_bytes {
             0 => batch.absolute_max_bytes.into(),
             of_bft => of_bft.min(batch.absolute_max_bytes.into()),
         };
-        let admins = self.cast.actors(&[Kind::Admin], Assumption::Usual);
+        let admins = self.evaluator.signers(&[Kind::Admin], Assumption::Usual);
         let signed = undo.size + SIGNATURE_SIZE * (admins.len() + 3);
         let failure = format!(
             "orderers would refuse updates: `AbsoluteMaxBytes` must allow about {signed} bytes"
@@ -284,7 +289,7 @@ impl Duties<'_> {
 
     /// Administrators should also be able to change the groups that the undo does not touch.
     fn add_later_updates(&mut self, undo: &Undo) {
-        let root = self.cast.root;
+        let root = self.evaluator.root;
         for path in sections(root).into_iter().filter(|path| path.len() == 1) {
             let orgs = root
                 .groups_at(&path)
@@ -300,19 +305,19 @@ impl Duties<'_> {
 
     /// All administrators together must satisfy a policy.
     fn add_for_admins(&mut self, weight: Weight, policy: &str) {
-        let cast = self.cast;
+        let evaluator = self.evaluator;
         let key = format!("administrators {policy}");
         let failure = format!(
             "some settings could never change again: the administrators do not satisfy `{policy}`"
         );
         self.add(weight, &key, &failure, |assumption| {
-            cast.satisfies(&cast.actors(&[Kind::Admin], assumption), policy)
+            evaluator.satisfies(&evaluator.signers(&[Kind::Admin], assumption), policy)
         });
     }
 
     /// Users must be able to send transactions and to read their results.
     fn add_transactions(&mut self) {
-        let root = self.cast.root;
+        let root = self.evaluator.root;
         let propose = acl(root, "peer/Propose", APPLICATION_WRITERS);
         let status = acl(root, "gateway/CommitStatus", APPLICATION_READERS);
         let send = "send a transaction";
@@ -329,8 +334,8 @@ impl Duties<'_> {
 
     /// At least one user of a member must satisfy all these policies.
     fn add_for_any_user(&mut self, weight: Weight, key: &str, task: &str, policies: &[&str]) {
-        let cast = self.cast;
-        let members: Vec<_> = orgs_in(cast.root, "Application")
+        let evaluator = self.evaluator;
+        let members: Vec<_> = orgs_in(evaluator.root, "Application")
             .filter_map(msp_id_of)
             .collect();
         let failure = format!(
@@ -338,16 +343,17 @@ impl Duties<'_> {
             policies.join("` and `")
         );
         self.add(weight, key, &failure, |assumption| {
-            cast.actors(&[Kind::Client, Kind::Admin], assumption)
+            evaluator
+                .signers(&[Kind::Client, Kind::Admin], assumption)
                 .iter()
-                .any(|user| members.contains(&user.msp_id) && cast.permits(user, policies))
+                .any(|user| members.contains(&user.msp_id) && evaluator.permits(user, policies))
         });
     }
 
     /// Peers must be able to endorse each chaincode, and should be able to endorse future ones.
     fn add_endorsements(&mut self, known: &Known) {
-        let cast = self.cast;
-        let peers = |assumption| cast.actors(&[Kind::Peer], assumption);
+        let evaluator = self.evaluator;
+        let peers = |assumption| evaluator.signers(&[Kind::Peer], assumption);
         let mut unused = vec![
             "/Channel/Application/Endorsement",
             "/Channel/Application/LifecycleEndorsement",
@@ -367,19 +373,19 @@ impl Duties<'_> {
             self.add(Weight::Vital, &key, &failure, |assumption| {
                 match &policy.signature_policy {
                     Some(policy) => signs(&peers(assumption), policy),
-                    None => cast.satisfies(&peers(assumption), reference.unwrap_or_default()),
+                    None => evaluator.satisfies(&peers(assumption), reference.unwrap_or_default()),
                 }
             });
         }
 
-        unused.retain(|name| find(cast.root, &[], name).is_some());
+        unused.retain(|name| find(evaluator.root, &[], name).is_some());
         for policy in unused {
             let key = format!("{ENDORSERS} {policy}");
             let failure = format!(
                 "chaincodes could not be defined or endorsed: the peers do not satisfy `{policy}`"
             );
             self.add(Weight::Useful, &key, &failure, |assumption| {
-                cast.satisfies(&peers(assumption), policy)
+                evaluator.satisfies(&peers(assumption), policy)
             });
         }
     }

@@ -3,8 +3,8 @@
 use super::store::script;
 use super::{Error, Run};
 use crate::cluster::StatefulSet;
-use crate::live::Journal;
-use crate::reconcile::damage::{Cure, Rescue};
+use crate::engine::Journal;
+use crate::reconcile::damage::{Cure, QuorumRecovery};
 use fabkube_generate::desired::{Key, Node};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Role;
@@ -93,7 +93,7 @@ impl Run<'_> {
             match cure {
                 Cure::Rebuild(node) => cured = self.rebuild(node, first).await?,
                 Cure::Empty(node) => self.empty(node, first, all).await?,
-                Cure::Rescue(rescue) => self.rescue(rescue, first, others).await?,
+                Cure::QuorumRecovery(rescue) => self.rescue(rescue, first, others).await?,
             }
             self.start().await?;
             Ok(cured)
@@ -163,7 +163,7 @@ impl Run<'_> {
 
     async fn rescue(
         &self,
-        rescue: &Rescue<'_>,
+        rescue: &QuorumRecovery<'_>,
         survivor: &StatefulSet,
         others: &[StatefulSet],
     ) -> Result<(), Error> {

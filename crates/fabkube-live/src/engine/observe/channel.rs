@@ -13,7 +13,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 /// The peers that are asked about a channel's chaincodes.
-struct Witnesses<'a> {
+struct QueriedPeers<'a> {
     channel: &'a str,
     /// The one with the highest ledger.
     first: &'a Peer,
@@ -57,7 +57,7 @@ pub(super) async fn observe(
     });
     let mut chaincodes = BTreeMap::new();
     if let Some((probe, first)) = peers.clone().next() {
-        let mut witnesses = Witnesses {
+        let mut witnesses = QueriedPeers {
             channel: name,
             first,
             orgs: BTreeMap::new(),
@@ -117,7 +117,7 @@ async fn instantiation(
     Ok(Some(Definition::new(content, Approvals::new())))
 }
 
-async fn chaincode(witnesses: &Witnesses<'_>, desired: &desired::Chaincode) -> Fact<Chaincode> {
+async fn chaincode(witnesses: &QueriedPeers<'_>, desired: &desired::Chaincode) -> Fact<Chaincode> {
     let channel = witnesses.channel;
     let peer = witnesses.first;
     let mut found = Chaincode::default();
@@ -176,7 +176,7 @@ async fn chaincode(witnesses: &Witnesses<'_>, desired: &desired::Chaincode) -> F
 
 /// Adds the approvals of the definition in the files, which would get the sequence `next`.
 async fn add_pending(
-    witnesses: &Witnesses<'_>,
+    witnesses: &QueriedPeers<'_>,
     desired: &desired::Chaincode,
     next: i64,
     found: &mut Chaincode,

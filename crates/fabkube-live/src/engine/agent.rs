@@ -1,7 +1,7 @@
 //! The loop in a pod: the operator, which never ends, Jobs and flows.
 
 use super::metrics::Metrics;
-use super::{Deployment, Engine, Event, Journal, Live, Route, Run, summary};
+use super::{ClusterDriver, Deployment, Event, Journal, Live, Route, Run, summary};
 use crate::cluster::{Cluster, EventKind, Manifests, Outdated};
 use crate::reconcile::Plan;
 use crate::reconcile::action::{Step, Wait};
@@ -9,7 +9,7 @@ use crate::reconcile::history::{Command, Outcome};
 use crate::reconcile::progress::{Consent, Ending, Progress};
 use crate::reconcile::status::Commands;
 use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
-use fabkube_generate::desired::{Bundle, Key, Mode, Org, Scope, digest};
+use fabkube_generate::desired::{Bundle, Key, Mode, Org, RunLimits, digest};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::diag::{Problems, first};
 use fabkube_model::fs::{Dir, NamedPath};
@@ -83,13 +83,13 @@ impl Loaded {
             .orgs
             .iter()
             .filter(|org| org.secret.namespace == bundle.namespace);
-        desired.scope = Scope {
+        desired.limits = RunLimits {
             mode: Mode::Agent {
                 bundle: bundle.clone(),
             },
             orgs: Some(own.map(|org| org.name.clone()).collect()),
             chaincodes,
-            ..desired.scope.clone()
+            ..desired.limits.clone()
         };
         self
     }
@@ -127,18 +127,18 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
         wallets.push(wallet);
     }
 
-    let scope = Scope {
+    let limits = RunLimits {
         signers: administrators
             .iter()
             .map(|admin| admin.msp_id().to_owned())
             .collect(),
         checksum: checksum.to_owned(),
-        ..Scope::default()
+        ..RunLimits::default()
     };
     Ok(Loaded {
         live: Live {
             route: Route::Services,
-            ..Live::new(desired.within(scope), wallets, cluster.clone())
+            ..Live::new(desired.within(limits), wallets, cluster.clone())
         },
         deployment: Deployment {
             manifests: Manifests::default(),
@@ -304,7 +304,7 @@ impl Agent {
         pause_after: impl Fn(&Ending) -> Option<Duration>,
     ) -> Ending {
         let run = Run {
-            outside: &Engine {
+            driver: &ClusterDriver {
                 live: &self.live,
                 deployment: &self.deployment,
                 journal: &self.journal,

@@ -5,18 +5,18 @@ use super::error::Result;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// An exclusive claim on a folder. It lasts until this is dropped.
+/// An exclusive lock on a folder. It lasts until this is dropped.
 #[derive(Debug)]
-pub struct Claim {
+pub struct DirLock {
     dir: PathBuf,
-    /// Created for the claim, and removed again if it stays empty.
+    /// Created for the lock, and removed again if it stays empty.
     is_new: bool,
     /// `None` if the system or the disk does not support such locks (folders on Windows, some
     /// network disks).
     _lock: Option<fs::File>,
 }
 
-impl Drop for Claim {
+impl Drop for DirLock {
     fn drop(&mut self) {
         if self.is_new {
             let _ = fs::remove_dir(&self.dir);
@@ -25,9 +25,9 @@ impl Drop for Claim {
 }
 
 impl Dir {
-    /// Claims it, and creates it if necessary. Returns `None` if another process has claimed it.
-    /// The claim needs no lock file, so it always ends with the process.
-    pub fn claim(&self) -> Result<Option<Claim>> {
+    /// Locks it, and creates it if necessary. Returns `None` if another process has locked it.
+    /// The lock needs no file, so it always ends with the process.
+    pub fn lock_exclusive(&self) -> Result<Option<DirLock>> {
         let dir = self.real();
         loop {
             let is_new = !self.is_dir(Path::new(""))?;
@@ -37,14 +37,14 @@ impl Dir {
             let lock = match fs::File::open(dir) {
                 Ok(file) => match file.try_lock() {
                     Ok(()) if is_same(&file, dir) => Some(file),
-                    // The previous owner of the claim has removed the folder.
+                    // The previous owner of the lock has removed the folder.
                     Ok(()) => continue,
                     Err(fs::TryLockError::WouldBlock) => return Ok(None),
                     Err(fs::TryLockError::Error(_)) => None,
                 },
                 Err(_) => None,
             };
-            return Ok(Some(Claim {
+            return Ok(Some(DirLock {
                 dir: dir.to_path_buf(),
                 is_new,
                 _lock: lock,

@@ -63,7 +63,7 @@ pub(super) enum Assumption {
 
 /// An identity in one configuration.
 #[derive(Clone)]
-pub(super) struct Actor {
+pub(super) struct ChannelSigner {
     pub msp_id: String,
     pub kind: Kind,
     /// Empty if the channel does not accept it.
@@ -73,12 +73,12 @@ pub(super) struct Actor {
 }
 
 /// A configuration with all who may act in it.
-pub(super) struct Cast<'a> {
+pub(super) struct PolicyEvaluator<'a> {
     pub root: &'a ConfigGroup,
     /// The MSP IDs of the members of which the project has no identity.
     pub others: BTreeSet<String>,
     pub certificates: &'a OwnCertificates<'a>,
-    actors: Vec<Actor>,
+    signers: Vec<ChannelSigner>,
     /// By the name of a policy, which can have a part for each organization.
     rules: Memo<String, Rc<Rule<Rc<Principal>>>>,
 }
@@ -90,7 +90,7 @@ struct Member<'a> {
     kinds: BTreeSet<Kind>,
 }
 
-impl<'a> Cast<'a> {
+impl<'a> PolicyEvaluator<'a> {
     pub fn new(
         root: &'a ConfigGroup,
         known: &[Identity],
@@ -109,17 +109,17 @@ impl<'a> Cast<'a> {
             });
         }
 
-        let mut cast = Self {
+        let mut evaluator = Self {
             root,
             others: BTreeSet::new(),
             certificates,
-            actors: Vec::new(),
+            signers: Vec::new(),
             rules: Memo::new(),
         };
         for (msp_id, member) in &members {
-            cast.add_member(msp_id, member, known);
+            evaluator.add_member(msp_id, member, known);
         }
-        cast
+        evaluator
     }
 
     /// Adds the identities of a member that the project has, and those that may exist elsewhere.
@@ -137,7 +137,7 @@ impl<'a> Cast<'a> {
         }
 
         for &kind in &member.kinds {
-            let actor = |certificate: Option<Certificate>, exists_if| Actor {
+            let signer = |certificate: Option<Certificate>, exists_if| ChannelSigner {
                 msp_id: msp_id.to_owned(),
                 kind,
                 roles: match &certificate {
@@ -162,41 +162,41 @@ impl<'a> Cast<'a> {
                 _ => Vec::new(),
             };
 
-            let actors = &mut self.actors;
+            let signers = &mut self.signers;
             if own.is_empty() {
-                actors.push(actor(None, Assumption::Usual));
+                signers.push(signer(None, Assumption::Usual));
             }
             if certificates.is_empty() {
-                actors.extend(vec![actor(None, Assumption::Generous); MANY]);
+                signers.extend(vec![signer(None, Assumption::Generous); MANY]);
             }
             for certificate in certificates {
-                actors.push(actor(Some(certificate), Assumption::Nothing));
+                signers.push(signer(Some(certificate), Assumption::Nothing));
             }
             for certificate in listed {
-                actors.push(actor(Some(certificate), Assumption::Generous));
+                signers.push(signer(Some(certificate), Assumption::Generous));
             }
         }
     }
 
-    /// The actors of these kinds that exist under an assumption.
-    pub fn actors(&self, kinds: &[Kind], assumption: Assumption) -> Vec<&Actor> {
-        self.actors
+    /// The signers of these kinds that exist under an assumption.
+    pub fn signers(&self, kinds: &[Kind], assumption: Assumption) -> Vec<&ChannelSigner> {
+        self.signers
             .iter()
-            .filter(|actor| [Assumption::Nothing, assumption].contains(&actor.exists_if))
-            .filter(|actor| kinds.contains(&actor.kind))
+            .filter(|signer| [Assumption::Nothing, assumption].contains(&signer.exists_if))
+            .filter(|signer| kinds.contains(&signer.kind))
             .collect()
     }
 
-    /// Whether the signature of one actor satisfies all these policies.
-    pub fn permits(&self, actor: &Actor, policies: &[&str]) -> bool {
+    /// Whether the signature of one signer satisfies all these policies.
+    pub fn permits(&self, signer: &ChannelSigner, policies: &[&str]) -> bool {
         policies
             .iter()
-            .all(|policy| self.satisfies(&[actor], policy))
+            .all(|policy| self.satisfies(&[signer], policy))
     }
 
     /// Whether the signatures of `signers` satisfy a policy. `name` is absolute, or relative to
     /// `/Channel`. Nothing satisfies one that is missing or invalid.
-    pub fn satisfies(&self, signers: &[&Actor], name: &str) -> bool {
+    pub fn satisfies(&self, signers: &[&ChannelSigner], name: &str) -> bool {
         let read = |policy: &Policy| match SignaturePolicyEnvelope::decode(&*policy.value) {
             Ok(envelope) if policy.r#type == POLICY_SIGNATURE => rule_of(&envelope),
             _ => Rule::never(),
@@ -204,7 +204,7 @@ impl<'a> Cast<'a> {
         let rule = self
             .rules
             .get(name, || resolve(self.root, &[], name, &read).into());
-        rule.lacks(signers, |actor, who| actor.is(who)).is_none()
+        rule.lacks(signers, |signer, who| signer.is(who)).is_none()
     }
 }
 
@@ -241,9 +241,9 @@ fn assumed_roles(
 }
 
 /// Whether the signatures of `signers` satisfy a signature policy.
-pub(super) fn signs(signers: &[&Actor], policy: &SignaturePolicyEnvelope) -> bool {
+pub(super) fn signs(signers: &[&ChannelSigner], policy: &SignaturePolicyEnvelope) -> bool {
     let rule = rule_of(policy);
-    rule.lacks(signers, |actor, who| actor.is(who)).is_none()
+    rule.lacks(signers, |signer, who| signer.is(who)).is_none()
 }
 
 /// The principals are shared, because a policy can name a huge one many times.
@@ -258,14 +258,14 @@ fn rule_of(policy: &SignaturePolicyEnvelope) -> Rule<Rc<Principal>> {
     read_rule(&rule, &|i| principals.get(i).cloned()).unwrap_or_else(Rule::never)
 }
 
-impl Actor {
+impl ChannelSigner {
     /// A consenter of BFT, whose certificate the configuration has.
-    pub fn consenter(cast: &Cast<'_>, msp_id: &str, pem: &[u8]) -> Self {
-        let root = cast.root;
+    pub fn consenter(evaluator: &PolicyEvaluator<'_>, msp_id: &str, pem: &[u8]) -> Self {
+        let root = evaluator.root;
         let config = orgs_in(root, "Orderer")
             .filter_map(msp_of)
             .find(|config| config.name == msp_id);
-        let certificate = cast.certificates.get_or_parse(pem);
+        let certificate = evaluator.certificates.get_or_parse(pem);
         let both = config.as_ref().zip(certificate.as_ref());
         let roles = both.map(|(config, certificate)| {
             ChannelMsp::new(config, msp_version(root)).roles(certificate)

@@ -2,9 +2,9 @@
 
 use super::{Error, Executor, done};
 use crate::cluster::concurrently;
+use crate::engine::Caller;
+use crate::engine::ledger::at;
 use crate::ledger::Failure;
-use crate::live::Caller;
-use crate::live::ledger::at;
 use crate::reconcile::action::Call;
 use fabkube_generate::channel;
 use fabkube_generate::desired::{Chaincode, Node};

@@ -2,13 +2,13 @@
 
 use super::{Error, Executor};
 use crate::cluster::{Backoff, REQUEST_DEADLINE};
+use crate::engine::ledger::at;
 use crate::ledger::Failure;
-use crate::live::ledger::at;
 use crate::reconcile::record::Signature;
 use fabkube_generate::channel::{Current, Edit, Signable, Standing};
 use fabkube_generate::desired::Node;
 use fabkube_model::diag::{Place, Problems};
-use fabkube_model::network::{Beginning, Role};
+use fabkube_model::network::{CreatedBy, Role};
 use fabric_client::Transaction;
 use fabric_proto::Signer;
 use fabric_proto::configtx::{Config, ConfigSignature, ConfigUpdateEnvelope};
@@ -80,7 +80,7 @@ fn is_denied(failure: &Failure) -> bool {
 impl Executor<'_> {
     pub(super) async fn create(&self, channel: &str, signers: &[String]) -> Result<(), Error> {
         let mut channels = self.live.desired.channels.iter();
-        let system = channels.find(|other| other.beginning == Beginning::SystemBlock);
+        let system = channels.find(|other| other.created_by == CreatedBy::SystemBlock);
         let orderers = self.serving(Role::Orderer, system.map_or("", |system| &system.name));
         let signers = self.signers(signers);
         let (Some(&node), Some(&sender)) = (orderers.first(), signers.first()) else {
@@ -90,7 +90,7 @@ impl Executor<'_> {
         };
 
         let create = async {
-            let update = self.beginning(channel).unwrap_or_default();
+            let update = self.genesis_artifact(channel).unwrap_or_default();
             let signatures = signatures(update, &signers)?;
             let transaction = Transaction::config_update(channel, update, signatures, sender)?;
             let orderer = self.live.own_orderer(node, channel)?;
@@ -135,7 +135,7 @@ impl Executor<'_> {
     /// The signatures that agents have published for the same configuration and the same files.
     fn published(&self, update: &Update<'_>) -> impl Iterator<Item = &Signature> {
         let inventory = &self.observed.inventory;
-        let checksum = &self.live.desired.scope.checksum;
+        let checksum = &self.live.desired.limits.checksum;
         inventory.signatures_for(update.channel, update.sequence, checksum)
     }
 
@@ -143,7 +143,7 @@ impl Executor<'_> {
         let desired = &self.live.desired;
         let mut own: Vec<_> = self
             .published(update)
-            .filter(|signature| desired.scope.signers.contains(&signature.msp_id))
+            .filter(|signature| desired.limits.signers.contains(&signature.msp_id))
             .cloned()
             .collect();
         for signer in self.signers(update.signers) {
@@ -152,7 +152,7 @@ impl Executor<'_> {
             own.push(Signature {
                 channel: update.channel.to_owned(),
                 sequence: update.sequence,
-                checksum: desired.scope.checksum.clone(),
+                checksum: desired.limits.checksum.clone(),
                 edit: update.edit.clone(),
                 msp_id: signer.identity().mspid,
                 header: hex::encode(signed.signature_header),
@@ -195,7 +195,7 @@ impl Executor<'_> {
         )
         .map_err(|_| Error::Outdated(format!("invalid update of `{channel}`")))?;
         // In maintenance mode, only orderers may send. Policies can also exclude administrators.
-        let all: Vec<_> = self.live.desired.scope.signers.iter().cloned().collect();
+        let all: Vec<_> = self.live.desired.limits.signers.iter().cloned().collect();
         let senders = self.signers(senders).into_iter().chain(self.signers(&all));
         let submit = async |sender| {
             let signatures = update.signatures.clone();
