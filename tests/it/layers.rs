@@ -9,6 +9,10 @@ const LAYERED: &[&str] = &[
     "crates/fabkube-model/src/network/resolve/mod.rs",
     "crates/fabkube-generate/src/lib.rs",
     "crates/fabkube-generate/src/channel/mod.rs",
+    "crates/fabkube-generate/src/crypto/mod.rs",
+    "crates/fabkube-generate/src/crypto/x509/mod.rs",
+    "crates/fabkube-generate/src/crypto/msp/mod.rs",
+    "crates/fabkube-generate/src/crypto/store/mod.rs",
     "crates/fabkube-live/src/lib.rs",
 ];
 

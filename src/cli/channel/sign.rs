@@ -112,7 +112,7 @@ impl Sign {
         match (&self.msp_dir, &self.msp_id) {
             (Some(dir), Some(id)) => {
                 let store = Store::with_keys(&project.named(dir))?;
-                crypto::warn_of_unignored(&store, problems);
+                crypto::warn_of_committable_keys(&store, problems);
                 Ok(Signers {
                     identities: SigningIdentity::read(store.dir(), id, problems)?,
                     msp_ids: vec![id.clone()],

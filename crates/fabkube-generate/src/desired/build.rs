@@ -1,8 +1,8 @@
 //! Takes from the model what a running network must have.
 
 use super::{
-    Certificate, Chaincode, Channel, CouchDb, Desired, Digests, FormerCa, Key, Local, Node, Org,
-    Port, RunLimits, Security, Volume, Workload,
+    Certificate, Chaincode, Channel, CouchDb, Desired, Digests, Key, Local, Node, Org, Port,
+    RetiredCa, RunLimits, Security, Volume, Workload,
 };
 use crate::crypto::{self, Usage, Wallet};
 use fabkube_model::network::job::chaincodes::{Defined, defined};
@@ -173,9 +173,9 @@ fn channels(network: &Network) -> Vec<Channel> {
     channels.collect()
 }
 
-fn former_ca(former: &crypto::FormerCa) -> (String, FormerCa) {
+fn former_ca(former: &crypto::RetiredCa) -> (String, RetiredCa) {
     let successor = former.successor.as_ref();
-    let described = FormerCa {
+    let described = RetiredCa {
         successor: successor.map(|successor| successor.key_fingerprint.clone()),
         is_in_use: former.is_in_use,
         revoked: former.revocations().names().collect(),

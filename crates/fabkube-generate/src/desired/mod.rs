@@ -115,7 +115,7 @@ pub struct Org {
     pub authorities: BTreeSet<String>,
     /// The CAs that it has replaced, by the fingerprints of their keys.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub former: BTreeMap<String, FormerCa>,
+    pub former: BTreeMap<String, RetiredCa>,
     /// If it has replaced a CA: those whose certificates applications can have.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub users: Vec<String>,
@@ -129,10 +129,10 @@ pub struct Org {
     pub admin_certificate: String,
 }
 
-/// See [`crate::crypto::FormerCa`].
+/// See [`crate::crypto::RetiredCa`].
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct FormerCa {
+pub struct RetiredCa {
     /// The fingerprint of the CA that it has certified.
     pub successor: Option<String>,
     pub is_in_use: bool,

@@ -47,7 +47,7 @@ pub fn build(
             ..problem.clone()
         });
     }
-    crypto::note_unnamed(network, &stores.keys, problems)?;
+    crypto::note_orphans(network, &stores.keys, problems)?;
     problems.stop_on_errors()?;
     Ok(build)
 }

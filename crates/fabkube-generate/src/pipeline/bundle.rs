@@ -3,7 +3,7 @@
 use super::Generated;
 use crate::chaincode::{self, Package};
 use crate::channel::{self, AddressForm, Current, Encoding, Faults, Signable, Start, Wanted};
-use crate::crypto::{FormerCa, Material, OwnCertificates, Revocations, Wallet};
+use crate::crypto::{Material, OwnCertificates, RetiredCa, Revocations, Wallet};
 use crate::desired::{Bundle, Desired, Digests, Key, Payload, WorkloadSettings, digest};
 use crate::render::{Manifest, Object};
 use fabkube_model::diag::{Problem, Problems, Severity, Stop};
@@ -185,7 +185,7 @@ fn add_keys(generated: &Generated, desired: &mut Desired) {
     for (org, wanted) in network.orgs.iter().zip(&mut desired.orgs) {
         let public = generated.material.public().org(org.id);
         // Those of a dropped CA are not undone.
-        let former: Vec<_> = public.former.iter().map(FormerCa::revocations).collect();
+        let former: Vec<_> = public.former.iter().map(RetiredCa::revocations).collect();
         let all = former.iter().chain([&public.revocations]);
         wanted.revoked = all.flat_map(Revocations::names).collect();
         wanted.is_locked_out = public

@@ -23,7 +23,7 @@ pub fn administrators(project: &Project, problems: &mut Problems) -> Result<Sign
     let network = load::network_for(project, Stage::Keys, problems)?;
     let store = crypto::open_keys(&project.crypto_store())?;
     let lock = lock_file::load(project, problems)?;
-    crypto::warn_of_unignored(&store, problems);
+    crypto::warn_of_committable_keys(&store, problems);
     let request = crypto::Request::new(&network, &store, &lock);
     Ok(Signers {
         identities: crypto::administrators(&request, problems)?,
@@ -43,7 +43,7 @@ pub fn generate_keys(
         problems,
     )?;
     let (_, stores) = generate::keys(options, &network, Stage::Keys, problems)?;
-    crypto::note_unnamed(&network, &stores.keys, problems)?;
+    crypto::note_orphans(&network, &stores.keys, problems)?;
     Ok((network.orgs, stores.save(problems)?))
 }
 
@@ -76,7 +76,7 @@ pub fn verify(
         private_keys: keys,
         ..crypto::Request::new(&network, &store, &lock)
     };
-    crypto::warn_of_unignored(&store, problems);
+    crypto::warn_of_committable_keys(&store, problems);
     crypto::warn_of_unsealed(&store, problems)?;
     crypto::verify(&request, problems)
 }
@@ -249,6 +249,6 @@ fn exclusively<T>(
     let lock = lock_file::load(project, problems)?;
     fs::named::check_writable(&project.lock_file())?;
     let changed = change(&crypto::Request::new(network, &store, &lock), problems);
-    crypto::warn_of_unignored(&store, problems);
+    crypto::warn_of_committable_keys(&store, problems);
     changed
 }

@@ -148,7 +148,7 @@ impl KeyProvider<'_> {
             checks_hosts: has_addresses,
         };
         let material = crypto::provision(&request, options.progress, problems)?;
-        crypto::warn_of_unignored(&stores.keys, problems);
+        crypto::warn_of_committable_keys(&stores.keys, problems);
 
         material.remember(network, &mut stores.new_lock);
         lock_file::remember_choices(network, &mut stores.new_lock);
@@ -179,6 +179,6 @@ pub(super) fn stored_material(
         checks_hosts: false,
         ..crypto::Request::new(network, &stores.keys, &stores.old_lock)
     };
-    crypto::warn_of_unignored(&stores.keys, problems);
+    crypto::warn_of_committable_keys(&stores.keys, problems);
     crypto::provision(&request, &Silent, problems)
 }

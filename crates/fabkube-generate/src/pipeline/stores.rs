@@ -142,7 +142,7 @@ impl Stores {
         if !self.additions.keys.is_empty() {
             // Git can only be asked about files that exist.
             problems.retain(|problem| problem.code != Code::KeysNotIgnored);
-            crypto::warn_of_unignored(&self.keys, problems);
+            crypto::warn_of_committable_keys(&self.keys, problems);
         }
         problems.stop_on_errors()?;
         Ok(Saved {

@@ -2,7 +2,7 @@
 
 use crate::cluster::Manifests;
 use crate::engine::Deployment;
-use fabkube_generate::crypto::{self, Credentials, FormerKeys, Wallet};
+use fabkube_generate::crypto::{self, Credentials, RetiredKeys, Wallet};
 use fabkube_generate::desired::{self, RunLimits};
 use fabkube_generate::desired::{Bundle, Desired};
 use fabkube_generate::pipeline::{self, Build, Generated, add_checksums};
@@ -291,7 +291,7 @@ pub(super) fn save_block(project: &Project, channel: &str, block: &[u8]) -> Resu
 }
 
 /// See [`crypto::former_keys`].
-pub(super) fn former_keys(project: &Project, network: &Network) -> Result<Vec<FormerKeys>, Stop> {
+pub(super) fn former_keys(project: &Project, network: &Network) -> Result<Vec<RetiredKeys>, Stop> {
     let store = crypto::open_keys(&project.crypto_store())?;
     crypto::former_keys(network, &store)
 }

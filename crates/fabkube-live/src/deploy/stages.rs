@@ -1,5 +1,5 @@
 //! Leads a network through the stages in which a CA is replaced. Each stage is a plan of its own,
-//! as if the files had changed three times. `crypto::stages` defines them.
+//! as if the files had changed three times. The generator's `ca_rotation` defines them.
 //!
 //! The cluster says how far it has come. The lock file can be behind it, such as in CI, or ahead.
 

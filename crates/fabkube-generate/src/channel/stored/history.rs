@@ -5,7 +5,7 @@ use super::brokers;
 use super::genesis::{Stored, as_created, sha256};
 use crate::channel::config::consensus::consenters;
 use crate::channel::config::{block, orgs};
-use crate::crypto::{Pinned, PinnedKey, Rooted, key_fingerprint};
+use crate::crypto::{ConsenterKeyKind, KeyInBlock, OrgInBlock, key_fingerprint};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::lock::{ChannelLock, Lock};
 use fabkube_model::network::{Channel, CreatedBy, HostPort, Network, Role, SYSTEM_BLOCK};
@@ -18,8 +18,8 @@ pub struct History {
     absent: Vec<String>,
     /// In the order of [`Network::channels_with_block`].
     pub(super) blocks: Vec<Option<Stored>>,
-    pinned: Vec<Pinned>,
-    rooted: Vec<Rooted>,
+    pinned: Vec<KeyInBlock>,
+    rooted: Vec<OrgInBlock>,
     /// The name of the network's former system channel, if the files no longer define one.
     pub(super) former_system: Option<String>,
 }
@@ -27,12 +27,12 @@ pub struct History {
 impl History {
     /// The keys of this network's consenters in the stored blocks. They cannot be replaced, because
     /// the blocks contain their certificates.
-    pub fn pinned(&self) -> &[Pinned] {
+    pub fn pinned(&self) -> &[KeyInBlock] {
         &self.pinned
     }
 
     /// The orgs of this network whose CAs are in the stored blocks.
-    pub fn rooted(&self) -> &[Rooted] {
+    pub fn rooted(&self) -> &[OrgInBlock] {
         &self.rooted
     }
 
@@ -220,7 +220,7 @@ fn stored(
 
 /// The keys of a block's consenters that are nodes of this network. Finds nodes by a consenter's
 /// address in the files, else by their names.
-fn pinned(network: &Network, channel: &Channel, stored: &Stored) -> Vec<Pinned> {
+fn pinned(network: &Network, channel: &Channel, stored: &Stored) -> Vec<KeyInBlock> {
     let mut found = Vec::new();
     for named in consenters(&stored.group) {
         let same =
@@ -242,11 +242,11 @@ fn pinned(network: &Network, channel: &Channel, stored: &Stored) -> Vec<Pinned> 
         }
 
         let keys = [
-            (PinnedKey::Tls, &named.server_tls_cert),
-            (PinnedKey::Signing, &named.identity),
+            (ConsenterKeyKind::Tls, &named.server_tls_cert),
+            (ConsenterKeyKind::Signing, &named.identity),
         ];
         for (key, certificate) in keys {
-            found.extend(key_fingerprint(certificate).map(|fingerprint| Pinned {
+            found.extend(key_fingerprint(certificate).map(|fingerprint| KeyInBlock {
                 fingerprint,
                 key,
                 holder: named.address(),
@@ -258,13 +258,13 @@ fn pinned(network: &Network, channel: &Channel, stored: &Stored) -> Vec<Pinned> 
 }
 
 /// The orgs of this network that have an MSP in the block.
-fn rooted(channel: &Channel, stored: &Stored) -> Vec<Rooted> {
+fn rooted(channel: &Channel, stored: &Stored) -> Vec<OrgInBlock> {
     channel
         .config
         .orgs()
         .filter(|(section, org)| orgs::stored_msp(&stored.group, section, org).is_some())
         .filter_map(|(_, org)| {
-            Some(Rooted {
+            Some(OrgInBlock {
                 org: org.org()?,
                 channel: channel.name.clone(),
                 place: Place::file(&stored.path),

@@ -4,11 +4,17 @@ mod generating;
 mod refusing;
 mod renewing;
 
+use super::x509::armor;
+use super::x509::key::signer;
 use super::*;
 use fabkube_model::diag::{Code, Silent};
+use fabkube_model::diag::{Place, Problems, Stop};
 use fabkube_model::fs;
 use fabkube_model::fs::testing::plain_path;
+use fabkube_model::lock::Lock;
+use fabkube_model::network::Network;
 use fabkube_model::network::{NodeId, NodeOus, sample};
+use fabkube_model::store::Store;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -24,7 +30,7 @@ pub struct Case {
     pub network: Network,
     dir: tempfile::TempDir,
     pub lock: Lock,
-    pub pinned: Vec<Pinned>,
+    pub pinned: Vec<KeyInBlock>,
 
     pub keys: PrivateKeys,
 }

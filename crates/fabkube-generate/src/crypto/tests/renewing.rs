@@ -12,7 +12,7 @@ fn renew(case: &Case, choice: &Choice<'_>) -> Result<Vec<Renewed>, Vec<Code>> {
         ..Request::new(&case.network, &store, &case.lock)
     };
     let mut problems = Problems::new();
-    let result = super::super::renew(&request, choice, &mut problems, &Silent);
+    let result = crate::crypto::renew(&request, choice, &mut problems, &Silent);
     result.map_err(|stop| {
         assert!(matches!(stop, Stop::Reported), "{stop:?}");
         problems.iter().map(|problem| problem.code).collect()

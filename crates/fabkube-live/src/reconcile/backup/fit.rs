@@ -2,7 +2,7 @@
 
 use super::Index;
 use fabkube_generate::channel::Membership;
-use fabkube_generate::crypto::FormerKeys;
+use fabkube_generate::crypto::RetiredKeys;
 use fabkube_generate::desired::{Channel, Desired, Node, Org, digest};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::FabricVersion;
@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 #[derive(Default)]
 pub struct Fit<'a> {
     /// The orderers that have to start with keys that were replaced since.
-    pub former_keys: Vec<(&'a Node, &'a FormerKeys)>,
+    pub former_keys: Vec<(&'a Node, &'a RetiredKeys)>,
     /// Whether its channels accept keys that were replaced or revoked since.
     pub accepts_old_keys: bool,
 }
@@ -23,7 +23,7 @@ impl Index {
     pub fn fit<'a>(
         &self,
         desired: &'a Desired,
-        former: &'a [FormerKeys],
+        former: &'a [RetiredKeys],
     ) -> Result<Fit<'a>, Problem> {
         self.check_network(desired)?;
         let goes_back = super::has_orderers(desired, self);
@@ -109,7 +109,7 @@ impl Index {
         &self,
         desired: &'a Desired,
         channel: &'a Channel,
-        former: &'a [FormerKeys],
+        former: &'a [RetiredKeys],
         fit: &mut Fit<'a>,
     ) -> Result<(), Problem> {
         let Some((keys, needed)) = self.consenters(&channel.name) else {

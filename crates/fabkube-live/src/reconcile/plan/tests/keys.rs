@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::reconcile::observed::{PodState, Runnable};
-use fabkube_generate::desired::FormerCa;
+use fabkube_generate::desired::RetiredCa;
 use fabkube_model::lock::{CaRotation, RotationStage};
 
 impl Case {
@@ -239,7 +239,7 @@ fn a_dropped_ca_never_comes_back() {
     let mut case = Case::running();
     let old_files = case.desired.orgs[0].clone();
     let org = &mut case.desired.orgs[0];
-    org.former.insert("ca".into(), FormerCa::default());
+    org.former.insert("ca".into(), RetiredCa::default());
     org.authorities.insert("new".into());
     let in_old_secret = CaRotation {
         former: ["ca".into()].into(),

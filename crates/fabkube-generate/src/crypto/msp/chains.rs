@@ -1,0 +1,196 @@
+//! Finds the chain from a certificate to a root, as Go does for Fabric's MSP
+//! (`fabric/msp/mspimpl.go`, `getUniqueValidationChain`).
+
+use super::folder::{MspFolder, PemFile};
+use crate::crypto::x509::certificate::Certificate;
+use crate::crypto::x509::profile::Usage;
+use fabkube_model::diag::Code;
+use time::{Duration, OffsetDateTime};
+
+/// Go gives up after this many signatures.
+const MOST_SIGNATURES: usize = 100;
+
+/// The CAs of an MSP.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Authorities {
+    pub roots: Vec<Certificate>,
+    pub intermediates: Vec<Certificate>,
+}
+
+/// Certificates, each issued by the next.
+pub(crate) type Chain<'c> = Vec<&'c Certificate>;
+
+/// Why there is no chain, or not exactly one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Fault {
+    /// None of the CAs issued it.
+    Stranger,
+    /// A CA above it, with this name, becomes valid later.
+    NotYet(String),
+    /// A CA above it, with this name, had expired before.
+    Ended(String),
+    /// The number of chains to a root.
+    Several(usize),
+}
+
+impl Authorities {
+    /// The signing CAs or the TLS CAs of an MSP.
+    pub fn of(msp: &MspFolder, usage: Usage) -> Self {
+        let [(_, roots), (_, intermediates)] = msp.authorities(usage);
+        Self {
+            roots: unique(roots),
+            intermediates: unique(intermediates),
+        }
+    }
+
+    pub fn all(&self) -> impl Iterator<Item = &Certificate> {
+        self.roots.iter().chain(&self.intermediates)
+    }
+
+    pub fn contains(&self, certificate: &Certificate) -> bool {
+        self.all().any(|ca| ca.is_same_as(certificate))
+    }
+
+    /// The only chain from a certificate to a root. Fabric verifies it as of the certificate's
+    /// start date, not the current time (`getValidityOptsForCert`).
+    pub fn chain<'c>(&'c self, certificate: &'c Certificate) -> Result<Chain<'c>, Fault> {
+        if let Some(root) = self.roots.iter().find(|root| root.is_same_as(certificate)) {
+            return Ok(vec![root]);
+        }
+        let mut walk = Walk {
+            authorities: self,
+            at: certificate.not_before + Duration::SECOND,
+            signatures: 0,
+            found: Vec::new(),
+            fault: Fault::Stranger,
+        };
+        walk.extend(&[certificate]);
+        match walk.found.len() {
+            0 => Err(walk.fault),
+            1 => Ok(walk.found.swap_remove(0)),
+            several => Err(Fault::Several(several)),
+        }
+    }
+}
+
+/// The state of Go's `Certificate.buildChains`.
+struct Walk<'c> {
+    authorities: &'c Authorities,
+    at: OffsetDateTime,
+    signatures: usize,
+    found: Vec<Chain<'c>>,
+    fault: Fault,
+}
+
+impl<'c> Walk<'c> {
+    fn extend(&mut self, chain: &[&'c Certificate]) {
+        let Some(last) = chain.last().copied() else {
+            return;
+        };
+        let authorities = self.authorities;
+        for (index, candidate) in authorities.all().enumerate() {
+            if candidate.subject != last.issuer || self.signatures == MOST_SIGNATURES {
+                continue;
+            }
+            let is_cycle = chain.iter().any(|link| {
+                link.subject == candidate.subject
+                    && link.key_fingerprint == candidate.key_fingerprint
+            });
+            if is_cycle {
+                continue;
+            }
+            self.signatures += 1;
+            if !last.is_issued_by(candidate) {
+                continue;
+            }
+            if self.at < candidate.not_before {
+                self.fault = Fault::NotYet(candidate.common_name.clone());
+                continue;
+            }
+            if self.at > candidate.not_after {
+                self.fault = Fault::Ended(candidate.common_name.clone());
+                continue;
+            }
+            let longer: Chain<'c> = chain.iter().copied().chain([candidate]).collect();
+            if index < authorities.roots.len() {
+                self.found.push(longer);
+            } else {
+                self.extend(&longer);
+            }
+        }
+    }
+}
+
+/// A CA, followed by those of the others that are above it.
+pub(crate) fn upwards<T>(
+    own: Option<T>,
+    mut others: Vec<T>,
+    certificate: impl Fn(&T) -> &Certificate,
+) -> Vec<T> {
+    let mut line: Vec<_> = own.into_iter().collect();
+    while let Some(last) = line.last().map(&certificate)
+        && last.subject != last.issuer
+        && let Some(next) = others
+            .iter()
+            .position(|other| last.is_issued_by(certificate(other)))
+    {
+        line.push(others.swap_remove(next));
+    }
+    line
+}
+
+/// The readable certificates of these files without duplicates, as in Go's certificate pools.
+fn unique(files: &[PemFile]) -> Vec<Certificate> {
+    let mut kept: Vec<Certificate> = Vec::new();
+    for certificate in files.iter().flat_map(PemFile::certificate) {
+        if !kept.iter().any(|other| other.is_same_as(certificate)) {
+            kept.push(certificate.clone());
+        }
+    }
+    kept
+}
+
+impl Fault {
+    pub fn code(&self) -> Code {
+        match self {
+            Fault::Stranger => Code::UnknownIssuer,
+            Fault::NotYet(_) | Fault::Ended(_) => Code::OlderThanCa,
+            Fault::Several(_) => Code::RefusedIdentity,
+        }
+    }
+
+    pub fn message(&self, certificate: &Certificate) -> String {
+        let name = &certificate.common_name;
+        match self {
+            Fault::Stranger => format!("`{name}` was not issued by a CA of the MSP"),
+            Fault::NotYet(ca) => {
+                format!(
+                    "`{name}` is valid from an earlier date than its CA `{ca}`, so Fabric rejects \
+                     it"
+                )
+            }
+            Fault::Ended(ca) => format!(
+                "`{name}` is valid from a date after its CA `{ca}` expired, so Fabric rejects it"
+            ),
+            Fault::Several(chains) => {
+                format!("`{name}` has {chains} chains to a root CA, but Fabric accepts only one")
+            }
+        }
+    }
+
+    pub fn help(&self) -> &'static str {
+        match self {
+            Fault::Stranger => {
+                "put its root CA's certificate into `cacerts` (TLS: `tlscacerts`), or move this \
+                 certificate out of the folder"
+            }
+            Fault::NotYet(_) | Fault::Ended(_) => {
+                "have it reissued for the same key, with a start date on which all CAs above it \
+                 are valid"
+            }
+            Fault::Several(_) => {
+                "keep only one certificate of each CA in the CA folders of the MSP"
+            }
+        }
+    }
+}

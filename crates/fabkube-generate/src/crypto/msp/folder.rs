@@ -1,0 +1,453 @@
+//! Reads an MSP folder as Fabric does (`fabric/msp/configbuilder.go`): every file that contains a
+//! PEM block, sorted by name.
+
+use crate::crypto::x509::armor;
+use crate::crypto::x509::certificate::{self, Certificate};
+use crate::crypto::x509::key::PrivateKey;
+use crate::crypto::x509::profile::Usage;
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::fs::{self, Dir, SecretBytes};
+use fabkube_model::guard;
+use fabkube_model::store::Store;
+use std::ffi::OsStr;
+use std::fmt;
+use std::path::{Component, Path};
+use std::sync::OnceLock;
+
+/// A public file of an MSP folder. It contains no private key.
+#[derive(Clone)]
+pub struct PemFile {
+    pub name: String,
+    /// The whole file, including text around the PEM blocks.
+    pub bytes: Vec<u8>,
+    /// Parsed only once, because several checks need it.
+    certificate: OnceLock<Result<Certificate, String>>,
+}
+
+impl PemFile {
+    pub fn new(name: String, bytes: Vec<u8>) -> Self {
+        Self {
+            name,
+            bytes,
+            certificate: OnceLock::new(),
+        }
+    }
+
+    /// The first certificate in it, or the reason why it cannot be read.
+    pub(crate) fn certificate(&self) -> Result<&Certificate, &str> {
+        let read = self
+            .certificate
+            .get_or_init(|| Certificate::parse(&self.bytes));
+        read.as_ref().map_err(String::as_str)
+    }
+
+    fn holds_pem(&self) -> bool {
+        self.certificate().is_ok() || certificate::holds_pem(&self.bytes)
+    }
+
+    /// Reports a private key in this file of the folder `dir`, or that Fabric would skip the file.
+    fn check(&self, store: &Store, dir: &Path, problems: &mut Problems) {
+        let name = &self.name;
+        let path = dir.join(name);
+        check_public(store, &path, &self.bytes, problems);
+        if self.holds_pem() || name.starts_with('.') {
+            return;
+        }
+        let endings = [".pem", ".crt", ".cer", ".cert"];
+        let problem = if endings.iter().any(|ending| name.ends_with(ending)) {
+            Problem::new(
+                Code::UnreadableCertificate,
+                format!("`{name}` contains no certificate"),
+            )
+            .help("restore the file from a backup, or delete it")
+        } else {
+            let message = format!("`{name}` is not a PEM file, so Fabric ignores it");
+            Problem::new(Code::IgnoredMspFile, message)
+                .help("move it out of the folder; if it was a certificate, restore it")
+        };
+        problems.push(problem.at(&store.place(&path)));
+    }
+}
+
+impl PartialEq for PemFile {
+    fn eq(&self, other: &Self) -> bool {
+        (&self.name, &self.bytes) == (&other.name, &other.bytes)
+    }
+}
+
+impl Eq for PemFile {}
+
+impl fmt::Debug for PemFile {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "PemFile({}, {} bytes)", self.name, self.bytes.len())
+    }
+}
+
+/// The public files of an MSP folder; each list is sorted by name, as Fabric reads it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MspFolder {
+    pub cacerts: Vec<PemFile>,
+    pub intermediatecerts: Vec<PemFile>,
+    pub admincerts: Vec<PemFile>,
+    pub crls: Vec<PemFile>,
+    pub tlscacerts: Vec<PemFile>,
+    pub tlsintermediatecerts: Vec<PemFile>,
+    pub signcerts: Vec<PemFile>,
+    /// `config.yaml`.
+    pub config: Option<Vec<u8>>,
+}
+
+impl MspFolder {
+    /// Reads the folder `below` of a store, without its private keys. Missing folders count as
+    /// empty.
+    pub fn read(store: &Store, below: &Path, problems: &mut Problems) -> Result<Self, Stop> {
+        Self::default().read_similar(store, below, problems)
+    }
+
+    /// Like [`MspFolder::read`]. The MSP of a node or a user mostly has the files of its org's,
+    /// which are not parsed and checked again.
+    pub(crate) fn read_similar(
+        &self,
+        store: &Store,
+        below: &Path,
+        problems: &mut Problems,
+    ) -> Result<Self, Stop> {
+        self.read_folders(store, below, Some(problems), |_| true)
+    }
+
+    /// Its readable certificate of a CA or an administrator with exactly these bytes.
+    pub(crate) fn find(&self, bytes: &[u8]) -> Option<&Certificate> {
+        let (_, file) = self.certificates().find(|(_, file)| file.bytes == bytes)?;
+        file.certificate().ok()
+    }
+
+    /// Reads a folder that configtx.yaml names. It can be anywhere, so only certificates and
+    /// revocation lists are kept: see [`only_certificates`].
+    pub fn elsewhere(dir: &Path, problems: &mut Problems) -> Result<Self, Stop> {
+        let store = Store::new(Dir::anywhere(dir)?);
+        let mut msp = Self::read(&store, Path::new(""), problems)?;
+        for (_, files) in msp.folders_mut() {
+            *files = files
+                .drain(..)
+                .filter_map(|file| Some(PemFile::new(file.name, only_certificates(file.bytes)?)))
+                .collect();
+        }
+        Ok(msp)
+    }
+
+    /// Like [`MspFolder::read`], but without reporting problems.
+    pub fn read_unchecked(store: &Store, below: &Path) -> Result<Self, Stop> {
+        Self::default().read_folders(store, below, None, |_| true)
+    }
+
+    /// Reads only what defines administrators: `admincerts` and `config.yaml`. Reports no problems.
+    pub fn read_administration(store: &Store, below: &Path) -> Result<Self, Stop> {
+        Self::default().read_folders(store, below, None, |folder| folder == "admincerts")
+    }
+
+    /// Reads `config.yaml`, and the files of the folders that are wanted.
+    fn read_folders(
+        &self,
+        store: &Store,
+        below: &Path,
+        mut problems: Option<&mut Problems>,
+        is_wanted: impl Fn(&str) -> bool,
+    ) -> Result<Self, Stop> {
+        // Listing the folder once is faster than looking for each of its seven possible folders.
+        let names = store.list(below)?;
+        let mut msp = Self::default();
+        for (folder, files) in msp.folders_mut() {
+            if !is_wanted(folder) || !names.iter().any(|name| name == folder) {
+                continue;
+            }
+            let dir = below.join(folder);
+            let read = |name: &str| store.read(&dir.join(name));
+            *files = read_files(store.list(&dir)?, read, PemFile::new)?;
+            if let Some(problems) = problems.as_deref_mut() {
+                for file in &*files {
+                    match self.find(&file.bytes) {
+                        Some(known) => drop(file.certificate.set(Ok(known.clone()))),
+                        None => file.check(store, &dir, problems),
+                    }
+                }
+            } else {
+                files.retain(|file| !guard::holds_key(&file.bytes));
+            }
+            files.retain(PemFile::holds_pem);
+        }
+        if names.iter().any(|name| name == "config.yaml") {
+            msp.config = store.read(&below.join("config.yaml"))?;
+        }
+        Ok(msp)
+    }
+
+    /// The folder `msp` among public files, which are given by paths like `msp/cacerts/ca.pem`.
+    pub fn among<'a>(files: impl Iterator<Item = (&'a Path, &'a [u8])>) -> Self {
+        let mut msp = Self::default();
+        for (path, bytes) in files {
+            let folder = path
+                .parent()
+                .and_then(|folder| folder.strip_prefix("msp").ok());
+            let name = path.file_name().unwrap_or_default().to_string_lossy();
+            if path == Path::new("msp/config.yaml") {
+                msp.config = Some(bytes.to_vec());
+            } else if let Some(list) = folder.and_then(|folder| msp.list_mut(folder.to_str()?)) {
+                list.push(PemFile::new(name.into_owned(), bytes.to_vec()));
+                list.sort_by(|a, b| a.name.cmp(&b.name));
+            }
+        }
+        msp
+    }
+
+    /// The folders of which Fabric reads every file, with their files.
+    pub fn folders(&self) -> [(&'static str, &[PemFile]); 7] {
+        [
+            ("cacerts", &self.cacerts),
+            ("intermediatecerts", &self.intermediatecerts),
+            ("admincerts", &self.admincerts),
+            ("crls", &self.crls),
+            ("tlscacerts", &self.tlscacerts),
+            ("tlsintermediatecerts", &self.tlsintermediatecerts),
+            ("signcerts", &self.signcerts),
+        ]
+    }
+
+    fn folders_mut(&mut self) -> [(&'static str, &mut Vec<PemFile>); 7] {
+        [
+            ("cacerts", &mut self.cacerts),
+            ("intermediatecerts", &mut self.intermediatecerts),
+            ("admincerts", &mut self.admincerts),
+            ("crls", &mut self.crls),
+            ("tlscacerts", &mut self.tlscacerts),
+            ("tlsintermediatecerts", &mut self.tlsintermediatecerts),
+            ("signcerts", &mut self.signcerts),
+        ]
+    }
+
+    /// The files of one of its folders.
+    pub(crate) fn list_mut(&mut self, folder: &str) -> Option<&mut Vec<PemFile>> {
+        self.folders_mut()
+            .into_iter()
+            .find(|(name, _)| *name == folder)
+            .map(|(_, files)| files)
+    }
+
+    /// Resolves a path in `config.yaml` to the files of its folder and the file name. `None` if it
+    /// is not a folder of certificates. Like Go, it treats absolute paths as relative to the
+    /// MSP folder.
+    pub fn at<'p>(&self, path: &'p str) -> Option<(&[PemFile], &'p OsStr)> {
+        let mut parts: Vec<&OsStr> = Vec::new();
+        for component in Path::new(path).components() {
+            match component {
+                Component::Normal(part) => parts.push(part),
+                Component::ParentDir => {
+                    parts.pop()?;
+                }
+                _ => {}
+            }
+        }
+        let [folder, name] = parts.as_slice() else {
+            return None;
+        };
+        let mut folders = self.folders().into_iter();
+        let (_, files) = folders.find(|(of, _)| folder == of && *of != "crls")?;
+        Some((files, name))
+    }
+
+    /// A file that `config.yaml` names, if it is a certificate of this folder.
+    pub(crate) fn file(&self, path: &str) -> Option<&PemFile> {
+        let (files, name) = self.at(path)?;
+        files.iter().find(|file| name == file.name.as_str())
+    }
+
+    /// The readable certificates of the signing CAs or the TLS CAs.
+    pub(crate) fn issuers(&self, authority: Usage) -> impl Iterator<Item = &Certificate> {
+        self.authorities(authority)
+            .into_iter()
+            .flat_map(|(_, files)| files)
+            .filter_map(|file| file.certificate().ok())
+    }
+
+    /// The signing CAs or the TLS CAs: the folder of root CAs, and that of intermediate CAs.
+    pub(crate) fn authorities(&self, authority: Usage) -> [(&'static str, &[PemFile]); 2] {
+        match authority {
+            Usage::Identity => [
+                ("cacerts", &self.cacerts),
+                ("intermediatecerts", &self.intermediatecerts),
+            ],
+            Usage::Tls => [
+                ("tlscacerts", &self.tlscacerts),
+                ("tlsintermediatecerts", &self.tlsintermediatecerts),
+            ],
+        }
+    }
+
+    /// Whether `admincerts` has this certificate.
+    pub(crate) fn lists_admin(&self, certificate: &Certificate) -> bool {
+        let mut listed = self.admincerts.iter().flat_map(PemFile::certificate);
+        listed.any(|admin| admin.is_same_as(certificate))
+    }
+
+    /// The certificates of CAs and administrators, with their folders.
+    pub(crate) fn certificates(&self) -> impl Iterator<Item = (&'static str, &PemFile)> {
+        self.folders()
+            .into_iter()
+            .filter(|(folder, _)| !["crls", "signcerts"].contains(folder))
+            .flat_map(|(folder, files)| files.iter().map(move |file| (folder, file)))
+    }
+}
+
+/// The certificates and revocation lists of a PEM file; `None` if it has none. A file that contains
+/// nothing else keeps its bytes, as with configtxgen.
+pub fn only_certificates(bytes: Vec<u8>) -> Option<Vec<u8>> {
+    let blocks = pem::parse_many(&bytes).ok()?;
+    let public: String = blocks
+        .iter()
+        .filter(|block| ["CERTIFICATE", "X509 CRL"].contains(&block.tag()))
+        .map(|block| armor::write(block.tag(), block.contents()))
+        .collect();
+    if public.is_empty() {
+        None
+    } else if visible(&bytes).eq(visible(public.as_bytes())) {
+        Some(bytes)
+    } else {
+        Some(public.into_bytes())
+    }
+}
+
+fn visible(bytes: &[u8]) -> impl Iterator<Item = &u8> {
+    bytes.iter().filter(|byte| !byte.is_ascii_whitespace())
+}
+
+/// Splits a file into one file per certificate, because Fabric reads only the first certificate of
+/// each file.
+pub(crate) fn split(path: &Path, bytes: &[u8]) -> Vec<PemFile> {
+    let mut blocks = pem::parse_many(bytes).unwrap_or_default();
+    blocks.retain(|block| block.tag() == "CERTIFICATE");
+    let stem = path.file_stem().unwrap_or_default().to_string_lossy();
+    let mut files = Vec::new();
+    for (number, block) in (1..).zip(&blocks) {
+        let name = match blocks.len() {
+            1 => format!("{stem}.pem"),
+            _ => format!("{stem}-{number}.pem"),
+        };
+        let text = armor::write("CERTIFICATE", block.contents());
+        files.push(PemFile::new(name, text.into_bytes()));
+    }
+    files
+}
+
+/// A file of a folder with private keys, which may also be a certificate. Its memory is wiped.
+#[derive(Debug)]
+pub(crate) struct SecretFile {
+    pub name: String,
+    pub bytes: SecretBytes,
+}
+
+/// The files of a folder with private keys. Keys that we may not read are skipped: whatever needs
+/// them reports that, and existing files are never replaced. A certificate that we may not read is
+/// an error, because its CA would seem to be missing.
+pub(crate) fn files_with_keys(store: &Store, dir: &Path) -> Result<Vec<SecretFile>, Stop> {
+    let endings = [".pem", ".crt", ".cer"];
+    let names = match store.list(dir) {
+        Err(error) if error.is_denied() => return Ok(Vec::new()),
+        names => names?,
+    };
+    let read = |name: &str| match store.read_secret(&dir.join(name)) {
+        Err(error) if error.is_denied() && !endings.iter().any(|end| name.ends_with(end)) => {
+            Ok(None)
+        }
+        read => read,
+    };
+    read_files(names, read, |name, bytes| SecretFile { name, bytes })
+}
+
+/// The readable private keys in a folder.
+pub(crate) fn private_keys(store: &Store, dir: &Path) -> Result<Vec<PrivateKey>, Stop> {
+    let files = files_with_keys(store, dir)?;
+    let contents = files.iter().map(|file| file.bytes.expose());
+    Ok(contents.filter_map(PrivateKey::parse).collect())
+}
+
+/// Reads the files (not folders) among these names.
+fn read_files<B, F>(
+    names: Vec<String>,
+    read: impl Fn(&str) -> Result<Option<B>, fs::Error>,
+    file: impl Fn(String, B) -> F,
+) -> Result<Vec<F>, Stop> {
+    let mut found = Vec::new();
+    for name in names {
+        // Skip unfinished files of a killed run.
+        if name.starts_with(fs::TEMPORARY) {
+            continue;
+        }
+        match read(&name) {
+            Ok(Some(bytes)) => found.push(file(name, bytes)),
+            Ok(None) => {}
+            Err(error) if error.is_of_folder() => {}
+            Err(error) => return Err(error.into()),
+        }
+    }
+    Ok(found)
+}
+
+/// Reports a private key in a certificate file, because such files are copied as a whole.
+pub(crate) fn check_public(store: &Store, path: &Path, bytes: &[u8], problems: &mut Problems) {
+    if guard::holds_key(bytes) {
+        let message = "this certificate file also contains a private key, which would be \
+                       published with the certificate";
+        problems.push(
+            Problem::new(Code::KeyInCertificateFile, message)
+                .at(&store.place(path))
+                .help(
+                    "move the key into its own file; if others already have copies of this file, \
+                     the key is compromised",
+                ),
+        );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn config_yaml_refers_to_files_in_certificate_folders() {
+        let paths = ["msp/cacerts/ca.pem", "msp/crls/ca.pem"];
+        let msp = MspFolder::among(paths.iter().map(|path| (Path::new(path), &b""[..])));
+        for path in [
+            "cacerts/ca.pem",
+            "/cacerts/ca.pem",
+            "./crls/../cacerts/ca.pem",
+        ] {
+            assert!(
+                msp.at(path)
+                    .is_some_and(|(files, name)| files == msp.cacerts && name == "ca.pem"),
+                "{path}"
+            );
+        }
+        for path in [
+            "crls/ca.pem",
+            "../cacerts/ca.pem",
+            "cacerts",
+            "cacerts/a/ca.pem",
+            "keystore/ca.pem",
+            "",
+        ] {
+            assert_eq!(msp.at(path), None, "{path}");
+        }
+    }
+
+    #[test]
+    fn every_folder_is_read_into_its_own_list() {
+        let names = MspFolder::default().folders().map(|(folder, _)| folder);
+        let paths = names.map(|folder| format!("msp/{folder}/{folder}.pem"));
+        let msp = MspFolder::among(paths.iter().map(|path| (Path::new(path), &b""[..])));
+        for (folder, files) in msp.folders() {
+            assert!(
+                matches!(files, [file] if file.name == format!("{folder}.pem")),
+                "{folder}"
+            );
+        }
+    }
+}

@@ -1,0 +1,157 @@
+//! Reads `config.yaml` of an MSP folder, which defines roles by organizational units (OUs).
+
+use fabkube_model::diag::{Code, Place, Problem, Problems};
+use fabkube_model::yaml::{self, Dialect, Keys, Rules, Typing, Unknown};
+use serde::Deserialize;
+use serde_json::json;
+use std::path::Path;
+
+/// The file (fabric `msp/configbuilder.go`, `Configuration`).
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct OuConfig {
+    #[serde(rename = "OrganizationalUnitIdentifiers")]
+    pub organizational_unit_identifiers: Option<Vec<OuIdentifier>>,
+    #[serde(rename = "NodeOUs")]
+    pub node_ous: Option<NodeOus>,
+}
+
+/// An OU, and the CA that must have issued its certificates.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct OuIdentifier {
+    #[serde(rename = "Certificate")]
+    pub certificate: Option<String>,
+    #[serde(rename = "OrganizationalUnitIdentifier")]
+    pub organizational_unit_identifier: Option<String>,
+}
+
+/// The OUs of clients, peers, admins and orderers.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct NodeOus {
+    #[serde(rename = "Enable")]
+    pub enable: Option<bool>,
+    #[serde(rename = "ClientOUIdentifier")]
+    pub client: Option<OuIdentifier>,
+    #[serde(rename = "PeerOUIdentifier")]
+    pub peer: Option<OuIdentifier>,
+    #[serde(rename = "AdminOUIdentifier")]
+    pub admin: Option<OuIdentifier>,
+    #[serde(rename = "OrdererOUIdentifier")]
+    pub orderer: Option<OuIdentifier>,
+}
+
+impl OuConfig {
+    /// Whether OUs define roles.
+    pub(crate) fn has_node_ous(&self) -> bool {
+        self.node_ous
+            .as_ref()
+            .is_some_and(|ous| ous.enable == Some(true))
+    }
+
+    /// The effective node OUs: those with a name, or none if NodeOUs are not enabled.
+    pub(crate) fn roles(&self) -> Vec<(OuRole, &OuIdentifier)> {
+        let ous = match &self.node_ous {
+            Some(ous) if ous.enable == Some(true) => ous,
+            _ => return Vec::new(),
+        };
+        [
+            (OuRole::Client, &ous.client),
+            (OuRole::Peer, &ous.peer),
+            (OuRole::Admin, &ous.admin),
+            (OuRole::Orderer, &ous.orderer),
+        ]
+        .into_iter()
+        .filter_map(|(role, identifier)| Some((role, identifier.as_ref()?)))
+        .filter(|(_, identifier)| !identifier.name().is_empty())
+        .collect()
+    }
+
+    /// The file for an MSP in which the CA at this path issues identities too. A role can name only
+    /// one CA, so it names none.
+    pub(crate) fn with_second_ca(&self, path: &str) -> Vec<u8> {
+        let mut units = Vec::new();
+        for unit in self.organizational_unit_identifiers.iter().flatten() {
+            let name = unit.name();
+            for path in [unit.path(), path] {
+                units.push(json!({"Certificate": path, "OrganizationalUnitIdentifier": name}));
+            }
+        }
+        let mut roles = json!({"Enable": self.has_node_ous()});
+        for (role, unit) in self.roles() {
+            roles[format!("{role:?}OUIdentifier")] =
+                json!({"OrganizationalUnitIdentifier": unit.name()});
+        }
+        let units = json!(units);
+        format!("OrganizationalUnitIdentifiers: {units}\nNodeOUs: {roles}\n").into_bytes()
+    }
+}
+
+impl OuIdentifier {
+    pub(crate) fn name(&self) -> &str {
+        self.organizational_unit_identifier
+            .as_deref()
+            .unwrap_or_default()
+    }
+
+    /// The path of its certificate in the MSP folder; empty if any CA may have issued.
+    pub(crate) fn path(&self) -> &str {
+        self.certificate.as_deref().unwrap_or_default()
+    }
+}
+
+/// The role that an OU defines.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum OuRole {
+    Client,
+    Peer,
+    Admin,
+    Orderer,
+}
+
+impl OuRole {
+    pub fn as_str(self) -> &'static str {
+        match self {
+            OuRole::Client => "client",
+            OuRole::Peer => "peer",
+            OuRole::Admin => "admin",
+            OuRole::Orderer => "orderer",
+        }
+    }
+}
+
+/// Fabric ignores unknown keys, so we must, too.
+const FABRIC: Rules = Rules {
+    keys: Keys::Exact,
+    unknown: Unknown::Ignore,
+    typing: Typing::Go,
+    dialect: Dialect::V2,
+    forms: &[],
+};
+
+impl OuConfig {
+    /// Reads the file, if there is one, and reports its errors. An unreadable one counts as empty.
+    pub fn read(file: &Path, bytes: Option<&Vec<u8>>, problems: &mut Problems) -> Self {
+        bytes
+            .and_then(|bytes| parse(file, bytes, problems))
+            .unwrap_or_default()
+    }
+
+    /// The same for a file whose problems have been reported.
+    pub fn read_unchecked(bytes: Option<&Vec<u8>>) -> Self {
+        let mut reported_before = Problems::new();
+        Self::read(Path::new("config.yaml"), bytes, &mut reported_before)
+    }
+}
+
+fn parse(file: &Path, bytes: &[u8], problems: &mut Problems) -> Option<OuConfig> {
+    let Ok(text) = std::str::from_utf8(bytes) else {
+        problems.push(
+            Problem::new(Code::InvalidYaml, "the file is not UTF-8 text").at(&Place::file(file)),
+        );
+        return None;
+    };
+    let tree = yaml::parse(file, text, problems)?.merged(Dialect::V2Structs, problems);
+    yaml::read(&tree, FABRIC, problems)
+}

@@ -1,0 +1,129 @@
+//! Reads revocation lists (CRLs) as Fabric does (`fabric/msp/mspimplvalidate.go`,
+//! `validateCertAgainstChain`).
+
+use super::folder::MspFolder;
+use crate::crypto::x509::certificate::signature::{Signature, Signed};
+use crate::crypto::x509::certificate::{Certificate, without_zeros};
+use crate::crypto::x509::profile::Usage;
+use std::collections::BTreeMap;
+use x509_parser::extensions::ParsedExtension;
+use x509_parser::prelude::{CertificateRevocationList, FromDer};
+
+/// One revocation list.
+pub(crate) struct List {
+    authority_key_id: Vec<u8>,
+    serials: Vec<Vec<u8>>,
+    signature: Signature,
+}
+
+impl List {
+    /// Fails with the reason why Fabric would refuse the MSP, or all its members.
+    pub fn parse(bytes: &[u8]) -> Result<Self, &'static str> {
+        let der = if bytes.starts_with(b"-----BEGIN X509 CRL") {
+            pem::parse(bytes).map_err(|_| "is damaged")?.into_contents()
+        } else {
+            bytes.to_vec()
+        };
+        let (_, list) = CertificateRevocationList::from_der(&der)
+            .map_err(|_| "is damaged, or does not begin with `-----BEGIN X509 CRL-----`")?;
+        let id =
+            list.extensions()
+                .iter()
+                .find_map(|extension| match extension.parsed_extension() {
+                    ParsedExtension::AuthorityKeyIdentifier(id) => id.key_identifier.as_ref(),
+                    _ => None,
+                });
+        let revoked = list.iter_revoked_certificates();
+        Ok(Self {
+            authority_key_id: id.ok_or("has no authority key identifier")?.0.to_vec(),
+            serials: revoked
+                .map(|entry| without_zeros(entry.raw_serial()).to_vec())
+                .collect(),
+            signature: Signature::new(
+                list.tbs_cert_list.as_ref(),
+                &list.signature_algorithm,
+                &list.signature_value.data,
+            ),
+        })
+    }
+
+    /// Whether this CA has issued it.
+    pub fn is_from(&self, authority: &Certificate) -> Signed {
+        if authority.subject_key_id.as_ref() != Some(&self.authority_key_id) {
+            return Signed::No;
+        }
+        self.signature.made_by(authority)
+    }
+}
+
+/// The certificates that an MSP has revoked. All its lists add up.
+#[derive(Clone, Debug, Default)]
+pub struct Revocations {
+    /// The CAs that have revoked each serial number.
+    serials: BTreeMap<Vec<u8>, Vec<Certificate>>,
+    /// The content of the lists that do not count, because none of the MSP's CAs is known to have
+    /// signed them.
+    pub unverified: Vec<Vec<u8>>,
+}
+
+impl Revocations {
+    /// Those in the folder `crls`.
+    pub fn of(msp: &MspFolder) -> Self {
+        let mut all = Self::default();
+        for file in &msp.crls {
+            let mut authorities = msp.issuers(Usage::Identity);
+            if let Ok(list) = List::parse(&file.bytes)
+                && let Some(authority) = authorities.find(|ca| list.is_from(ca) == Signed::Yes)
+            {
+                for serial in list.serials {
+                    all.serials
+                        .entry(serial)
+                        .or_default()
+                        .push(authority.clone());
+                }
+            } else {
+                all.unverified.push(file.bytes.clone());
+            }
+        }
+        all
+    }
+
+    /// Those in the data of an org's Secret.
+    pub fn in_secret(secret: &BTreeMap<String, Vec<u8>>) -> Self {
+        let (crls, cacerts) = secret
+            .iter()
+            .map(|(name, bytes)| crate::crypto::PemFile::new(name.clone(), bytes.clone()))
+            .partition(|file| List::parse(&file.bytes).is_ok());
+        Self::of(&MspFolder {
+            cacerts,
+            crls,
+            ..MspFolder::default()
+        })
+    }
+
+    /// Whether a certificate is revoked.
+    pub fn has(&self, certificate: &Certificate) -> bool {
+        let authorities = self.serials.get(&certificate.serial);
+        authorities.is_some_and(|authorities| certificate.is_issued_by_one_of(authorities))
+    }
+
+    /// Whether one of the [`Self::names`] has the serial number of a certificate.
+    pub fn is_name_of(name: &str, certificate: &Certificate) -> bool {
+        name.split(' ').next() == Some(&hex::encode(&certificate.serial))
+    }
+
+    /// A text for each: `4f2a… of ca.org1.example.com`, with the whole serial number in hex.
+    pub fn names(&self) -> impl Iterator<Item = String> {
+        self.with_authorities().map(|(name, _)| name)
+    }
+
+    /// The same, each with the CA that has revoked it.
+    pub fn with_authorities(&self) -> impl Iterator<Item = (String, &Certificate)> {
+        self.serials.iter().flat_map(|(serial, authorities)| {
+            authorities.iter().map(move |authority| {
+                let name = format!("{} of {}", hex::encode(serial), authority.common_name);
+                (name, authority)
+            })
+        })
+    }
+}

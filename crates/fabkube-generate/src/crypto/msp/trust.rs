@@ -1,0 +1,200 @@
+//! Whom an MSP trusts, for people who compare fingerprints and for signatures of other companies.
+
+use super::chains::Authorities;
+use super::folder::{MspFolder, PemFile};
+use super::revocations::Revocations;
+use crate::crypto::x509::certificate::{Certificate, fingerprint, key_fingerprint};
+use crate::crypto::x509::profile::Usage;
+use fabkube_model::network::{MspVersion, PrincipalRole};
+use fabric_proto::msp::{FabricMspConfig, FabricOuIdentifier};
+use std::collections::BTreeSet;
+use std::fmt;
+
+/// A key that an MSP trusts. It prints as ``CA `ca.example.com` (sha256:…)``.
+#[derive(Clone, Debug)]
+pub struct Trusted {
+    /// `CA`, `TLS CA`, `administrator` and so on.
+    pub kind: &'static str,
+    pub name: String,
+    /// Of the key, so it stays the same after a renewal.
+    pub fingerprint: String,
+}
+
+impl fmt::Display for Trusted {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name = self.name.escape_debug();
+        write!(f, "{} `{name}` ({})", self.kind, self.fingerprint)
+    }
+}
+
+impl Trusted {
+    /// All certificates in a file, because Go's TLS trusts all, even if an MSP reads only the
+    /// first.
+    pub fn all(kind: &'static str, bytes: &[u8]) -> Vec<Self> {
+        let mut all: Vec<_> = Certificate::parse_all(bytes)
+            .into_iter()
+            .map(|certificate| Self {
+                kind,
+                name: certificate.common_name.clone(),
+                fingerprint: certificate.key_fingerprint.clone(),
+            })
+            .collect();
+        // Go may be able to read the blocks that fabkube cannot.
+        let blocks = memchr::memmem::find_iter(bytes, "-----BEGIN").count();
+        if all.is_empty() || blocks > all.len() {
+            all.push(Self::file(kind, "unreadable", bytes));
+        }
+        all
+    }
+
+    /// Something that only its digest identifies.
+    pub fn file(kind: &'static str, name: &str, bytes: &[u8]) -> Self {
+        Self {
+            kind,
+            name: name.to_owned(),
+            fingerprint: fingerprint(bytes),
+        }
+    }
+}
+
+impl MspFolder {
+    /// The certificates and revocation lists of an MSP in a channel.
+    pub fn of_channel(msp: &FabricMspConfig) -> Self {
+        let files = |all: &[Vec<u8>]| {
+            all.iter()
+                .map(|bytes| PemFile::new(String::new(), bytes.clone()))
+                .collect()
+        };
+        Self {
+            cacerts: files(&msp.root_certs),
+            intermediatecerts: files(&msp.intermediate_certs),
+            admincerts: files(&msp.admins),
+            crls: files(&msp.revocation_list),
+            tlscacerts: files(&msp.tls_root_certs),
+            tlsintermediatecerts: files(&msp.tls_intermediate_certs),
+            ..Self::default()
+        }
+    }
+
+    /// Its CAs and its listed administrators.
+    pub fn trusted(&self) -> Vec<Trusted> {
+        let kinds = [
+            ("CA", &self.cacerts),
+            ("intermediate CA", &self.intermediatecerts),
+            ("TLS CA", &self.tlscacerts),
+            ("intermediate TLS CA", &self.tlsintermediatecerts),
+            ("administrator", &self.admincerts),
+        ];
+        let mut trusted = Vec::new();
+        for (kind, files) in kinds {
+            for file in files {
+                trusted.extend(Trusted::all(kind, &file.bytes));
+            }
+        }
+        trusted
+    }
+
+    /// Those of them that another folder does not have.
+    pub fn trusted_beyond(&self, known: &Self) -> Vec<Trusted> {
+        let mut all = self.trusted();
+        let known = known.trusted();
+        all.retain(|new| {
+            !known
+                .iter()
+                .any(|old| (old.kind, &old.fingerprint) == (new.kind, &new.fingerprint))
+        });
+        all
+    }
+
+    /// Whether one of its CAs has issued a certificate.
+    pub fn has_issued(&self, certificate: &Certificate, usage: Usage) -> bool {
+        certificate.is_issued_by_one_of(self.issuers(usage))
+    }
+}
+
+/// Decides on certificates as a channel with this MSP does (fabric `msp/mspimplvalidate.go`, and
+/// `satisfiesPrincipalInternalV142` in `msp/mspimpl.go`). Expiry is not its concern.
+pub struct ChannelMsp<'a> {
+    config: &'a FabricMspConfig,
+    folder: MspFolder,
+    authorities: Authorities,
+    revocations: Revocations,
+    /// Empty if it has no NodeOUs, or the channel's capabilities ignore them.
+    node_ous: Vec<(PrincipalRole, &'a FabricOuIdentifier)>,
+}
+
+/// The NodeOUs that an MSP of this version reads.
+fn node_ous(
+    config: &FabricMspConfig,
+    version: MspVersion,
+) -> Vec<(PrincipalRole, &FabricOuIdentifier)> {
+    let ous = match &config.fabric_node_ous {
+        Some(ous) if ous.enable && version != MspVersion::V1_0 => ous,
+        _ => return Vec::new(),
+    };
+    let all = [
+        (PrincipalRole::Client, &ous.client_ou_identifier),
+        (PrincipalRole::Peer, &ous.peer_ou_identifier),
+        (PrincipalRole::Admin, &ous.admin_ou_identifier),
+        (PrincipalRole::Orderer, &ous.orderer_ou_identifier),
+    ];
+    all.into_iter()
+        .take(if version == MspVersion::V1_1 { 2 } else { 4 })
+        .filter_map(|(role, unit)| Some((role, unit.as_ref()?)))
+        .filter(|(_, unit)| !unit.organizational_unit_identifier.is_empty())
+        .collect()
+}
+
+impl<'a> ChannelMsp<'a> {
+    pub fn new(config: &'a FabricMspConfig, version: MspVersion) -> Self {
+        let folder = MspFolder::of_channel(config);
+        Self {
+            config,
+            authorities: Authorities::of(&folder, Usage::Identity),
+            revocations: Revocations::of(&folder),
+            folder,
+            node_ous: node_ous(config, version),
+        }
+    }
+
+    /// Whether NodeOUs can give a certificate this role.
+    pub fn defines(&self, role: PrincipalRole) -> bool {
+        self.node_ous.iter().any(|(other, _)| *other == role)
+    }
+
+    /// The roles of a certificate; none if it is invalid here.
+    pub fn roles(&self, certificate: &Certificate) -> BTreeSet<PrincipalRole> {
+        let chain = self.authorities.chain(certificate).unwrap_or_default();
+        let Some(issuer) = chain.get(1) else {
+            return BTreeSet::new();
+        };
+        let is_in = |unit: &FabricOuIdentifier| {
+            let is_certifier = |pem: &[u8]| {
+                pem == issuer.pem
+                    || key_fingerprint(pem).is_none_or(|key| key == issuer.key_fingerprint)
+            };
+            certificate
+                .units
+                .contains(&unit.organizational_unit_identifier)
+                && is_certifier(&unit.certificate)
+        };
+        let of_units = self.node_ous.iter().filter(|(_, unit)| is_in(unit));
+        let mut roles: BTreeSet<_> = of_units.map(|(role, _)| *role).collect();
+        let required = &self.config.organizational_unit_identifiers;
+        let hash = &self.config.crypto_config;
+        let is_valid = (self.node_ous.is_empty() || roles.len() == 1)
+            && (required.is_empty() || required.iter().any(is_in))
+            // Nodes and SDKs sign with SHA-256.
+            && hash.iter().all(|hash| ["", "SHA2"].contains(&&*hash.signature_hash_family))
+            && !chain.iter().any(|link| self.revocations.has(link));
+        if !is_valid {
+            return BTreeSet::new();
+        }
+
+        if self.folder.lists_admin(certificate) {
+            roles.insert(PrincipalRole::Admin);
+        }
+        roles.insert(PrincipalRole::Member);
+        roles
+    }
+}

@@ -1,0 +1,198 @@
+//! Finds what stands in the way of a renewal, before anything is written.
+
+use super::{Job, Renewal, authority};
+use crate::crypto::store::layout;
+use crate::crypto::store::reader::{StoredOrg, StoredPair};
+use crate::crypto::x509::issue;
+use crate::crypto::x509::profile::{Member, Profile, Usage};
+use fabkube_model::diag::{Code, Place, Problem, Problems};
+use fabkube_model::lock;
+use fabkube_model::network::{NodeOus, Org};
+use std::iter::zip;
+
+/// The problem of a name on the command line.
+pub(super) fn unknown(name: &str) -> Problem {
+    Problem::new(Code::UnknownName, format!("unknown node or user `{name}`")).help(
+        "use the common name (`peer0.org1.example.com`, `Admin@org1.example.com`) or the name of \
+         a node, such as `org1-peer0`; `fabkube crypto list` prints the common names",
+    )
+}
+
+/// The problems of names after `--ca` that belong to no CA.
+pub(super) fn unknown_authorities(
+    names: &[String],
+    orgs: &[Org],
+    found: &[StoredOrg],
+) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for name in names {
+        if authority_called(name, orgs, found).is_none() {
+            let message = format!("unknown CA `{name}`");
+            let place = Place::option(&format!("--ca {name}"));
+            let help = "use a common name that `fabkube crypto list` prints, such as \
+                        `ca.org1.example.com` or `tlsca.org1.example.com`";
+            problems.push(
+                Problem::new(Code::UnknownName, message)
+                    .at(&place)
+                    .help(help),
+            );
+        }
+    }
+    problems
+}
+
+fn authority_called<'f>(
+    name: &str,
+    orgs: &[Org],
+    found: &'f [StoredOrg],
+) -> Option<&'f StoredPair> {
+    zip(orgs, found)
+        .find_map(|(org, found)| Some(found.authority(authority::called(name, org, found)?)))
+}
+
+impl Renewal<'_> {
+    /// Reports names that belong to no certificate.
+    pub(super) fn check_names(&self, found: &[StoredOrg], problems: &mut Problems) {
+        let store = self.request.store;
+        let orgs = &self.request.network.orgs;
+        problems.extend(unknown_authorities(self.choice.authorities, orgs, found));
+        for name in self.choice.names {
+            let option = Place::option(&format!("--node {name}"));
+            if let Some(pair) = authority_called(name, orgs, found) {
+                let message = format!("`{name}` is a CA, not a node or a user");
+                let help = format!("to renew this CA, use `--ca '{name}'`");
+                let problem = Problem::new(Code::UnknownName, message).at(&option);
+                problems.push(problem.at(&store.place(&pair.path)).help(help));
+                continue;
+            }
+            let mut members = zip(orgs, found).flat_map(|(org, found)| found.members_of(org));
+            let Some((_, found)) = members.find(|(member, _)| member.is_called(name)) else {
+                problems.push(unknown(name).at(&option));
+                continue;
+            };
+            if found.identity.certificate().is_none() && found.tls.certificate().is_none() {
+                let message = format!("`{name}` has no certificate to renew");
+                let help = "run `fabkube crypto generate` to generate missing certificates";
+                let place = store.place(&found.identity.path);
+                problems.push(
+                    Problem::new(Code::UnknownName, message)
+                        .at(&place)
+                        .help(help),
+                );
+            }
+        }
+    }
+
+    /// Checks that an org can get NodeOUs, and that no administrator loses its rights: only the
+    /// org's own administrator gets a role here.
+    pub(super) fn check_roles(&self, org: &Org, found: &StoredOrg, problems: &mut Problems) {
+        if org.node_ous == NodeOus::Early {
+            let message = format!("the channels of `{}` are too old for NodeOUs", org.domain);
+            problems.push(Problem::new(Code::UnrecognizedAdmins, message).at(&org.place).help(
+                "first raise their capabilities to `V2_0` (`fabkube explain upgrade`), then run \
+                 this command again",
+            ));
+        }
+        let own = found
+            .members_of(org)
+            .find(|(member, _)| member.is_admin())
+            .and_then(|(_, found)| found.identity.certificate());
+        for file in &found.msp.admincerts {
+            let Ok(listed) = file.certificate() else {
+                continue;
+            };
+            let own = own.filter(|own| own.key_fingerprint == listed.key_fingerprint);
+            let role = own.map_or(listed.role(), |own| own.role().or(Some("admin")));
+            if role != Some("admin") {
+                let message = format!(
+                    "the administrator `{}` would lose its rights, because its certificate lacks \
+                     `OU=admin`",
+                    listed.common_name
+                );
+                let path = layout::org_msp(org).join("admincerts").join(&file.name);
+                problems.push(
+                    Problem::new(Code::RefusedIdentity, message)
+                        .at(&self.request.store.place(&path))
+                        .help(
+                            "have the org's CA reissue the certificate for the same key, with \
+                             `OU=admin` as its only role, and replace it here and in `signcerts`; \
+                             if this person is no longer an administrator, move the file out of \
+                             `admincerts`",
+                        ),
+                );
+            }
+        }
+    }
+
+    pub(super) fn check(&self, job: &Job<'_>, problems: &mut Problems) {
+        let place = self.request.store.place(job.path);
+        if let Err(reason) = issue::check(&Profile::of_member(job.org, job.member, job.usage)) {
+            problems.push(
+                Problem::new(Code::InvalidSubjectName, reason)
+                    .at(&place)
+                    .help("change the name in crypto-config.yaml"),
+            );
+        }
+        // A renewal adds the holder's hosts, so a moved certificate could then act as this server.
+        let name = job.member.common_name();
+        if job.usage == Usage::Tls
+            && !matches!(job.member, Member::User(_))
+            && job.old.common_name != name
+            && !job.old.names(name)
+            && !job.member.dialled().any(|host| job.old.names(host))
+        {
+            let message = format!(
+                "`{name}` cannot be renewed: its TLS certificate is that of `{}`",
+                job.old.common_name
+            );
+            let help = format!(
+                "restore its own certificate, or run `fabkube crypto renew --new-key --node {name}`"
+            );
+            problems.push(
+                Problem::new(Code::CaCannotIssue, message)
+                    .at(&place)
+                    .help(help),
+            );
+        }
+        if self.is_known_by_certificate(job) {
+            let version = self.request.network.fabric_version;
+            let message = format!(
+                "orderers of Fabric {version} identify the consenter `{}` by its old certificate, \
+                 not only by its key",
+                job.member.common_name()
+            );
+            problems.push(Problem::new(Code::PinnedConsenter, message).at(&place).help(
+                "upgrade Fabric first (Raft: 1.4.9, 2.2.1 or later; BFT: 3.1.2 or later); or \
+                 renew one consenter at a time: put its new certificate into every channel with a \
+                 config update, then restart it",
+            ));
+        }
+        if let Member::Node(node) = job.member
+            && job.role.is_some()
+            && self.request.network.is_signing_consenter(node.id)
+        {
+            let message = format!(
+                "BFT channels would refuse the orderer `{}`, because they contain its certificate \
+                 without a role",
+                node.common_name
+            );
+            problems.push(Problem::new(Code::RefusedIdentity, message).at(&place).help(
+                "set `EnableNodeOUs: false` for this organization, because it already uses BFT",
+            ));
+        }
+    }
+
+    /// Whether channels contain a consenter's certificate, and orderers compare all of it instead
+    /// of only its key.
+    pub(super) fn is_known_by_certificate(&self, job: &Job<'_>) -> bool {
+        let features = self.request.network.fabric_version.features();
+        let Some(known) = self.request.lock.orgs.get(&lock::key(&job.org.dir())) else {
+            return false;
+        };
+        let (by_key, consenters) = match job.usage {
+            Usage::Tls => (features.raft_knows_keys, &known.consenters),
+            Usage::Identity => (features.bft_knows_keys, &known.signers),
+        };
+        !by_key && consenters.contains_key(job.member.common_name())
+    }
+}

@@ -1,0 +1,404 @@
+//! Renews certificates for existing keys; `new_keys` replaces keys, `new_authority` replaces CAs,
+//! and `revoke` revokes keys. Only these replace files of the store.
+
+mod authority;
+mod checks;
+mod new_authority;
+mod new_keys;
+mod pairs;
+mod replace;
+mod revoke;
+
+use super::msp::ou_config::OuConfig;
+use super::store::check::{lock_file, missing_names};
+use super::store::layout;
+use super::store::missing::Obstacle;
+use super::store::reader::{self, Pair, StoredMember, StoredOrg};
+use super::store::request::Request;
+use super::x509::bundle;
+use super::x509::certificate::Certificate;
+use super::x509::certificate::signature::Signed;
+use super::x509::issue::{self, Issuer};
+use super::x509::profile::{Member, Profile, Usage};
+use super::x509::reissue::OldNames;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Progress, Stop, more};
+use fabkube_model::network::{NodeOus, Org, OrgKind, Role};
+use fabkube_model::store::Store;
+pub use new_authority::{NewAuthorities, NewAuthority};
+pub use new_keys::NewKeys;
+use rayon::prelude::*;
+use replace::Replacement;
+pub use replace::{later, newer, retire_admincerts, take_renewed};
+pub use revoke::{Revoked, revoke};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use time::{Duration, OffsetDateTime};
+
+/// The remedy for a CA whose key is not here.
+const REISSUE_ELSEWHERE: &str = "run this command on the machine that has the CA's key; or have \
+                                 the CA reissue the certificate without changing its key \
+                                 (`fabric-ca-client reenroll --csr.keyrequest.reusekey`), and copy \
+                                 it into the `crypto-config` folder";
+
+/// Which certificates to renew: those that match any of the first four fields.
+#[derive(Clone, Debug)]
+pub struct Choice<'a> {
+    /// Those that expire within this time, except CAs.
+    pub expiring: Option<Duration>,
+    /// Those of TLS without names by which their nodes are dialled.
+    pub missing_sans: bool,
+    /// Those of orgs that now have NodeOUs, but were generated without.
+    pub missing_roles: bool,
+    /// Those of the nodes and users with these names.
+    pub names: &'a [String],
+    /// The CAs with these names: `ca.org1.example.com`.
+    pub authorities: &'a [String],
+    pub old_names: OldNames,
+}
+
+/// A certificate that was renewed, or the `config.yaml` of an MSP that got NodeOUs.
+#[derive(Debug)]
+pub struct Renewed {
+    /// Its path.
+    pub path: PathBuf,
+    /// The new path of the old certificate, or the folder with the old `admincerts`.
+    pub kept: PathBuf,
+    /// The number of other files in which it was replaced.
+    pub copies: usize,
+    /// The number of `admincerts` folders to which it was added, next to the old one.
+    pub admincerts: usize,
+    /// TLS names that only the new certificate contains.
+    pub gained: Vec<String>,
+    /// TLS names that only the old certificate contains.
+    pub lost: Vec<String>,
+    pub holder: Holder,
+}
+
+impl Renewed {
+    fn new(store: &Store, replacement: &Replacement, kept: &Path) -> Self {
+        Renewed {
+            path: store.path(&replacement.path),
+            kept: store.path(kept),
+            copies: replacement.copies.len(),
+            admincerts: replacement.admincerts.len(),
+            gained: names_beyond(&replacement.new, &replacement.old),
+            lost: names_beyond(&replacement.old, &replacement.new),
+            holder: replacement.holder,
+        }
+    }
+}
+
+/// The TLS names of a certificate that another one lacks.
+fn names_beyond(certificate: &Certificate, other: &Certificate) -> Vec<String> {
+    let others = other.sans();
+    let mut names = certificate.sans();
+    names.retain(|name| !others.contains(name));
+    names
+}
+
+/// The holder of a renewed certificate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Holder {
+    /// A CA of an org of this kind.
+    Authority(OrgKind),
+    Node(Role),
+    User,
+    FabricCa,
+    Chaincode,
+}
+
+/// Renews the chosen certificates. Checks and issues everything before it writes the first file.
+pub fn renew(
+    request: &Request<'_>,
+    choice: &Choice<'_>,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<Vec<Renewed>, Stop> {
+    let Request { network, store, .. } = *request;
+    let found = reader::read(network, store, problems)?;
+    let without_ca = lock_file::check(request, &found, problems)?;
+    let renewal = Renewal {
+        request,
+        choice,
+        now: issue::now(),
+    };
+    renewal.check_names(&found, problems);
+    let mut here = Vec::new();
+    for (org, found) in network.orgs.iter().zip(&found) {
+        if !without_ca.contains(&org.id.index()) {
+            here.push((org, found, renewal.authorities(org, found, problems)));
+        }
+    }
+    let mut jobs = Vec::new();
+    for (org, found, authorities) in &here {
+        jobs.extend(renewal.jobs(org, found, authorities, problems));
+    }
+    problems.stop_on_errors()?;
+
+    let mut replacements: Vec<Replacement> = Vec::new();
+    for (org, found, authorities) in &here {
+        for (authority, new) in Usage::BOTH.into_iter().zip(authorities) {
+            if let Some(new) = new {
+                replacements.extend(Replacement::of_authority(org, found, authority, new));
+            }
+        }
+    }
+    let of_members: Result<Vec<_>, Stop> = jobs
+        .par_iter()
+        .map(|(job, issuer)| renewal.issue(job, issuer))
+        .collect();
+    replacements.extend(of_members?);
+
+    let kept = replace::keep(store, &replacements, renewal.now)?;
+    store.keep()?;
+    replace::replace(store, &replacements, renewal.now, progress)?;
+    let mut renewed = Vec::new();
+    for (replacement, kept) in replacements.iter().zip(&kept) {
+        renewed.push(Renewed::new(store, replacement, kept));
+    }
+    for (org, found, _) in &here {
+        if renewal.gets_roles(org, found) {
+            renewed.push(replace::define_by_node_ous(store, org, found)?);
+        }
+    }
+    store.keep()?;
+    Ok(renewed)
+}
+
+struct Renewal<'a> {
+    request: &'a Request<'a>,
+    choice: &'a Choice<'a>,
+    now: OffsetDateTime,
+}
+
+/// A certificate to renew.
+struct Job<'a> {
+    org: &'a Org,
+    found: &'a StoredOrg,
+    member: Member<'a>,
+    usage: Usage,
+    /// The role to add.
+    role: Option<&'static str>,
+    old: &'a Certificate,
+    path: &'a Path,
+}
+
+impl<'a> Renewal<'a> {
+    /// The certificates of an org's members to renew, each with its CA. A CA that is renewed in the
+    /// same run issues with its new certificate.
+    fn jobs(
+        &self,
+        org: &'a Org,
+        found: &'a StoredOrg,
+        authorities: &'a [Option<Certificate>; 2],
+        problems: &mut Problems,
+    ) -> Vec<(Job<'a>, Arc<Issuer>)> {
+        self.check_revoked(org, found, problems);
+        if self.gets_roles(org, found) {
+            self.check_roles(org, found, problems);
+        }
+        let mut jobs = Vec::new();
+        for (usage, renewed) in Usage::BOTH.into_iter().zip(authorities) {
+            let chosen = self.chosen(org, found, usage);
+            let Some(first) = chosen.first() else {
+                continue;
+            };
+            let issuer = match issuer(org, found, usage, renewed.as_ref(), REISSUE_ELSEWHERE) {
+                Ok(issuer) => Arc::new(issuer),
+                Err(Obstacle { reason, help }) => {
+                    let name = first.member.common_name();
+                    let others = more(chosen.len(), 1);
+                    let message = format!("`{name}`{others} cannot be renewed: {reason}");
+                    let place = self.request.store.place(&found.authority(usage).path);
+                    problems.push(
+                        Problem::new(Code::CaCannotIssue, message)
+                            .at(&place)
+                            .help(help),
+                    );
+                    continue;
+                }
+            };
+            for job in chosen {
+                if has_certified(&issuer.certificate, job.old) {
+                    jobs.push((job, issuer.clone()));
+                } else {
+                    let path = self.request.store.path(job.path);
+                    problems.push(issued_by_another(job.old, &path));
+                }
+            }
+        }
+        for (job, _) in &jobs {
+            self.check(job, problems);
+        }
+        jobs
+    }
+
+    /// The chosen certificates of an org's members for one usage, except those of revoked keys.
+    fn chosen(&self, org: &'a Org, found: &'a StoredOrg, usage: Usage) -> Vec<Job<'a>> {
+        let gets_roles = usage == Usage::Identity && self.gets_roles(org, found);
+        let mut jobs = Vec::new();
+        for (member, files) in found.members_of(org) {
+            let pair = files.pair(usage);
+            let Some(old) = pair.certificate() else {
+                continue;
+            };
+            let lacks_role = gets_roles && old.role().is_none();
+            if member.pairs().contains(&usage)
+                && !is_revoked(found, files)
+                && (lacks_role || self.is_chosen(member, files, usage))
+            {
+                jobs.push(Job {
+                    org,
+                    found,
+                    member,
+                    usage,
+                    role: lacks_role.then(|| member.role(org.node_ous)),
+                    old,
+                    path: &pair.path,
+                });
+            }
+        }
+        jobs
+    }
+
+    /// Reports revoked members that the user has named, or that the network needs.
+    fn check_revoked(&self, org: &Org, found: &StoredOrg, problems: &mut Problems) {
+        for (member, files) in found.members_of(org) {
+            if !is_revoked(found, files) {
+                continue;
+            }
+            let is_chosen = self.is_chosen(member, files, Usage::Identity)
+                || self.is_chosen(member, files, Usage::Tls);
+            if self.is_named(member) || (member.is_essential() && is_chosen) {
+                let name = member.common_name();
+                let message =
+                    format!("the key of `{name}` is revoked, so it gets no new certificate");
+                let help = format!("run `fabkube crypto renew --new-key --node {name}`");
+                let place = self.request.store.place(&files.identity.path);
+                problems.push(
+                    Problem::new(Code::RevokedButNeeded, message)
+                        .at(&place)
+                        .help(help),
+                );
+            }
+        }
+    }
+
+    /// Whether to switch an org to NodeOUs. Its MSP changes last, so that a killed run can be
+    /// repeated.
+    fn gets_roles(&self, org: &Org, found: &StoredOrg) -> bool {
+        self.choice.missing_roles
+            && org.node_ous != NodeOus::Off
+            && !found.msp.cacerts.is_empty()
+            && !OuConfig::read_unchecked(found.msp.config.as_ref()).has_node_ous()
+    }
+
+    fn is_chosen(&self, member: Member<'_>, found: &StoredMember, usage: Usage) -> bool {
+        let Some(certificate) = found.pair(usage).certificate() else {
+            return false;
+        };
+        let left = certificate.not_after - self.now;
+        let is_expiring = self.choice.expiring.is_some_and(|span| left <= span);
+        let lacks_names = self.choice.missing_sans
+            && usage == Usage::Tls
+            && !missing_names(member, certificate).is_empty();
+        is_expiring || lacks_names || self.is_named(member)
+    }
+
+    fn is_named(&self, member: Member<'_>) -> bool {
+        self.choice.names.iter().any(|name| member.is_called(name))
+    }
+
+    fn issue(&self, job: &Job<'_>, issuer: &Issuer) -> Result<Replacement, Stop> {
+        let profile = Profile::of_member(job.org, job.member, job.usage);
+        let old_names = self.choice.old_names;
+        let new = issuer.reissue(job.old, &profile, job.role, old_names, self.now)?;
+        let admincerts = match job.usage {
+            Usage::Identity => admincerts(job.org, job.found, job.old),
+            Usage::Tls => Vec::new(),
+        };
+        let holder = match job.member {
+            Member::Node(node) => Holder::Node(node.role),
+            Member::User(_) => Holder::User,
+            Member::FabricCa(_) => Holder::FabricCa,
+            Member::Chaincode(_) => Holder::Chaincode,
+        };
+        Ok(Replacement {
+            dir: layout::member_dir(job.org, job.member),
+            name: job.member.common_name().to_owned(),
+            path: job.path.to_path_buf(),
+            old: job.old.clone(),
+            new,
+            copies: Vec::new(),
+            admincerts,
+            holder,
+        })
+    }
+}
+
+/// Names are not enough: anybody can forge them, with an algorithm that fabkube cannot verify.
+fn has_certified(ca: &Certificate, old: &Certificate) -> bool {
+    old.is_issued_by(ca) && old.signed_by(ca) == Signed::Yes
+}
+
+fn is_revoked(org: &StoredOrg, member: &StoredMember) -> bool {
+    let key = member.identity.fingerprint();
+    key.is_some_and(|key| org.revoked.has_key(&key))
+}
+
+/// The `admincerts` folders of an org's MSPs that contain a signing certificate.
+fn admincerts(org: &Org, found: &StoredOrg, old: &Certificate) -> Vec<PathBuf> {
+    let holds = |file: &crate::crypto::PemFile| {
+        bundle::holds(&file.bytes, |other| replace::is_of_same_line(old, other))
+    };
+    found
+        .msps(org)
+        .filter(|(_, msp)| msp.admincerts.iter().any(holds))
+        .map(|(dir, _)| dir.join("admincerts"))
+        .collect()
+}
+
+/// Only the CA that issued a certificate may renew it, because the MSP may not contain another CA's
+/// chain.
+fn issued_by_another(old: &Certificate, path: &Path) -> Problem {
+    let message = format!(
+        "`{}` cannot be renewed here: it was issued by another CA, whose key is not here",
+        old.common_name
+    );
+    Problem::new(Code::CaCannotIssue, message)
+        .at(&Place::file(path))
+        .help(
+            "put the certificate and the key of the CA that issued it into the org's `ca` or \
+             `tlsca`; or have that CA reissue it for the same key, for NodeOUs with the OU of its \
+             role: `admin`, `client`, `orderer` or `peer`",
+        )
+}
+
+/// Opens a CA of an org, with its `renewed` certificate if this run gives it one. `remedy` is for a
+/// CA whose key is elsewhere.
+fn issuer(
+    org: &Org,
+    found: &StoredOrg,
+    usage: Usage,
+    renewed: Option<&Certificate>,
+    remedy: &str,
+) -> Result<Issuer, Obstacle> {
+    match &found.authority(usage).pair {
+        Pair::Whole(certificate, key) => match renewed.unwrap_or(certificate) {
+            ended if ended.not_after <= issue::now() => Err(Obstacle::new(
+                format!("the CA expired on {}", ended.not_after.date()),
+                format!(
+                    "also renew the CA: `fabkube crypto renew --ca {}`",
+                    usage.ca_name(org)
+                ),
+            )),
+            certificate => {
+                Issuer::open(certificate, key).map_err(|reason| Obstacle::new(reason, remedy))
+            }
+        },
+        Pair::Missing => Err(Obstacle::new("the CA's certificate was not found", remedy)),
+        Pair::Certificate(_) | Pair::Broken => {
+            Err(Obstacle::new("the CA's private key was not found", remedy))
+        }
+    }
+}

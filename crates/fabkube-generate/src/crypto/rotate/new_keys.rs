@@ -1,0 +1,210 @@
+//! Replaces the keys of nodes and users, and revokes the old ones. After an interruption, the old
+//! certificate is still in place and revoked, so checks ask for the same command again.
+
+use super::checks::unknown;
+use super::pairs::{Holder, NewPair};
+use super::revoke::{Revocation, Revoked, open};
+use crate::crypto::store::check::lock_file;
+use crate::crypto::store::reader::{self, Issued, StoredOrg};
+use crate::crypto::store::request::Request;
+use crate::crypto::x509::issue::Issuer;
+use crate::crypto::x509::profile::{Member, Usage};
+use crate::crypto::x509::reissue::OldNames;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::lock::Lock;
+use fabkube_model::network::Org;
+use fabkube_model::store::Store;
+
+/// Who gets new keys.
+#[derive(Clone, Copy, Debug)]
+pub struct NewKeys<'a> {
+    /// Nodes and users.
+    pub names: &'a [String],
+    /// Orgs, for all their nodes and their `Admin`.
+    pub orgs: &'a [String],
+    pub old_names: OldNames,
+}
+
+/// The new keys of one member, which are not written yet.
+struct Replacement<'a> {
+    holder: Holder<'a>,
+    /// The signing key is the last.
+    pairs: Vec<NewPair>,
+    revocation: Revocation<'a>,
+}
+
+impl NewKeys<'_> {
+    /// Checks and issues everything before it writes the first file. `save` gets the new lock file
+    /// before that.
+    pub fn replace(
+        self,
+        request: &Request<'_>,
+        problems: &mut Problems,
+        save: impl FnOnce(&Lock) -> Result<(), Stop>,
+    ) -> Result<Vec<Revoked>, Stop> {
+        let Request { network, store, .. } = *request;
+        let found = reader::read(network, store, problems)?;
+        lock_file::check(request, &found, problems)?;
+        // This command is the remedy for a consenter's key that is lost or has changed, and for
+        // a shared key.
+        problems
+            .retain(|problem| !matches!(problem.code, Code::ChangedConsenterKey | Code::SharedKey));
+        for name in self.names {
+            let mut members = network.orgs.iter().flat_map(Member::all);
+            if !members.any(|member| member.is_called(name)) {
+                problems.push(unknown(name).at(&Place::option(&format!("--node {name}"))));
+            }
+        }
+        let orgs: Vec<_> = self
+            .orgs
+            .iter()
+            .filter_map(|name| Some(network.select_org(name, problems).ok()?.id))
+            .collect();
+        problems.stop_on_errors()?;
+
+        let mut all = Vec::new();
+        for (org, found) in network.orgs.iter().zip(&found) {
+            let mut chosen: Vec<_> = found.members_of(org).collect();
+            chosen.retain(|(member, _)| {
+                self.names.iter().any(|name| member.is_called(name))
+                    || (orgs.contains(&org.id) && member.is_essential())
+            });
+            if chosen.is_empty() {
+                continue;
+            }
+            if orgs.contains(&org.id) {
+                problems.extend(keys_of_fabric_ca(org));
+            }
+            if let Some(issuing) = Issuing::open(store, org, found, self.old_names, problems)? {
+                for (member, found) in chosen {
+                    let holder = Holder { org, member, found };
+                    problems.extend(in_hsm(member).or_else(|| holder.refuse_new_key(network)));
+                    all.extend(issuing.replacement(holder, problems)?);
+                }
+            }
+        }
+        problems.stop_on_errors()?;
+
+        let mut lock = request.lock.clone();
+        for replacement in &all {
+            replacement.holder.remember(&replacement.pairs, &mut lock);
+        }
+        save(&lock)?;
+        let revoked = all
+            .iter()
+            .map(|replacement| replacement.write(store))
+            .collect();
+        store.keep()?;
+        revoked
+    }
+}
+
+/// Whoever has read the Secrets of an org with a Fabric CA can issue identities.
+fn keys_of_fabric_ca(org: &Org) -> Option<Problem> {
+    let secret = &org.fabric_ca.as_ref()?.secrets.keys;
+    let message = format!("the keys of the CAs of `{}` are not replaced", org.domain);
+    let help = format!(
+        "if the Secret `{secret}` has leaked too, replace its CAs (`fabkube explain leak`)"
+    );
+    Some(
+        Problem::new(Code::OldKeyNotRevoked, message)
+            .at(&org.place)
+            .help(help),
+    )
+}
+
+fn in_hsm(member: Member<'_>) -> Option<Problem> {
+    let Member::Node(node) = member else {
+        return None;
+    };
+    let message = format!("the key of `{}` is in an HSM", node.common_name);
+    let help = "generate a new key there (`fabkube explain keys`), and revoke the old certificate \
+                with `fabkube crypto revoke FILE`";
+    let problem = Problem::new(Code::CannotRevoke, message).at(&node.place);
+    node.hsm.then(|| problem.help(help))
+}
+
+/// An org whose CAs are open.
+struct Issuing<'a> {
+    org: &'a Org,
+    found: &'a StoredOrg,
+    issued: Issued,
+    signing: Issuer,
+    tls: Issuer,
+    old_names: OldNames,
+}
+
+impl<'a> Issuing<'a> {
+    /// `None` if one of the CAs cannot sign, which is reported.
+    fn open(
+        store: &Store,
+        org: &'a Org,
+        found: &'a StoredOrg,
+        old_names: OldNames,
+        problems: &mut Problems,
+    ) -> Result<Option<Self>, Stop> {
+        let issuers = Usage::BOTH
+            .map(|usage| open(store, org, found, usage).map_err(|problem| problems.push(problem)));
+        let [Ok(signing), Ok(tls)] = issuers else {
+            return Ok(None);
+        };
+        Ok(Some(Self {
+            org,
+            found,
+            issued: Issued::read(store, org)?,
+            signing,
+            tls,
+            old_names,
+        }))
+    }
+
+    fn replacement(
+        &self,
+        holder: Holder<'a>,
+        problems: &mut Problems,
+    ) -> Result<Option<Replacement<'a>>, Stop> {
+        let member = holder.member;
+        let name = holder.member.common_name();
+        let old = self.issued.with_same_keys(self.issued.of_holder(name));
+        if old.is_empty() && member.pairs().contains(&Usage::Identity) {
+            let message = format!("no old certificate of `{name}` was found, so none is revoked");
+            let help = "if somebody else may have the old key, revoke its certificate: `fabkube \
+                        crypto revoke FILE`";
+            problems.push(
+                Problem::new(Code::OldKeyNotRevoked, message)
+                    .at(&self.org.place)
+                    .help(help),
+            );
+        }
+        let revocation = Revocation::new(self.org, self.found, name, old, &self.signing);
+        let Ok(revocation) = revocation.map_err(|problem| problems.push(problem)) else {
+            return Ok(None);
+        };
+        let pairs = member.pairs().iter().rev().map(|&usage| {
+            let issuer = match usage {
+                Usage::Identity => &self.signing,
+                Usage::Tls => &self.tls,
+            };
+            holder.new_pair(usage, issuer, Some(&issuer.certificate), self.old_names)
+        });
+        Ok(Some(Replacement {
+            holder,
+            pairs: pairs.collect::<Result<_, _>>()?,
+            revocation,
+        }))
+    }
+}
+
+impl Replacement<'_> {
+    fn write(&self, store: &Store) -> Result<Revoked, Stop> {
+        let usages: Vec<_> = self.pairs.iter().map(|pair| pair.usage).collect();
+        self.holder.keep(store, &usages)?;
+        store.keep()?;
+        let identity = self.pairs.iter().find(|pair| pair.usage == Usage::Identity);
+        let successor = identity.map(|pair| &pair.certificate);
+        let revoked = self.revocation.write(store, successor)?;
+        store.keep()?;
+        self.holder.write(store, &self.pairs)?;
+        Ok(revoked)
+    }
+}

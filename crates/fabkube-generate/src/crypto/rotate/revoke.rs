@@ -1,0 +1,257 @@
+//! Revokes keys. Each revocation is a list of its own, so that those of several people and of a
+//! Fabric CA add up without conflicts.
+
+use super::checks::unknown;
+use super::issuer;
+use crate::crypto::msp::folder::PemFile;
+use crate::crypto::msp::revocations::Revocations;
+use crate::crypto::store::layout;
+use crate::crypto::store::missing::Obstacle;
+use crate::crypto::store::reader::{self, Issued, StoredOrg};
+use crate::crypto::store::request::Request;
+use crate::crypto::x509::certificate::Certificate;
+use crate::crypto::x509::issue::{self, Issuer};
+use crate::crypto::x509::profile::{Member, Usage};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::{self, Mode};
+use fabkube_model::network::Org;
+use fabkube_model::store::{Store, dated};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// The result for one holder.
+#[derive(Debug)]
+pub struct Revoked {
+    /// Its common name.
+    pub holder: String,
+    /// The number of certificates that were not revoked before.
+    pub certificates: usize,
+    /// The new revocation list, if there are any.
+    pub list: Option<PathBuf>,
+}
+
+/// A revocation that is not written yet.
+pub(super) struct Revocation<'a> {
+    org: &'a Org,
+    found: &'a StoredOrg,
+    holder: String,
+    pub certificates: Vec<Certificate>,
+    /// The number of those that are new, and their list as PEM.
+    list: Option<(usize, String)>,
+}
+
+impl<'a> Revocation<'a> {
+    pub fn new(
+        org: &'a Org,
+        found: &'a StoredOrg,
+        holder: &str,
+        certificates: Vec<Certificate>,
+        issuer: &Issuer,
+    ) -> Result<Self, Problem> {
+        let known = Revocations::of(&found.msp);
+        let new: Vec<_> = certificates
+            .iter()
+            .filter(|certificate| {
+                !known.has(certificate) && found.msp.has_issued(certificate, Usage::Identity)
+            })
+            .collect();
+        let refusal = |reason: &str| {
+            let message = format!("`{holder}` cannot be revoked here: {reason}");
+            Problem::new(Code::CannotRevoke, message).at(&org.place)
+        };
+        if new
+            .iter()
+            .any(|certificate| !certificate.is_issued_by(&issuer.certificate))
+        {
+            return Err(refusal("another CA has issued it").help(
+                "let that CA revoke it, and copy its revocation list into the organization's \
+                 `msp/crls`",
+            ));
+        }
+        let list = if new.is_empty() {
+            None
+        } else {
+            let pem = issuer.revoke(&new, issue::now());
+            Some((new.len(), pem.map_err(|stop| refusal(&stop.to_string()))?))
+        };
+        Ok(Self {
+            list,
+            org,
+            found,
+            holder: holder.to_owned(),
+            certificates,
+        })
+    }
+
+    /// Writes the list, and takes the certificates out of `admincerts`, where `successor` replaces
+    /// them.
+    pub fn write(&self, store: &Store, successor: Option<&Certificate>) -> Result<Revoked, Stop> {
+        let mut revoked = Revoked {
+            holder: self.holder.clone(),
+            certificates: 0,
+            list: None,
+        };
+        if let Some((number, list)) = &self.list {
+            let path = self.free_path(store)?;
+            store.add(&path, list.as_bytes(), Mode::Public)?;
+            revoked.certificates = *number;
+            revoked.list = Some(store.path(&path));
+        }
+
+        for (dir, msp) in self.found.msps(self.org) {
+            let mut successor = successor;
+            // Users list themselves, as in cryptogen, and their folders need one entry.
+            let is_of_user = dir
+                .parent()
+                .and_then(Path::parent)
+                .is_some_and(|folder| folder.ends_with(layout::USERS));
+            if is_of_user && successor.is_none() {
+                continue;
+            }
+            for file in msp.admincerts.iter().filter(|file| self.revokes(file)) {
+                let path = dir.join("admincerts").join(&file.name);
+                match successor.take() {
+                    Some(new) => store.replace(&path, &new.pem)?,
+                    None => store.remove(&path)?,
+                }
+            }
+        }
+        Ok(revoked)
+    }
+
+    fn revokes(&self, file: &PemFile) -> bool {
+        file.certificate()
+            .is_ok_and(|listed| self.certificates.iter().any(|own| own.is_same_as(listed)))
+    }
+
+    fn free_path(&self, store: &Store) -> Result<PathBuf, Stop> {
+        // The name in a certificate can be any text.
+        let name = self.holder.replace(
+            |c: char| !c.is_ascii_alphanumeric() && !"@-_.".contains(c),
+            "_",
+        );
+        let stem = format!("{}-revoked", name.trim_start_matches('.'));
+        let today = issue::now().date();
+        let mut number = 1;
+        loop {
+            let path =
+                layout::org_msp(self.org).join(format!("crls/{}.pem", dated(&stem, today, number)));
+            if !store.has(&path)? {
+                return Ok(path);
+            }
+            number += 1;
+        }
+    }
+}
+
+/// Opens a CA that has to sign, or says why it cannot.
+pub(super) fn open(
+    store: &Store,
+    org: &Org,
+    found: &StoredOrg,
+    usage: Usage,
+) -> Result<Issuer, Problem> {
+    let remedy = "run this command where the CA's key is, or is unsealed (`fabkube explain leak`)";
+    issuer(org, found, usage, None, remedy).map_err(|Obstacle { reason, help }| {
+        let message = format!("`{}` cannot sign: {reason}", usage.ca_name(org));
+        let place = store.place(&found.authority(usage).path);
+        Problem::new(Code::CaCannotIssue, message)
+            .at(&place)
+            .help(help)
+    })
+}
+
+/// Revokes all certificates of some keys. A name is that of a user, of a former node or user, or
+/// the path of a certificate. Checks everything before it writes the first file.
+pub fn revoke(
+    request: &Request<'_>,
+    names: &[String],
+    problems: &mut Problems,
+) -> Result<Vec<Revoked>, Stop> {
+    let Request { network, store, .. } = *request;
+    let found = reader::read(network, store, problems)?;
+    let mut orgs = Vec::new();
+    for (org, found) in network.orgs.iter().zip(&found) {
+        orgs.push((org, found, Issued::read(store, org)?));
+    }
+
+    let mut revocations = Vec::new();
+    for name in names.iter().collect::<BTreeSet<_>>() {
+        let file = fs::named::read(&store.dir().for_same_project(name))
+            .ok()
+            .flatten();
+        let given = file.and_then(|bytes| Certificate::parse(&bytes).ok());
+        let mut is_known = false;
+        for (org, found, issued) in &orgs {
+            let member = Member::all(org).find(|member| member.is_called(name));
+            let holder = match &given {
+                Some(certificate) => &certificate.common_name,
+                None => member.map_or(name.as_str(), Member::common_name),
+            };
+            let certificates = match &given {
+                Some(given) if found.msp.has_issued(given, Usage::Identity) => vec![given.clone()],
+                Some(_) => continue,
+                None => issued.of_holder(holder),
+            };
+            if certificates.is_empty() {
+                continue;
+            }
+            is_known = true;
+            let certificates = issued.with_same_keys(certificates);
+            let revocation = check(org, found, &certificates)
+                .and_then(|()| open(store, org, found, Usage::Identity))
+                .and_then(|issuer| Revocation::new(org, found, holder, certificates, &issuer));
+            match revocation {
+                Ok(revocation) => revocations.push(revocation),
+                Err(problem) => problems.push(problem),
+            }
+        }
+        if !is_known {
+            problems.push(match given {
+                Some(_) => foreign_certificate(Path::new(name)),
+                None => unknown(name),
+            });
+        }
+    }
+    problems.stop_on_errors()?;
+    let revoked = revocations
+        .iter()
+        .map(|revocation| revocation.write(store, None))
+        .collect();
+    store.keep()?;
+    revoked
+}
+
+fn foreign_certificate(file: &Path) -> Problem {
+    let message = "this is not a signing certificate of one of your organizations";
+    let help = "use a file from a `signcerts` folder; only the company that has issued a \
+                certificate can revoke it";
+    let place = Place::file(file);
+    Problem::new(Code::CannotRevoke, message)
+        .at(&place)
+        .help(help)
+}
+
+/// Refuses to stop a node, or to lock out the administrator.
+fn check(org: &Org, found: &StoredOrg, certificates: &[Certificate]) -> Result<(), Problem> {
+    let refusal = |message: String| Problem::new(Code::CannotRevoke, message).at(&org.place);
+    if let Some(ca) = certificates.iter().find(|certificate| certificate.is_ca) {
+        let name = &ca.common_name;
+        let help = format!("replace it with `fabkube crypto renew --new-key --ca {name}`");
+        return Err(refusal(format!("`{name}` is a CA, not a node or a user")).help(help));
+    }
+    for (member, found) in found.members_of(org) {
+        if member.is_essential()
+            && let Some(key) = found.identity.fingerprint()
+            && certificates.iter().any(|one| one.key_fingerprint == key)
+        {
+            let name = member.common_name();
+            let help = format!(
+                "replace its key, which revokes the old one: `fabkube crypto renew --new-key \
+                 --node {name}`"
+            );
+            return Err(refusal(format!("the network cannot work without `{name}`")).help(help));
+        }
+    }
+    Ok(())
+}

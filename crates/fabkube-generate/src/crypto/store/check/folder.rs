@@ -1,0 +1,259 @@
+//! Checks an MSP folder as Fabric does when it sets up an MSP (`fabric/msp/mspimplsetup.go`).
+
+use crate::crypto::msp::chains::Authorities;
+use crate::crypto::msp::folder::{MspFolder, PemFile};
+use crate::crypto::msp::ou_config::{OuConfig, OuRole};
+use crate::crypto::msp::revocations::List;
+use crate::crypto::x509::certificate::signature::{Signature, Signed};
+use crate::crypto::x509::certificate::{Certificate, KeyKind};
+use crate::crypto::x509::profile::Usage;
+use fabkube_model::diag::Code;
+use fabkube_model::network::FabricVersion;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+/// A problem with a file of an MSP folder. It does not contain the folder's path, so that copies
+/// have equal findings.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Finding {
+    pub code: Code,
+    pub message: String,
+    /// Relative to the folder.
+    pub file: PathBuf,
+    pub help: &'static str,
+}
+
+/// An MSP folder to check.
+pub(super) struct Folder<'a> {
+    pub msp: &'a MspFolder,
+    pub config: &'a OuConfig,
+    /// Whether files that are still to be generated name administrators.
+    pub admins_to_come: bool,
+    pub fabric_version: FabricVersion,
+}
+
+/// The readable certificates of a folder's files, with their file names.
+fn read(files: &[PemFile]) -> Vec<(&str, &Certificate)> {
+    files
+        .iter()
+        .filter_map(|file| Some((file.name.as_str(), file.certificate().ok()?)))
+        .collect()
+}
+
+impl Folder<'_> {
+    pub fn findings(&self) -> Vec<Finding> {
+        let mut findings = Vec::new();
+        for usage in Usage::BOTH {
+            let known = Authorities::of(self.msp, usage);
+            for (folder, files) in self.msp.authorities(usage) {
+                for (name, certificate) in read(files) {
+                    let file = Path::new(folder).join(name);
+                    findings.extend(self.authority(certificate, &known, usage, file));
+                }
+            }
+        }
+        findings.extend(self.ou_certificates());
+        findings.extend(self.administrators());
+        for file in &self.msp.crls {
+            findings.extend(self.revocation_list(file));
+        }
+        findings
+    }
+
+    fn revocation_list(&self, file: &PemFile) -> Option<Finding> {
+        let mut issuers = Usage::BOTH
+            .into_iter()
+            .flat_map(|usage| self.msp.issuers(usage));
+        let (code, what) = match List::parse(&file.bytes) {
+            Ok(list) if issuers.any(|issuer| list.is_from(issuer) != Signed::No) => return None,
+            Ok(_) => (
+                Code::IgnoredMspFile,
+                "was not issued by a CA of the MSP, so Fabric ignores it".to_owned(),
+            ),
+            Err(reason) => (
+                Code::InvalidCrl,
+                format!("{reason}, so Fabric would refuse all members"),
+            ),
+        };
+        Some(Finding {
+            code,
+            message: format!("the revocation list `{}` {what}", file.name),
+            file: Path::new("crls").join(&file.name),
+            help: "move it out of the folder, and revoke its certificates with `fabkube crypto \
+                   revoke` or with your Fabric CA",
+        })
+    }
+
+    /// The reason why Fabric, or Go's TLS, rejects a certificate as a CA.
+    fn authority(
+        &self,
+        certificate: &Certificate,
+        known: &Authorities,
+        usage: Usage,
+        file: PathBuf,
+    ) -> Option<Finding> {
+        let name = &certificate.common_name;
+        let kind = &certificate.key_kind;
+        let is_ca = certificate.is_ca
+            && certificate.signs_certificates
+            && certificate.subject_key_id.is_some();
+        let is_root = known.roots.iter().any(|root| root.is_same_as(certificate));
+        let (code, message, help) = if !self.takes_key(kind, usage) {
+            (
+                Code::UnsupportedKeyType,
+                format!(
+                    "`{name}` is used as a CA, but has a key of type {kind}, which Fabric {} does \
+                     not support",
+                    self.fabric_version
+                ),
+                "issue the certificates with a CA that has an ECDSA P-256 key, and put that CA's \
+                 certificate there",
+            )
+        } else if !is_ca {
+            (
+                Code::InvalidCa,
+                format!(
+                    "`{name}` is used as a CA, but its certificate lacks `CA:TRUE`, `keyCertSign` \
+                     or a subject key identifier"
+                ),
+                "if it is not a CA, move the file out of the folder; otherwise have its \
+                 certificate reissued for the same key, with all three",
+            )
+        } else if certificate
+            .extended_usage
+            .is_some_and(|usages| !usages.server)
+        {
+            (
+                Code::MissingKeyUsages,
+                format!(
+                    "`{name}` is used as a CA, but its extended key usages lack `serverAuth`, \
+                     which Fabric requires in the whole chain"
+                ),
+                "have the CA's certificate reissued for the same key, with `serverAuth` or \
+                 without extended key usages",
+            )
+        } else if is_root && usage == Usage::Identity && !self.takes_root(certificate) {
+            (
+                Code::RootNotSelfSigned,
+                format!(
+                    "`{name}` is used as a root CA, but is not self-signed, which Fabric requires"
+                ),
+                "move this certificate from `cacerts` to `intermediatecerts`, and put its root \
+                 CA's certificate into `cacerts`; if the org's `ca` folder contains this CA, add \
+                 the certificates of all CAs above it to that folder",
+            )
+        } else {
+            let fault = known.chain(certificate).err()?;
+            (
+                fault.code(),
+                format!("the certificate of the CA {}", fault.message(certificate)),
+                fault.help(),
+            )
+        };
+        Some(Finding {
+            code,
+            message,
+            file,
+            help,
+        })
+    }
+
+    /// Whether Fabric reads an MSP with such a CA key (`bccsp/sw/keyimport.go`). For TLS, only Go
+    /// has to support it.
+    fn takes_key(&self, kind: &KeyKind, usage: Usage) -> bool {
+        kind.is_known_to_go()
+            && (*kind != KeyKind::Ed25519 || usage == Usage::Tls || self.fabric_version.major >= 3)
+    }
+
+    /// Since 2.0, Fabric rewrites high-S signatures, and therefore requires ECDSA-signed roots to
+    /// be self-signed (`sanitizeCert`).
+    fn takes_root(&self, root: &Certificate) -> bool {
+        self.fabric_version.major < 2
+            || !root.signature().is_some_and(Signature::is_ecdsa)
+            || root.signed_by(root) != Signed::No
+    }
+
+    /// Checks the certificates that node OUs name, grouped by path because usually all OUs name the
+    /// same one.
+    fn ou_certificates(&self) -> Vec<Finding> {
+        let authorities = Authorities::of(self.msp, Usage::Identity);
+        let mut units: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+        for (_, identifier) in self.config.roles() {
+            if !identifier.path().is_empty() {
+                let names = units.entry(identifier.path()).or_default();
+                names.push(format!("`{}`", identifier.name()));
+            }
+        }
+
+        let mut findings = Vec::new();
+        for (path, names) in units {
+            let (code, what) = match self.msp.file(path).map(PemFile::certificate) {
+                None => (Code::MissingOuCertificate, "it does not exist"),
+                Some(Ok(named)) if !authorities.contains(named) => (
+                    Code::OuWithUnknownCa,
+                    "it is not in `cacerts` or `intermediatecerts`",
+                ),
+                // A damaged file is reported elsewhere.
+                Some(_) => continue,
+            };
+            findings.push(Finding {
+                code,
+                message: format!(
+                    "`NodeOUs` uses the certificate `{path}` for {}, but {what}",
+                    names.join(", ")
+                ),
+                file: PathBuf::from("config.yaml"),
+                help: "set `Certificate` to the certificate of the CA that issues the org's \
+                       identities: `cacerts/FILE` or `intermediatecerts/FILE`",
+            });
+        }
+        findings
+    }
+
+    /// Fabric verifies administrators when it sets up the MSP.
+    fn administrators(&self) -> Vec<Finding> {
+        let roles = self.config.roles();
+        let by_unit = roles.iter().any(|(role, _)| *role == OuRole::Admin);
+        if self.msp.admincerts.is_empty() && !by_unit && !self.admins_to_come {
+            return vec![Finding {
+                code: Code::MspWithoutAdmins,
+                message: "the MSP has no administrators: `admincerts` is empty, and no node OU \
+                          defines them"
+                    .to_owned(),
+                file: PathBuf::from("admincerts"),
+                help: "put an administrator's certificate into `admincerts`, or add a \
+                       `config.yaml` with `AdminOUIdentifier` to the MSP folder",
+            }];
+        }
+        let known = Authorities::of(self.msp, Usage::Identity);
+        let may_administer = |unit: &String| {
+            roles.iter().any(|(role, identifier)| {
+                matches!(role, OuRole::Admin | OuRole::Client) && identifier.name() == unit
+            })
+        };
+        let mut findings = Vec::new();
+        for (name, certificate) in read(&self.msp.admincerts) {
+            let (code, what) = match known.chain(certificate) {
+                // A folder without CAs is filled later or reported elsewhere.
+                Err(fault) if !known.roots.is_empty() => (fault.code(), fault.message(certificate)),
+                _ if !roles.is_empty() && !certificate.units.iter().any(may_administer) => (
+                    Code::RefusedIdentity,
+                    format!(
+                        "`{}` has neither the client OU nor the administrator OU, but NodeOUs are \
+                         enabled",
+                        certificate.common_name
+                    ),
+                ),
+                _ => continue,
+            };
+            findings.push(Finding {
+                code,
+                message: format!("the certificate of the administrator {what}"),
+                file: Path::new("admincerts").join(name),
+                help: "have a CA of the MSP reissue the certificate with `OU=admin`, or move it \
+                       out of `admincerts`",
+            });
+        }
+        findings
+    }
+}

@@ -1,0 +1,236 @@
+//! Checks what Fabric and Go require of members' certificates besides issuer and dates, including
+//! what Fabric checks only when an identity is used (`fabric/msp/mspimplvalidate.go`).
+
+use super::{Check, reissue_help, with_severity_for};
+use crate::crypto::msp::chains::Fault;
+use crate::crypto::msp::ou_config::{OuIdentifier, OuRole};
+use crate::crypto::store::layout;
+use crate::crypto::store::missing::PublicFile;
+use crate::crypto::store::reader::{StoredMember, StoredPair};
+use crate::crypto::x509::certificate::{Certificate, KeyKind};
+use crate::crypto::x509::profile::{Member, Usage};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::Role;
+
+impl Check<'_> {
+    /// A problem with a member's certificate.
+    fn of_member(
+        &self,
+        member: Member<'_>,
+        pair: &StoredPair,
+        code: Code,
+        message: String,
+    ) -> Problem {
+        with_severity_for(member, Problem::new(code, message).at(&self.place(pair)))
+    }
+
+    pub(super) fn key_kind(&self, member: Member<'_>, pair: &StoredPair) -> Option<Problem> {
+        let certificate = pair.certificate()?;
+        let why = match &certificate.key_kind {
+            KeyKind::Ecdsa(_) if certificate.key_kind.is_known_to_go() => return None,
+            KeyKind::Ecdsa(_) => {
+                "but Fabric cannot read certificates with keys on this curve".to_owned()
+            }
+            // Until 1.4 Fabric signed with RSA keys; from 3.0 on with Ed25519 (`fabric/bccsp/sw`).
+            KeyKind::Rsa(_) if self.fabric_version.major < 2 => return None,
+            KeyKind::Ed25519 if self.fabric_version.major >= 3 => return None,
+            KeyKind::Ed25519 => format!("which Fabric {} does not support", self.fabric_version),
+            KeyKind::Rsa(_) | KeyKind::Other(_) => {
+                "but Fabric signs only with ECDSA keys".to_owned()
+            }
+        };
+        let message = format!(
+            "the identity of `{}` has a key of type {}, {why}",
+            certificate.common_name, certificate.key_kind
+        );
+        let problem = self.of_member(member, pair, Code::UnsupportedKeyType, message);
+        Some(problem.help(
+            "have the CA issue a certificate for a new ECDSA P-256 key; only TLS certificates may \
+             use other types",
+        ))
+    }
+
+    pub(super) fn extended_usage(
+        &self,
+        member: Member<'_>,
+        pair: &StoredPair,
+        usage: Usage,
+    ) -> Option<Problem> {
+        let certificate = pair.certificate()?;
+        let usages = certificate.extended_usage?;
+        let what = match (usage, member) {
+            (Usage::Identity, _) if !usages.server => {
+                "has extended key usages, but not `serverAuth`, so Fabric rejects it"
+            }
+            (Usage::Tls, _) if member.is_server() && !usages.server => {
+                "lacks the extended key usage `serverAuth`, so nobody can connect to it"
+            }
+            (Usage::Tls, Member::Node(node)) if node.role == Role::Orderer && !usages.client => {
+                "lacks the extended key usage `clientAuth`, which orderers need to connect to each \
+                 other"
+            }
+            (Usage::Tls, Member::User(_)) if !usages.client => {
+                "lacks the extended key usage `clientAuth`"
+            }
+            _ => return None,
+        };
+        let which = match usage {
+            Usage::Identity => "identity",
+            Usage::Tls => "TLS certificate",
+        };
+        let message = format!("the {which} of `{}` {what}", certificate.common_name);
+        let problem = self.of_member(member, pair, Code::MissingKeyUsages, message);
+        Some(problem.help(reissue_help(member)))
+    }
+
+    /// Checks an identity as the org's MSP does: it needs exactly one chain to a root, and one role
+    /// by its OUs.
+    pub(super) fn identity(&self, member: Member<'_>, pair: &StoredPair) -> Option<Problem> {
+        let certificate = pair.certificate()?;
+        match self.authorities.chain(certificate) {
+            Ok(chain) => self.role(member, pair, chain.get(1)?),
+            // Reported by `issued`.
+            Err(Fault::Stranger) => None,
+            Err(fault) => {
+                let message = format!("the identity of {}", fault.message(certificate));
+                let help = match fault {
+                    Fault::Several(_) => fault.help().to_owned(),
+                    _ => reissue_help(member),
+                };
+                let problem = self.of_member(member, pair, fault.code(), message);
+                Some(problem.help(help))
+            }
+        }
+    }
+
+    /// Checks that the OUs of an identity give it exactly one role, and the right one.
+    fn role(&self, member: Member<'_>, pair: &StoredPair, issuer: &Certificate) -> Option<Problem> {
+        let certificate = pair.certificate()?;
+        let name = &certificate.common_name;
+        let roles = self.config.roles();
+        if roles.is_empty() {
+            return None;
+        }
+        let refusal = |message| self.of_member(member, pair, Code::RefusedIdentity, message);
+        let own: Vec<(OuRole, &OuIdentifier)> = certificate
+            .units
+            .iter()
+            .filter_map(|unit| roles.iter().find(|(_, of)| of.name() == unit).copied())
+            .collect();
+        let (role, identifier) = match own.as_slice() {
+            [one] => *one,
+            [] => {
+                let message = format!(
+                    "the identity of `{name}` has no OU that defines its role: one of {}",
+                    unit_names(&roles)
+                );
+                let help = "have it reissued for the same key, with the OU of its role";
+                return Some(refusal(message).help(help));
+            }
+            several => {
+                let message = format!(
+                    "the identity of `{name}` has more than one OU that defines a role: {}",
+                    unit_names(several)
+                );
+                let help = "have it reissued for the same key, with only one of them";
+                return Some(refusal(message).help(help));
+            }
+        };
+        // A certifier that is not a CA of the MSP is reported elsewhere.
+        let certifier = self
+            .planned
+            .file(identifier.path())
+            .and_then(|file| file.certificate().ok())
+            .filter(|certifier| self.authorities.contains(certifier));
+        if certifier.is_some_and(|certifier| !issuer.is_same_as(certifier)) {
+            let message = format!(
+                "the OU `{}` of `{name}` is valid only if `{}` issued the certificate, but \
+                 another CA did",
+                identifier.name(),
+                identifier.path()
+            );
+            let help =
+                "have it reissued by the CA that `msp/config.yaml` names, or change that file";
+            return Some(refusal(message).help(help));
+        }
+        self.wrong_role(member, pair, role)
+    }
+
+    fn wrong_role(&self, member: Member<'_>, pair: &StoredPair, role: OuRole) -> Option<Problem> {
+        let certificate = pair.certificate()?;
+        let wanted = match member {
+            Member::Node(node) => match node.role {
+                Role::Orderer => OuRole::Orderer,
+                Role::Peer => OuRole::Peer,
+            },
+            Member::User(user) if user.administers() => OuRole::Admin,
+            Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => OuRole::Client,
+        };
+        // `admincerts` may list an administrator by its certificate.
+        let is_listed = wanted == OuRole::Admin && self.found.msp.lists_admin(certificate);
+        // `Check::named_user` reports the roles of named users.
+        if role == wanted || is_listed || member.named().is_some() {
+            return None;
+        }
+        let message = format!(
+            "the OU of `{}` gives it the role `{}`, but your files define it as `{}`",
+            certificate.common_name,
+            role.as_str(),
+            wanted.as_str()
+        );
+        let help = format!(
+            "have the certificate reissued for the same key, with the OU `{0}`; until then, \
+             policies that require the role `{0}` do not accept it",
+            wanted.as_str()
+        );
+        Some(
+            Problem::new(Code::WrongRole, message)
+                .at(&self.place(pair))
+                .help(help),
+        )
+    }
+
+    /// Checks that a member's own folders contain the CAs that issued its certificates.
+    pub(super) fn known(
+        &self,
+        member: Member<'_>,
+        found: &StoredMember,
+        usage: Usage,
+        to_come: &[PublicFile],
+    ) -> Option<Problem> {
+        let pair = found.pair(usage);
+        let certificate = pair.certificate()?;
+        let (authorities, what) = match usage {
+            Usage::Identity => (found.msp.issuers(usage).cloned().collect(), "`msp/cacerts`"),
+            Usage::Tls => (
+                Certificate::parse_all(found.tls_ca.as_deref()?),
+                "`tls/ca.crt`",
+            ),
+        };
+        if certificate.is_issued_by_one_of(&authorities) {
+            return None;
+        }
+
+        let folder = match usage {
+            Usage::Identity => layout::member_msp(self.org, member).join("cacerts"),
+            Usage::Tls => layout::tls_ca(self.org, member),
+        };
+        let is_planned = to_come.iter().any(|file| file.path.starts_with(&folder));
+        if authorities.is_empty() && (usage == Usage::Tls || is_planned) {
+            return None;
+        }
+        let message = format!(
+            "{what} does not contain the CA that issued the certificate of `{}`",
+            certificate.common_name
+        );
+        let problem = self
+            .of_member(member, pair, Code::MspWithoutCa, message)
+            .at(&self.store.place(&folder));
+        Some(problem.help(format!("save the certificate of the issuing CA in {what}")))
+    }
+}
+
+fn unit_names(roles: &[(OuRole, &OuIdentifier)]) -> String {
+    let names: Vec<_> = roles.iter().map(|(_, unit)| unit.name()).collect();
+    format!("`{}`", names.join("`, `"))
+}

@@ -1,0 +1,336 @@
+//! Compares the `crypto-config` folder with the lock file, and with the keys that stored blocks
+//! name.
+
+use crate::crypto::store::layout;
+use crate::crypto::store::reader::{Pair, StoredOrg};
+use crate::crypto::store::request::{ConsenterKeyKind, OrgInBlock, Request};
+use crate::crypto::x509::profile::Usage;
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::lock::{self, OrgLock};
+use fabkube_model::network::{Org, OrgKind, Role};
+use fabkube_model::store::Store;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+/// Reports recorded keys that are missing. Returns the indexes of orgs without their CA, for which
+/// nothing else is worth reporting.
+pub(crate) fn check(
+    request: &Request<'_>,
+    found: &[StoredOrg],
+    problems: &mut Problems,
+) -> Result<BTreeSet<usize>, Stop> {
+    let mut without_ca = BTreeSet::new();
+    for (index, (org, found)) in request.network.orgs.iter().zip(found).enumerate() {
+        if !check_org(request, org, found, problems) {
+            without_ca.insert(index);
+        }
+    }
+    // Blocks name keys of ordering orgs. If such an org is missing as a whole, that has been
+    // reported.
+    let is_reported = without_ca
+        .iter()
+        .any(|index| request.network.orgs[*index].kind == OrgKind::Orderer);
+    if !is_reported {
+        check_pinned(request, found, problems)?;
+    }
+    for rooted in request.rooted {
+        let index = rooted.org.index();
+        if !without_ca.contains(&index) && !check_rooted(request, rooted, &found[index], problems) {
+            without_ca.insert(index);
+        }
+    }
+    check_shared(request, found, problems);
+    Ok(without_ca)
+}
+
+/// Reports members with the key of another member, or of a CA. Orgs can share their company's CA.
+fn check_shared(request: &Request<'_>, found: &[StoredOrg], problems: &mut Problems) {
+    let mut known = BTreeMap::new();
+    for pair in found.iter().flat_map(|org| [&org.ca.pair, &org.tlsca.pair]) {
+        known.extend(pair.fingerprint().map(|key| (key, &pair.path)));
+    }
+    for (org, found) in request.network.orgs.iter().zip(found) {
+        for (member, files) in found.members_of(org) {
+            let pairs = [&files.identity, &files.tls].into_iter();
+            let own: BTreeMap<_, _> = pairs
+                .filter_map(|pair| Some((pair.fingerprint()?, &pair.path)))
+                .collect();
+            for (key, path) in own {
+                let Some(other) = known.insert(key, path) else {
+                    continue;
+                };
+                let message = format!(
+                    "`{}` has the same key as another holder",
+                    member.common_name()
+                );
+                let places = [path, other].map(|path| request.store.place(path));
+                let help = "restore the certificate that was replaced, or delete the copy to get a new key";
+                problems.push(
+                    Problem::new(Code::SharedKey, message)
+                        .at_all(places)
+                        .help(help),
+                );
+            }
+        }
+    }
+}
+
+/// Returns false if a CA that the block contains is missing.
+fn check_rooted(
+    request: &Request<'_>,
+    rooted: &OrgInBlock,
+    found: &StoredOrg,
+    problems: &mut Problems,
+) -> bool {
+    let org = request.network.org(rooted.org);
+    let Some(authority) = Usage::BOTH
+        .into_iter()
+        .find(|&usage| matches!(found.authority(usage).pair, Pair::Missing))
+    else {
+        return true;
+    };
+    let message = format!(
+        "the genesis block of channel `{}` contains a CA of `{}`, but this CA was not found",
+        rooted.channel, org.domain
+    );
+    problems.push(
+        Problem::new(Code::BlockWithOtherCas, message)
+            .at(&rooted.place)
+            .at(&request.store.place(&layout::authority_dir(org, authority)))
+            .help(
+                "restore the CA from a backup, because the channel accepts no other CA; if the \
+                 keys are in another folder, add `--crypto-dir DIR`; to start a new network, move \
+                 `channel-artifacts` away and run `fabkube render --new-network`",
+            ),
+    );
+    false
+}
+
+/// Returns false if the org's CA is missing.
+fn check_org(request: &Request<'_>, org: &Org, found: &StoredOrg, problems: &mut Problems) -> bool {
+    let Some(known) = request.lock.orgs.get(&lock::key(&org.dir())) else {
+        return true;
+    };
+    let store = request.store;
+    let replacing = request.lock.replacing.get(&lock::key(&org.dir()));
+    if replacing.is_some_and(|replacing| !replacing.unfinished.is_empty()) {
+        let message = format!("a CA of `{}` was only partly replaced", org.domain);
+        let help = format!(
+            "finish that with `fabkube crypto renew --new-key --ca {}`, whichever CA it was",
+            Usage::Identity.ca_name(org)
+        );
+        problems.push(
+            Problem::new(Code::CaPartlyReplaced, message)
+                .at(&lock::place())
+                .help(help),
+        );
+        return false;
+    }
+    if !check_authorities(store, org, found, known, problems) {
+        return false;
+    }
+    problems.extend(changed_consenters(store, org, found, known));
+    problems.extend(changed_admin(store, org, found, known));
+    true
+}
+
+/// Reports CAs whose keys are not the recorded ones. Returns false if one is missing.
+fn check_authorities(
+    store: &Store,
+    org: &Org,
+    found: &StoredOrg,
+    known: &OrgLock,
+    problems: &mut Problems,
+) -> bool {
+    for authority in Usage::BOTH {
+        let (what, remembered) = match authority {
+            Usage::Identity => ("CA", &known.ca),
+            Usage::Tls => ("TLS CA", &known.tlsca),
+        };
+        let pair = found.authority(authority);
+        let here = pair.fingerprint();
+        // A damaged CA has been reported.
+        if pair.is_broken() || remembered.is_empty() || here.as_ref() == Some(remembered) {
+            continue;
+        }
+        // An MSP may contain several CAs: the recorded one need not be the one that issues.
+        if here.is_some()
+            && found.msp_knows_issuer(authority)
+            && found.has_authority(authority, remembered)
+        {
+            continue;
+        }
+        if here.is_none() {
+            let dir = layout::authority_dir(org, authority);
+            let message = format!(
+                "the keys of this network are missing: `fabkube.lock` lists `{}`, but its {what} \
+                 was not found",
+                org.domain
+            );
+            let help = "copy the `crypto-config` folder from the machine where the keys were \
+                        generated, or select another folder with `--crypto-dir DIR`; to start a \
+                        new network, use `--new-network`";
+            problems.push(
+                Problem::new(Code::KeysElsewhere, message)
+                    .at(&store.place(&dir))
+                    .help(help),
+            );
+            return false;
+        }
+        let message = format!(
+            "the key of the {what} of `{}` differs from the one in `fabkube.lock`",
+            org.domain
+        );
+        problems.push(
+            Problem::new(Code::ChangedCa, message)
+                .at(&store.place(&pair.path))
+                .help(
+                    "if a colleague has replaced the CA, get their `fabkube.lock`; otherwise, \
+                     restore the org's folders `ca`, `tlsca` and `msp` from a backup; to start a \
+                     new, separate network with this CA instead, use `--new-network`",
+                ),
+        );
+    }
+    true
+}
+
+/// The problems of consenters whose keys are not the recorded ones.
+fn changed_consenters(
+    store: &Store,
+    org: &Org,
+    found: &StoredOrg,
+    known: &OrgLock,
+) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    let of_consenters = [
+        (ConsenterKeyKind::Tls, Usage::Tls, &known.consenters),
+        (ConsenterKeyKind::Signing, Usage::Identity, &known.signers),
+    ];
+    for (key, usage, remembered) in of_consenters {
+        for (name, remembered) in remembered {
+            let mut members = org.nodes.iter().zip(&found.members);
+            let Some((_, member)) = members.find(|(node, _)| &node.common_name == name) else {
+                continue;
+            };
+            let pair = member.pair(usage);
+            let what = match pair.fingerprint() {
+                Some(here) if &here == remembered => continue,
+                Some(_) => "differs from the one in `fabkube.lock`",
+                None if pair.is_broken() => continue,
+                None => "is recorded in `fabkube.lock`, but was not found",
+            };
+            problems.push(
+                Problem::new(
+                    Code::ChangedConsenterKey,
+                    format!("the {} of the consenter `{name}` {what}", key.as_str()),
+                )
+                .at(&store.place(&pair.path))
+                .help(format!(
+                    "restore the certificate and its key from a backup, because the channel \
+                     identifies the orderer by them; if they are lost or have leaked, run \
+                     `fabkube crypto renew --new-key --node {name}`"
+                )),
+            );
+        }
+    }
+    problems
+}
+
+/// The problem of an `Admin` whose key is not the recorded one.
+fn changed_admin(store: &Store, org: &Org, found: &StoredOrg, known: &OrgLock) -> Option<Problem> {
+    let (admin, found) = found
+        .members_of(org)
+        .find(|(member, _)| member.is_admin())?;
+    let pair = &found.identity;
+    let is_same = pair.fingerprint().as_ref() == Some(&known.admin);
+    if known.admin.is_empty() || pair.is_broken() || is_same {
+        return None;
+    }
+    let message = format!(
+        "the key of `{}` in `fabkube.lock` was not found, but can still be used",
+        admin.common_name()
+    );
+    let help = "if somebody else may have the old key, revoke its certificate: `fabkube crypto \
+                revoke FILE`";
+    let place = store.place(&pair.path);
+    Some(
+        Problem::new(Code::OldKeyNotRevoked, message)
+            .at(&place)
+            .help(help),
+    )
+}
+
+fn check_pinned(
+    request: &Request<'_>,
+    found: &[StoredOrg],
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let mut here = BTreeSet::new();
+    for (org, found) in request.network.orgs.iter().zip(found) {
+        for (node, member) in org.nodes.iter().zip(&found.members) {
+            if node.role != Role::Orderer {
+                continue;
+            }
+            if member.tls.is_broken() || member.identity.is_broken() {
+                return Ok(());
+            }
+            here.extend(member.tls.fingerprint());
+            here.extend(member.identity.fingerprint());
+        }
+    }
+    for org in request.lock.orgs.values() {
+        here.extend(org.replaced.iter().cloned());
+    }
+
+    let mut gone: Vec<_> = request.pinned.iter().collect();
+    gone.retain(|pinned| !here.contains(&pinned.fingerprint));
+    let is_reported = problems
+        .iter()
+        .any(|problem| problem.code == Code::ChangedConsenterKey);
+    if gone.is_empty() || is_reported {
+        return Ok(());
+    }
+    let strays = strays(request.store)?;
+    gone.retain(|pinned| !strays.contains(&pinned.fingerprint));
+    for pinned in gone {
+        problems.push(
+            Problem::new(
+                Code::BlockNamesMissingKey,
+                format!(
+                    "the genesis block identifies the consenter `{}` by a {} that was not found",
+                    pinned.holder,
+                    pinned.key.as_str()
+                ),
+            )
+            .at(&pinned.place)
+            .help(format!(
+                "restore the orderer's `{}` folder from a backup; if this block belongs to \
+                 another network, move the block file to another folder",
+                pinned.key.folder()
+            )),
+        );
+    }
+    Ok(())
+}
+
+/// The keys of all orderers in the store, even of those that are not nodes of the network.
+fn strays(store: &Store) -> Result<BTreeSet<String>, Stop> {
+    let mut keys = BTreeSet::new();
+    for org in store.list(Path::new(layout::ORDERER_ORGS))? {
+        let orderers = Path::new(layout::ORDERER_ORGS)
+            .join(org)
+            .join(layout::ORDERERS);
+        for orderer in store.list(&orderers)? {
+            let [tls, signcerts] = layout::certificates_of_orderer(&orderers.join(orderer));
+            let signing = store
+                .list(&signcerts)?
+                .into_iter()
+                .map(|name| signcerts.join(name));
+            for file in signing.chain([tls]) {
+                let bytes = store.read(&file)?;
+                keys.extend(bytes.and_then(|bytes| crate::crypto::key_fingerprint(&bytes)));
+            }
+        }
+    }
+    Ok(keys)
+}

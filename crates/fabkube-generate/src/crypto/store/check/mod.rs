@@ -1,0 +1,364 @@
+//! Checks existing certificates: issuers, validity, names, and whether their private keys are here.
+
+pub(crate) mod lock_file;
+pub(crate) mod gitignore;
+pub(crate) mod orphans;
+mod fabric_ca;
+mod folder;
+mod identity;
+mod names;
+mod others;
+mod pair;
+mod revoked;
+
+use super::layout;
+use super::missing::{Content, Missing, PublicFile};
+use super::reader::{StoredMember, StoredOrg, StoredPair};
+use super::request::{PrivateKeys, Request};
+use crate::crypto::msp::chains::Authorities;
+use crate::crypto::msp::folder::{MspFolder, PemFile};
+use crate::crypto::msp::ou_config::OuConfig;
+use crate::crypto::msp::revocations::Revocations;
+use crate::crypto::x509::certificate::Certificate;
+use crate::crypto::x509::issue;
+use crate::crypto::x509::profile::{Member, Usage};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Severity, more};
+use fabkube_model::network::{FabricVersion, NodeOus, Org};
+use fabkube_model::store::Store;
+use folder::{Finding, Folder};
+pub(crate) use names::missing_names;
+pub use others::check_of_others;
+use pair::reissue_help;
+use rayon::prelude::*;
+use std::path::Path;
+use time::{Duration, OffsetDateTime};
+
+/// A certificate that expires within this time is reported.
+const SOON: Duration = Duration::days(30);
+
+/// Checks one org.
+pub(crate) struct Check<'a> {
+    store: &'a Store,
+    keys: PrivateKeys,
+    checks_hosts: bool,
+    org: &'a Org,
+    found: &'a StoredOrg,
+    missing: &'a Missing,
+    fabric_version: FabricVersion,
+    now: OffsetDateTime,
+    /// The org's own MSP with the CAs that this run adds to it, and all its CAs.
+    planned: MspFolder,
+    authorities: Authorities,
+    /// `config.yaml` of the org's own MSP, which channels contain.
+    config: OuConfig,
+    /// The problems found while reading it.
+    config_problems: Problems,
+    /// The problems of the org's own MSP, of which members have copies.
+    findings: Vec<Finding>,
+    revocations: Revocations,
+}
+
+impl<'a> Check<'a> {
+    pub fn new(
+        request: &Request<'a>,
+        org: &'a Org,
+        found: &'a StoredOrg,
+        missing: &'a Missing,
+    ) -> Self {
+        let mut config_problems = Problems::new();
+        let dir = layout::org_msp(org);
+        let file = request.store.path(&dir.join("config.yaml"));
+        let config = OuConfig::read(&file, found.msp.config.as_ref(), &mut config_problems);
+        let fabric_version = request.network.fabric_version;
+        let planned = planned(org, found, missing);
+        let authorities = Authorities::of(&planned, Usage::Identity);
+        let findings = Folder {
+            msp: &planned,
+            config: &config,
+            admins_to_come: names_admins(&missing.files, &dir),
+            fabric_version,
+        }
+        .findings();
+        Self {
+            store: request.store,
+            keys: found.needs(request.private_keys),
+            checks_hosts: request.checks_hosts,
+            org,
+            found,
+            missing,
+            fabric_version,
+            now: issue::now(),
+            revocations: Revocations::of(&planned),
+            planned,
+            authorities,
+            config,
+            config_problems,
+            findings,
+        }
+    }
+
+    pub fn run(&self, problems: &mut Problems) {
+        self.node_ous(problems);
+        problems.extend(self.config_problems.iter().cloned());
+        self.own_folder(problems);
+        for usage in Usage::BOTH {
+            problems.extend(self.issuer_outside_msp(usage));
+        }
+        for authority in Usage::BOTH {
+            let pair = self.found.authority(authority);
+            let code = match authority {
+                Usage::Identity => Code::NotValidToday,
+                Usage::Tls => Code::NodeNotValidToday,
+            };
+            let name = authority.ca_name(self.org);
+            let help = format!(
+                "if it is self-signed, renew it with `fabkube crypto renew --ca {name}`; \
+                 otherwise have it reissued by the CA that issued it"
+            );
+            problems.extend(self.validity(pair, code, &help));
+            problems.extend(self.other_key(pair, Severity::Warning));
+        }
+        problems.extend(self.revoked_administrators());
+        problems.extend(self.fabric_ca());
+        let members: Vec<_> = self.found.members_of(self.org).enumerate().collect();
+        let found: Vec<Problem> = members
+            .into_par_iter()
+            .flat_map_iter(|(index, (member, found))| self.member(index, member, found))
+            .collect();
+        problems.extend(found);
+    }
+
+    fn place(&self, pair: &StoredPair) -> Place {
+        self.store.place(&pair.path)
+    }
+
+    fn node_ous(&self, problems: &mut Problems) {
+        let msp = &self.found.msp;
+        let on = self.config.has_node_ous();
+        let (says, has, help) = match (self.org.node_ous, on) {
+            (NodeOus::On, false) if !msp.admincerts.is_empty() => (
+                "true",
+                "without NodeOUs",
+                "to add them, run `fabkube crypto renew --node-ous` (`fabkube explain keys`); \
+                 otherwise set `EnableNodeOUs: false`",
+            ),
+            (NodeOus::Off, true) => (
+                "false",
+                "with NodeOUs",
+                "set `EnableNodeOUs: true`, because fabkube uses the existing MSP",
+            ),
+            _ => return,
+        };
+        let message = format!(
+            "`EnableNodeOUs` of `{}` is {says}, but its existing MSP was generated {has}",
+            self.org.domain
+        );
+        problems.push(
+            Problem::new(Code::NodeOusDiffer, message)
+                .at(&self.org.place)
+                .at(&self.store.place(&layout::org_msp(self.org)))
+                .help(help),
+        );
+    }
+
+    /// Reports the findings about the org's own MSP folder.
+    fn own_folder(&self, problems: &mut Problems) {
+        let dir = layout::org_msp(self.org);
+        for finding in &self.findings {
+            let mut problem = self.problem_of(finding, &dir);
+            // A finding about a CA also concerns its file in `ca` or `tlsca`.
+            let mut files = self.planned.certificates();
+            let about =
+                files.find(|(folder, file)| Path::new(folder).join(&file.name) == finding.file);
+            for pair in Usage::BOTH.map(|authority| self.found.authority(authority)) {
+                if let Some((_, file)) = about
+                    && pair.certificate().is_some_and(|ca| ca.pem == file.bytes)
+                {
+                    problem = problem.at(&self.place(pair));
+                }
+            }
+            problems.push(problem);
+        }
+    }
+
+    /// Checks that the org's own MSP folder contains the CA that issued to members.
+    fn issuer_outside_msp(&self, usage: Usage) -> Option<Problem> {
+        let msp = &self.found.msp;
+        let [(folder, _), _] = msp.authorities(usage);
+        let below = layout::org_msp(self.org).join(folder);
+        let planned = &self.missing.files;
+        if planned.iter().any(|file| file.path.starts_with(&below)) {
+            return None;
+        }
+        let strangers: Vec<&Certificate> = self
+            .found
+            .members_of(self.org)
+            .filter(|(member, _)| usage == Usage::Identity || member.is_server())
+            .filter_map(|(_, found)| found.pair(usage).certificate())
+            .filter(|certificate| {
+                !msp.has_issued(certificate, usage) && self.issued_by(certificate, usage)
+            })
+            .collect();
+        let first = strangers.first()?;
+        let others = more(strangers.len(), 1);
+        let message = format!(
+            "`msp/{folder}` does not contain the CA that issued the certificate of `{}`{others}",
+            first.common_name
+        );
+        let problem = Problem::new(Code::MspWithoutCa, message).at(&self.store.place(&below));
+        Some(problem.help(
+            "save the certificate of that CA in this folder, because channels trust only the CAs \
+             in the org's `msp` folder",
+        ))
+    }
+
+    fn problem_of(&self, finding: &Finding, dir: &Path) -> Problem {
+        let place = self.store.place(&dir.join(&finding.file));
+        Problem::new(finding.code, &finding.message)
+            .at(&place)
+            .help(finding.help)
+    }
+
+    /// The problems of a member's own MSP folder that its org's folder does not have.
+    fn member_folder(
+        &self,
+        member: Member<'_>,
+        found: &StoredMember,
+        to_come: &[PublicFile],
+    ) -> Vec<Problem> {
+        if !member.pairs().contains(&Usage::Identity) {
+            return Vec::new();
+        }
+        let own = &found.msp;
+        let org = &self.found.msp;
+        // Usually, it is a copy of the org's folder with the member's own certificate.
+        if self.missing.is_empty()
+            && own.config == org.config
+            && own.certificates().eq(org.certificates())
+        {
+            return Vec::new();
+        }
+
+        let dir = layout::member_msp(self.org, member);
+        let mut problems = Problems::new();
+        let config = if own.config == org.config {
+            self.config.clone()
+        } else {
+            let file = self.store.path(&dir.join("config.yaml"));
+            OuConfig::read(&file, own.config.as_ref(), &mut problems)
+        };
+        let findings = Folder {
+            msp: own,
+            config: &config,
+            admins_to_come: names_admins(to_come, &dir),
+            fabric_version: self.fabric_version,
+        }
+        .findings();
+        let own = findings
+            .iter()
+            .filter(|finding| !self.findings.contains(finding))
+            .map(|finding| self.problem_of(finding, &dir));
+        let all = problems.iter().cloned().chain(own);
+        all.map(|problem| with_severity_for(member, problem))
+            .collect()
+    }
+
+    fn member(&self, index: usize, member: Member<'_>, found: &StoredMember) -> Vec<Problem> {
+        let to_come = self
+            .missing
+            .members
+            .iter()
+            .find(|missing| missing.index == index)
+            .map_or(&[][..], |missing| &missing.files);
+        if let Some(problems) = self.revoked(member, found) {
+            return problems;
+        }
+        let mut problems = self.member_folder(member, found, to_come);
+        problems.extend(self.named_user(member, &found.identity));
+        for &usage in member.pairs() {
+            let pair = found.pair(usage);
+            let code = if member.is_server() {
+                Code::NodeNotValidToday
+            } else {
+                Code::NotValidToday
+            };
+            let mut stranger = self.issued(pair, usage);
+            // Flows sign as the administrator.
+            if !member.is_admin() {
+                stranger = stranger.map(|problem| with_severity_for(member, problem));
+            }
+            let known = stranger.is_none();
+            problems.extend(stranger);
+            problems.extend(self.validity(pair, code, &reissue_help(member)));
+            problems.extend(if usage == Usage::Identity && member.has_hsm() {
+                self.certificate_for_hsm(member, pair)
+            } else {
+                self.key(member, pair)
+            });
+            problems.extend(self.extended_usage(member, pair, usage));
+            if known {
+                problems.extend(self.known(member, found, usage, to_come));
+            }
+            if usage == Usage::Identity {
+                problems.extend(self.key_kind(member, pair));
+                if known {
+                    problems.extend(self.identity(member, pair));
+                }
+            }
+        }
+        if self.checks_hosts {
+            problems.extend(self.names_of(member, &found.tls));
+            if let Member::Node(node) = member {
+                problems.extend(self.name_for_prometheus(node, &found.tls));
+            }
+        }
+        problems
+    }
+
+    /// Whether one of the org's CAs issued a certificate.
+    fn issued_by(&self, certificate: &Certificate, usage: Usage) -> bool {
+        let own = self.found.authority(usage).certificate();
+        certificate.is_issued_by_one_of(own.into_iter().chain(self.found.msp.issuers(usage)))
+    }
+}
+
+/// The problem as it counts for a member: nodes run even if a user's certificates are wrong.
+fn with_severity_for(member: Member<'_>, mut problem: Problem) -> Problem {
+    if matches!(member, Member::User(_)) && problem.severity == Severity::Error {
+        problem.severity = Severity::Warning;
+    }
+    problem
+}
+
+/// Whether one of these files names administrators in an MSP folder.
+fn names_admins(files: &[PublicFile], dir: &Path) -> bool {
+    files.iter().any(|file| {
+        file.path.starts_with(dir.join("admincerts")) || file.path == dir.join("config.yaml")
+    })
+}
+
+/// An org's own MSP with the existing CA certificates that this run adds to it.
+fn planned(org: &Org, found: &StoredOrg, missing: &Missing) -> MspFolder {
+    let mut msp = found.msp.clone();
+    let dir = layout::org_msp(org);
+    for file in &missing.files {
+        let bytes = match &file.content {
+            Content::Bytes(bytes) => Some(bytes),
+            Content::Authority(authority) => {
+                let ca = found.authority(*authority).certificate();
+                ca.map(|certificate| &certificate.pem)
+            }
+            Content::Member(_) => None,
+        };
+        let folder = file
+            .path
+            .parent()
+            .and_then(|folder| folder.strip_prefix(&dir).ok()?.to_str());
+        let list = folder.and_then(|folder| msp.list_mut(folder));
+        if let (Some(bytes), Some(list)) = (bytes, list) {
+            let name = file.path.file_name().unwrap_or_default().to_string_lossy();
+            list.push(PemFile::new(name.into_owned(), bytes.clone()));
+        }
+    }
+    msp
+}

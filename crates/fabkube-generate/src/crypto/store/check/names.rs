@@ -1,0 +1,97 @@
+//! Checks that the TLS certificates of members contain the names that others use to connect to
+//! them.
+
+use super::{Check, reissue_help};
+use crate::crypto::store::reader::StoredPair;
+use crate::crypto::x509::certificate::Certificate;
+use crate::crypto::x509::profile::Member;
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::addresses::is_service;
+use fabkube_model::network::{Node, Role};
+
+impl Check<'_> {
+    pub(super) fn name_for_prometheus(&self, node: &Node, pair: &StoredPair) -> Option<Problem> {
+        let certificate = pair.certificate()?;
+        let monitor = self.org.monitoring.service_monitor.as_ref()?;
+        let name = monitor.tls.as_ref()?.server_name.as_str();
+        // `names_of` reports it if others connect by the same name.
+        if certificate.names(name) || missing_names(Member::Node(node), certificate).contains(&name)
+        {
+            return None;
+        }
+        let message = format!(
+            "the TLS certificate of `{}` is not valid for `{name}`",
+            node.common_name
+        );
+        let help = format!(
+            "Prometheus connects by this name: {}",
+            reissue_help(Member::Node(node))
+        );
+        Some(
+            Problem::new(Code::PrometheusRefusesTls, message)
+                .at(&self.place(pair))
+                .help(help),
+        )
+    }
+
+    pub(super) fn names_of(&self, member: Member<'_>, pair: &StoredPair) -> Option<Problem> {
+        let certificate = pair.certificate()?;
+        let mut missing = missing_names(member, certificate);
+        // Nodes that are dialled by the hosts in the user's files need no Service names: clients
+        // dial each peer separately.
+        if matches!(member, Member::Node(node) if !is_service(&node.host)) {
+            missing.retain(|name| !is_service(name));
+        }
+        if missing.is_empty() {
+            return None;
+        }
+        let reissue = "run `fabkube crypto renew --missing-sans` to add the missing names to the \
+                       certificate (its key stays the same)";
+        let (code, help) = match member {
+            Member::Node(node) => {
+                let nodes_can_dial = node.dialled.iter().all(|name| certificate.names(name));
+                // Clients outside the cluster have no other name.
+                let outside = node
+                    .exposure
+                    .as_ref()
+                    .and_then(|exposure| exposure.host.as_deref());
+                let code = match node.role {
+                    Role::Orderer => Code::OrdererLacksSan,
+                    Role::Peer => Code::PeerLacksSans,
+                };
+                let help = if node.role == Role::Peer && nodes_can_dial {
+                    format!("{reissue}; or let clients connect to `{}`", node.host)
+                } else if outside.is_none_or(|host| certificate.names(host)) {
+                    format!(
+                        "{reissue}; or set `addressing: domain` in values.yaml to use the hosts \
+                         that the certificate contains"
+                    )
+                } else {
+                    format!(
+                        "{reissue}; until then, the node is unreachable from outside the cluster"
+                    )
+                };
+                (code, help)
+            }
+            Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => {
+                (Code::PeerLacksSans, reissue.to_owned())
+            }
+        };
+        let message = format!(
+            "the TLS certificate of `{}` is not valid for `{}`",
+            member.common_name(),
+            missing.join("`, `")
+        );
+        Some(Problem::new(code, message).at(&self.place(pair)).help(help))
+    }
+}
+
+/// The names by which a member is dialled, and which its TLS certificate lacks.
+pub fn missing_names<'m>(member: Member<'m>, certificate: &Certificate) -> Vec<&'m str> {
+    let mut missing: Vec<&str> = member
+        .dialled()
+        .filter(|name| !certificate.names(name))
+        .collect();
+    missing.dedup();
+    missing
+}

@@ -1,0 +1,76 @@
+//! Reports folders of orgs, nodes and users that the user's files do not name, for example former
+//! ones. They are not used.
+
+use crate::crypto::store::layout;
+use crate::crypto::x509::profile::Member;
+use fabkube_model::diag::{Code, Problem, Problems, Stop, count};
+use fabkube_model::fs;
+use fabkube_model::network::{Network, Org, OrgKind};
+use fabkube_model::store::Store;
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+/// Adds a note with these folders, if there are any.
+pub fn note_orphans(network: &Network, store: &Store, problems: &mut Problems) -> Result<(), Stop> {
+    let strays = folders(network, store)?;
+    if strays.is_empty() {
+        return Ok(());
+    }
+    let message = format!(
+        "found {} of unknown orgs, nodes or users",
+        count(strays.len(), "folder")
+    );
+    let places = strays.iter().map(|dir| store.place(dir));
+    let problem = Problem::new(Code::OrphanedKeys, message).at_all(places);
+    problems.push(problem.help(
+        "fabkube ignores these folders, but their keys stay valid until you run `fabkube crypto \
+         revoke NAME`; then move them away, or add the org, node or user to crypto-config.yaml \
+         (chaincode servers: network.yaml)",
+    ));
+    Ok(())
+}
+
+/// The folders of orgs, nodes and users that are not in the network, sorted.
+fn folders(network: &Network, store: &Store) -> Result<Vec<PathBuf>, Stop> {
+    let orgs: BTreeSet<PathBuf> = network.orgs.iter().map(Org::dir).collect();
+    let members: BTreeSet<PathBuf> = network
+        .orgs
+        .iter()
+        .flat_map(|org| Member::all(org).map(|member| layout::member_dir(org, member)))
+        .collect();
+    let mut strays = Vec::new();
+    for kind in [OrgKind::Orderer, OrgKind::Peer] {
+        let section = kind.dir("");
+        for name in store.list(&section)? {
+            let dir = kind.dir(&name);
+            if !store.dir().is_dir(&dir)? {
+                continue;
+            }
+            if !orgs.contains(&dir) {
+                if !network
+                    .channels
+                    .iter()
+                    .any(|channel| channel.has_elsewhere(&dir))
+                {
+                    strays.push(dir);
+                }
+                continue;
+            }
+            for part in layout::MEMBER_SECTIONS {
+                for member in store.list(&dir.join(part))? {
+                    let member = dir.join(part).join(member);
+                    if !members.contains(&member) && store.dir().is_dir(&member)? {
+                        strays.push(member);
+                    }
+                }
+            }
+        }
+    }
+    // Keys without certificates are what another branch has left behind.
+    strays.retain(|dir| {
+        let files = store.dir().walk(dir);
+        !files.is_ok_and(|files| files.iter().all(|file| fs::is_key_file(file)))
+    });
+    strays.sort();
+    Ok(strays)
+}

@@ -1,0 +1,92 @@
+//! Checks the public files of an external organization.
+
+use super::folder::Folder;
+use crate::crypto::msp::chains::Authorities;
+use crate::crypto::msp::folder::MspFolder;
+use crate::crypto::msp::ou_config::OuConfig;
+use crate::crypto::x509::certificate::Certificate;
+use crate::crypto::x509::issue;
+use crate::crypto::x509::profile::Usage;
+use fabkube_model::diag::{Problem, Problems, Severity};
+use fabkube_model::network::FabricVersion;
+use std::collections::BTreeMap;
+use std::path::Path;
+
+/// Checks that public files, given by their paths in the org's folder, are a valid MSP of one
+/// organization; returns the reason if not. The rules are Fabric's, because no orderer accepts a
+/// channel with an MSP that Fabric rejects.
+pub fn check_of_others(
+    files: &BTreeMap<String, String>,
+    fabric_version: FabricVersion,
+) -> Result<(), String> {
+    let msp = MspFolder::among(
+        files
+            .iter()
+            .map(|(path, text)| (Path::new(path), text.as_bytes())),
+    );
+    let [identity, tls] = Usage::BOTH.map(|usage| Authorities::of(&msp, usage));
+    for (path, text) in files {
+        if path == "msp/config.yaml" || path.starts_with("msp/crls/") {
+            continue;
+        }
+        let certificate = Certificate::parse(text.as_bytes())
+            .map_err(|reason| format!("`{path}` is not a valid certificate: {reason}"))?;
+        let issuers = match path.split('/').collect::<Vec<_>>().as_slice() {
+            [_, _, "msp", "signcerts", _] => &identity,
+            [_, _, "tls", "server.crt"] => &tls,
+            _ => continue,
+        };
+        if !certificate.is_issued_by_one_of(issuers.all()) {
+            return Err(format!(
+                "the certificate of `{}` was not issued by its CAs",
+                certificate.common_name
+            ));
+        }
+    }
+    if identity.roots.is_empty() {
+        return Err("it has no CA certificate".to_owned());
+    }
+    let mut roots = identity.roots.iter().chain(&tls.roots);
+    if let Some(root) = roots.find(|root| root.not_after < issue::now()) {
+        return Err(format!("the CA `{}` has expired", root.common_name));
+    }
+
+    let folder = Folder {
+        msp: &msp,
+        config: &read_config(&msp, &identity)?,
+        admins_to_come: false,
+        fabric_version,
+    };
+    let mut findings = folder.findings().into_iter();
+    match findings.find(|finding| finding.code.severity() == Severity::Error) {
+        Some(finding) => Err(finding.message),
+        None => Ok(()),
+    }
+}
+
+/// Reads `config.yaml`, and checks that its OUs name only CAs of the MSP.
+fn read_config(msp: &MspFolder, authorities: &Authorities) -> Result<OuConfig, String> {
+    let mut problems = Problems::new();
+    let file = Path::new("msp/config.yaml");
+    let config = OuConfig::read(file, msp.config.as_ref(), &mut problems);
+    problems.retain(|problem| problem.severity == Severity::Error);
+    if let Some(Problem { message, .. }) = problems.iter().next() {
+        return Err(format!("its `msp/config.yaml` cannot be read: {message}"));
+    }
+    let units = config.organizational_unit_identifiers.iter().flatten();
+    let roles = config.roles();
+    for unit in units.chain(roles.iter().map(|(_, unit)| *unit)) {
+        let path = unit.path();
+        let is_accepted = match msp.file(path).and_then(|file| file.certificate().ok()) {
+            Some(named) => authorities.contains(named),
+            // Fabric ignores a missing certificate of a node OU, and many MSPs have such a path.
+            None => path.is_empty() || msp.at(path).is_some(),
+        };
+        if !is_accepted {
+            return Err(format!(
+                "its `msp/config.yaml` names `{path}`, which is not one of its CA certificates"
+            ));
+        }
+    }
+    Ok(config)
+}

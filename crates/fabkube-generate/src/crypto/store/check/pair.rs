@@ -1,0 +1,140 @@
+//! Checks a certificate and its private key.
+
+use super::{Check, SOON};
+use crate::crypto::store::reader::{self, Pair, StoredPair};
+use crate::crypto::store::request::PrivateKeys;
+use crate::crypto::x509::profile::{Member, Usage};
+use fabkube_model::diag::{Code, Problem, Severity, minute};
+
+impl Check<'_> {
+    pub(super) fn issued(&self, pair: &StoredPair, usage: Usage) -> Option<Problem> {
+        let certificate = pair.certificate()?;
+        // A missing or damaged CA certificate is reported instead.
+        self.found.authority(usage).certificate()?;
+        let what = match usage {
+            Usage::Identity => "CA",
+            Usage::Tls => "TLS CA",
+        };
+        if self.issued_by(certificate, usage) {
+            return None;
+        }
+        let message = format!(
+            "the certificate of `{}` was not issued by the {what} of `{}`",
+            certificate.common_name, self.org.domain
+        );
+        let help = "restore the CA that issued it; or, if this is not the certificate of a \
+                    consenter, move its holder's whole folder out of `crypto-config`, and fabkube \
+                    generates new ones";
+        let place = self.place(pair);
+        Some(
+            Problem::new(Code::UnknownIssuer, message)
+                .at(&place)
+                .help(help),
+        )
+    }
+
+    pub(super) fn validity(&self, pair: &StoredPair, code: Code, help: &str) -> Option<Problem> {
+        let certificate = pair.certificate()?;
+        let begin = certificate.not_before;
+        let end = certificate.not_after;
+        let (code, what, help) = if self.now > end {
+            (code, format!("expired on {}", end.date()), help)
+        } else if self.now < begin {
+            let help = "correct this machine's clock; if it is right, wait until then";
+            (code, format!("is not valid before {}", minute(begin)), help)
+        } else if end - self.now < SOON {
+            (
+                Code::ExpiresSoon,
+                format!("expires on {}", end.date()),
+                help,
+            )
+        } else {
+            return None;
+        };
+        let message = format!("the certificate of `{}` {what}", certificate.common_name);
+        Some(Problem::new(code, message).at(&self.place(pair)).help(help))
+    }
+
+    /// Reports a missing certificate for a key in an HSM, which fabkube cannot read.
+    pub(super) fn certificate_for_hsm(
+        &self,
+        member: Member<'_>,
+        pair: &StoredPair,
+    ) -> Option<Problem> {
+        if !pair.lacks_certificate() {
+            return None;
+        }
+        let name = member.common_name();
+        let message = format!("`{name}` has its key in an HSM, but no certificate for it");
+        let help = "have the org's CA issue a certificate for the key in the HSM, and save it as \
+                    this file (`fabkube explain keys`)";
+        let place = self.place(pair);
+        Some(
+            Problem::new(Code::MissingKeys, message)
+                .at(&place)
+                .help(help),
+        )
+    }
+
+    pub(super) fn key(&self, member: Member<'_>, pair: &StoredPair) -> Option<Problem> {
+        let Pair::Certificate(certificate) = &pair.pair else {
+            return None;
+        };
+        if !pair.others.is_empty() {
+            let severity = if member.is_server() {
+                Severity::Error
+            } else {
+                Severity::Warning
+            };
+            return self.other_key(pair, severity);
+        }
+
+        if self.keys != PrivateKeys::Required || !member.has_secret() {
+            return None;
+        }
+        let name = &certificate.common_name;
+        let place = self.place(pair);
+        if let Some(encrypted) = &pair.encrypted {
+            let message = format!(
+                "the private key of `{name}` is encrypted, but Fabric cannot read encrypted keys"
+            );
+            let problem = Problem::new(Code::MissingPrivateKey, message).at(&place);
+            let help = reader::decryption_help(&self.store.path(encrypted));
+            return Some(problem.at(&self.store.place(encrypted)).help(help));
+        }
+        let message = format!("no private key was found for the certificate of `{name}`");
+        Some(Problem::new(Code::MissingPrivateKey, message).at(&place).help(
+            "run `fabkube crypto unseal -i KEY`, or restore the key from the node's Secret (`fabkube \
+             explain keys`); if the key file exists, check that you have permission to read it; if \
+             the output needs no keys, add `--secrets omit`",
+        ))
+    }
+
+    pub(super) fn other_key(&self, pair: &StoredPair, severity: Severity) -> Option<Problem> {
+        let name = &pair.certificate()?.common_name;
+        let first = pair.others.first()?;
+        let message = match pair.others.len() {
+            1 => format!("the private key next to the certificate of `{name}` does not match it"),
+            several => format!(
+                "none of the {several} private keys next to the certificate of `{name}` matches it"
+            ),
+        };
+        let mut problem = Problem::new(Code::KeyMismatch, message)
+            .at(&self.place(pair))
+            .at(&self.store.place(first));
+        problem.severity = severity;
+        Some(problem.help(
+            "if somebody has replaced the key, run `fabkube crypto unseal`; otherwise, restore the \
+             matching key, or the certificate that belongs to this key",
+        ))
+    }
+}
+
+/// The remedy for a wrong certificate whose key is right.
+pub(super) fn reissue_help(member: Member<'_>) -> String {
+    format!(
+        "run `fabkube crypto renew --node {}` on the machine that has the CA's key, to reissue \
+         the certificate without changing its key",
+        member.common_name()
+    )
+}

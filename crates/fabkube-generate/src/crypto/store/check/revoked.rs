@@ -1,0 +1,123 @@
+//! Checks that the network uses no revoked certificate, and that named users have the rights that
+//! the files give them.
+
+use super::Check;
+use crate::crypto::store::layout;
+use crate::crypto::store::reader::{StoredMember, StoredPair};
+use crate::crypto::x509::profile::Member;
+use fabkube_model::diag::{Code, Place, Problem, Severity};
+
+fn new_key(name: &str) -> String {
+    format!("run `fabkube crypto renew --new-key --node {name}`")
+}
+
+impl Check<'_> {
+    /// The only problems to report for a revoked member; `None` if it is not revoked. For an
+    /// ordinary user the list is empty, because the network works without it.
+    pub(super) fn revoked(&self, member: Member<'_>, found: &StoredMember) -> Option<Vec<Problem>> {
+        let certificate = found.identity.certificate()?;
+        let name = member.common_name();
+        let place = || self.place(&found.identity);
+        if !self.revocations.has(certificate) {
+            if !self.found.revoked.has_key(&certificate.key_fingerprint) {
+                return None;
+            }
+            // One checkout has revoked the key, and another has renewed its certificate.
+            let message = format!(
+                "the key of `{name}` is revoked, but has another certificate that is still valid"
+            );
+            let help = if member.is_essential() {
+                new_key(name)
+            } else {
+                format!("run `fabkube crypto revoke {name}`")
+            };
+            let problem = Problem::new(Code::RevokedButNeeded, message).at(&place());
+            return Some(vec![problem.help(help)]);
+        }
+        if !member.is_essential() {
+            return Some(Vec::new());
+        }
+
+        let message = format!("the certificate of `{name}` is revoked");
+        let mut problem = Problem::new(Code::RevokedButNeeded, message).at(&place());
+        // Nodes run with a revoked administrator unless their MSP lists it. Only `apply` needs one.
+        if !member.is_server() && !self.org.node_ous.lists_admins() {
+            problem.severity = Severity::Warning;
+        }
+        Some(vec![problem.help(new_key(name))])
+    }
+
+    /// Fabric refuses an MSP that lists a revoked administrator (`fabric/msp/mspimplsetup.go`,
+    /// `postSetupV142`).
+    pub(super) fn revoked_administrators(&self) -> Option<Problem> {
+        if self.found.msp.crls.is_empty() {
+            return None;
+        }
+        let mut folders = vec![(layout::org_msp(self.org), &self.found.msp)];
+        // [`Self::revoked`] reports the certificates of nodes and of `Admin`.
+        let mut reported = Vec::new();
+        for (member, found) in self.found.members_of(self.org) {
+            if member.is_server() {
+                folders.push((layout::member_msp(self.org, member), &found.msp));
+            }
+            if member.is_essential() {
+                reported.extend(found.identity.certificate());
+            }
+        }
+
+        for (dir, msp) in folders {
+            for file in &msp.admincerts {
+                if let Ok(listed) = file.certificate()
+                    && self.revocations.has(listed)
+                    && !reported.iter().any(|other| other.is_same_as(listed))
+                {
+                    let path = self.store.path(&dir.join("admincerts").join(&file.name));
+                    let message = format!(
+                        "the administrator `{}` is revoked, so Fabric would refuse this MSP",
+                        listed.common_name
+                    );
+                    let help = format!(
+                        "remove it from all MSPs with `fabkube crypto revoke {}`",
+                        path.display()
+                    );
+                    let place = Place::file(&path);
+                    return Some(
+                        Problem::new(Code::RevokedButNeeded, message)
+                            .at(&place)
+                            .help(help),
+                    );
+                }
+            }
+        }
+        None
+    }
+
+    /// A certificate keeps its role and its attributes until it is revoked.
+    pub(super) fn named_user(&self, member: Member<'_>, pair: &StoredPair) -> Option<Problem> {
+        let (named, certificate) = member.named().zip(pair.certificate())?;
+        // A Fabric CA adds attributes of its own.
+        let attributes = certificate
+            .attributes
+            .iter()
+            .filter(|(key, _)| !key.starts_with("hf.") || named.attributes.contains_key(*key));
+        let what = if !attributes.eq(&named.attributes) {
+            "other attributes"
+        } else if certificate
+            .role()
+            .is_some_and(|role| role != named.role.as_str())
+        {
+            "another role"
+        } else {
+            return None;
+        };
+        let name = member.common_name();
+        let message = format!("the certificate of `{name}` has {what} than values.yaml");
+        let help = format!("{}, which also revokes the old certificate", new_key(name));
+        Some(
+            Problem::new(Code::UserDiffers, message)
+                .at(&named.place)
+                .at(&self.place(pair))
+                .help(help),
+        )
+    }
+}

@@ -1,0 +1,114 @@
+//! Lists the certificates that a network needs, for `crypto list` and `crypto verify`.
+
+use super::reader::{self, StoredOrg, StoredPair};
+use crate::crypto::msp::revocations::Revocations;
+use crate::crypto::x509::certificate::Certificate;
+use crate::crypto::x509::profile::{Member, Usage};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::{Network, Org, Role};
+use fabkube_model::store::Store;
+use std::path::PathBuf;
+
+/// A certificate that the network needs, even if it does not exist.
+#[derive(Debug)]
+pub struct Entry {
+    /// Its org's `Domain`.
+    pub org: String,
+    pub role: EntryRole,
+    pub usage: Usage,
+    /// The holder's common name in the user's files. The certificate itself may contain another
+    /// name.
+    pub name: String,
+    /// Its path, even if it does not exist.
+    pub path: PathBuf,
+    pub certificate: Option<Certificate>,
+    pub(crate) has_key: bool,
+    /// Whether its holder's identity is revoked.
+    pub is_revoked: bool,
+}
+
+/// Who holds a certificate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum EntryRole {
+    Ca,
+    Orderer,
+    Peer,
+    Admin,
+    Client,
+    /// The server that runs an org's CAs.
+    FabricCa,
+    /// The server of a chaincode.
+    Chaincode,
+}
+
+impl EntryRole {
+    /// The name of the OU for this role, if there is one.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            EntryRole::Ca => "ca",
+            EntryRole::Orderer => "orderer",
+            EntryRole::Peer => "peer",
+            EntryRole::Admin => "admin",
+            EntryRole::Client => "client",
+            EntryRole::FabricCa => "fabric-ca",
+            EntryRole::Chaincode => "chaincode",
+        }
+    }
+}
+
+/// Every certificate of the network, in the order of the user's files: for each org the CAs, the
+/// nodes, the users. Generates nothing, and needs no private keys.
+pub fn list(network: &Network, store: &Store, problems: &mut Problems) -> Result<Vec<Entry>, Stop> {
+    let found = reader::read(network, store, problems)?;
+    Ok(network
+        .orgs
+        .iter()
+        .zip(&found)
+        .flat_map(|(org, found)| entries(org, found, store))
+        .collect())
+}
+
+/// The certificates of one org.
+pub(crate) fn entries(org: &Org, found: &StoredOrg, store: &Store) -> Vec<Entry> {
+    let entry = |role: EntryRole, usage: Usage, name: String, pair: &StoredPair| Entry {
+        org: org.domain.clone(),
+        role,
+        usage,
+        name,
+        path: store.path(&pair.path),
+        certificate: pair.certificate().cloned(),
+        has_key: pair.key().is_some(),
+        is_revoked: false,
+    };
+    let revocations = Revocations::of(&found.msp);
+    let mut entries = Vec::new();
+    for usage in Usage::BOTH {
+        let pair = found.authority(usage);
+        entries.push(entry(EntryRole::Ca, usage, usage.ca_name(org), pair));
+    }
+    for (member, found) in found.members_of(org) {
+        let identity = found.identity.certificate();
+        let is_revoked = identity.is_some_and(|certificate| revocations.has(certificate));
+        for &usage in member.pairs() {
+            let name = member.common_name().to_owned();
+            entries.push(Entry {
+                is_revoked,
+                ..entry(role(member), usage, name, found.pair(usage))
+            });
+        }
+    }
+    entries
+}
+
+fn role(member: Member<'_>) -> EntryRole {
+    match member {
+        Member::Node(node) => match node.role {
+            Role::Orderer => EntryRole::Orderer,
+            Role::Peer => EntryRole::Peer,
+        },
+        Member::User(user) if user.administers() => EntryRole::Admin,
+        Member::User(_) => EntryRole::Client,
+        Member::FabricCa(_) => EntryRole::FabricCa,
+        Member::Chaincode(_) => EntryRole::Chaincode,
+    }
+}

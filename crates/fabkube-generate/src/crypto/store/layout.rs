@@ -1,0 +1,234 @@
+//! The paths in cryptogen's folder layout. No other module defines them.
+
+use crate::crypto::x509::profile::{Member, Usage};
+use fabkube_model::fs::{self, Mode};
+use fabkube_model::network::{Node, Org, Role, User};
+use fabkube_model::store::Store;
+use sha2::{Digest, Sha256};
+use std::path::{Path, PathBuf};
+
+/// The folder of the ordering orgs.
+pub(crate) const ORDERER_ORGS: &str = "ordererOrganizations";
+
+/// The folders of an org that contain its members' folders.
+pub(crate) const MEMBER_SECTIONS: [&str; 5] = [ORDERERS, "peers", USERS, FABRIC_CA, CHAINCODES];
+
+/// The folder of an org's orderers.
+pub(crate) const ORDERERS: &str = "orderers";
+
+/// The folder of its users.
+pub(crate) const USERS: &str = "users";
+
+/// The folder for the TLS pair of an org's Fabric CA. cryptogen does not have it, and other tools
+/// ignore it.
+const FABRIC_CA: &str = "fabric-ca";
+/// The same for the TLS pairs of its chaincode servers.
+const CHAINCODES: &str = "chaincodes";
+
+/// The file name of a generated private key, as in cryptogen 2.x.
+pub(crate) const KEY: &str = "priv_sk";
+
+/// Git's patterns for the files that [`KEY`] and [`key`] name, for keys from cfssl, and for the
+/// unfinished files of a killed run.
+const PRIVATE: [&str; 4] = ["*_sk", "*.key", "*-key.pem", ".fabkube-*"];
+
+/// The age identity for backups, and its public key.
+pub(crate) const BACKUP_KEY: &str = "backup.key";
+pub(crate) const BACKUP_PUBLIC: &str = "backup.pub";
+
+/// The folder of encrypted keys.
+pub(crate) const SEALED: &str = "sealed";
+
+/// The prefix of folders with old certificates and keys.
+pub(crate) const RENEWED: &str = "renewed";
+
+/// The folder of a member or an org for keys that were found without their certificate.
+pub(crate) const UNUSED: &str = "unused";
+
+/// Where to keep a key that has to leave this path.
+pub(crate) fn unused(path: &Path, key: &[u8]) -> PathBuf {
+    let digest = hex::encode(&Sha256::digest(key)[..8]);
+    if path == Path::new(BACKUP_KEY) {
+        return Path::new(UNUSED).join(format!("{digest}.{BACKUP_KEY}"));
+    }
+    let depth = if is_deployed(path) { 4 } else { 2 };
+    let holder: PathBuf = path.iter().take(depth).collect();
+    holder.join(UNUSED).join(format!("{digest}_sk"))
+}
+
+/// The paths of generated keys within the folder of an org or a member.
+pub(crate) fn keys_of(holder: &Path) -> [PathBuf; 2] {
+    let identity = Path::new("msp/keystore").join(KEY);
+    match holder.iter().nth(2) {
+        None => Usage::BOTH.map(|usage| Path::new(authority_folder(usage)).join(KEY)),
+        Some(section) if section == USERS => [identity, "tls/client.key".into()],
+        Some(_) => [identity, "tls/server.key".into()],
+    }
+}
+
+/// Makes git ignore private keys, also in a repository that is created later. Call it before a key
+/// is written. The `.gitignore` lists itself, so that it stays when another commit is checked out.
+pub(crate) fn ignore_keys(store: &Store) -> Result<(), fs::Error> {
+    if !store.is_staging() {
+        exclude_keys(store);
+    }
+    let path = Path::new(".gitignore");
+    if store.has(path)? {
+        return Ok(());
+    }
+    let rules = PRIVATE.join("\n");
+    let text = format!("# Private keys. Commit the other files.\n/.gitignore\n{rules}\n");
+    store.add(path, text.as_bytes(), Mode::Public)
+}
+
+/// Makes this clone ignore private keys even without the `.gitignore`. If any commit tracks that
+/// file, git overwrites it on the way there, and deletes it on the way back.
+pub fn exclude_keys(store: &Store) {
+    // A read-only `.git` cannot stage keys either.
+    let _ = store.dir().exclude(&PRIVATE);
+}
+
+/// Whether this is the name of a folder with old certificates.
+pub(crate) fn is_kept(name: &str) -> bool {
+    name.strip_prefix(RENEWED)
+        .is_some_and(|rest| rest.starts_with('-'))
+}
+
+/// Whether whoever deploys may have the key at this path: it belongs to a member, or to backups.
+pub(crate) fn is_deployed(key: &Path) -> bool {
+    let section = key.iter().nth(2).and_then(|section| section.to_str());
+    key == Path::new(BACKUP_KEY) || section.is_some_and(|name| MEMBER_SECTIONS.contains(&name))
+}
+
+/// The folders that can contain the certificate of the key at this path, the most likely first.
+pub(crate) fn certificate_dirs(key: &Path) -> [PathBuf; 2] {
+    let dir = key.parent().unwrap_or(key);
+    let other = match dir.file_name().and_then(|name| name.to_str()) {
+        Some("ca") => "msp/cacerts",
+        Some("tlsca") => "msp/tlscacerts",
+        _ => "signcerts",
+    };
+    [dir.to_owned(), dir.with_file_name(other)]
+}
+
+/// The name of a CA's folder.
+pub(crate) fn authority_folder(authority: Usage) -> &'static str {
+    match authority {
+        Usage::Identity => "ca",
+        Usage::Tls => "tlsca",
+    }
+}
+
+/// `ca` and `tlsca`.
+pub(crate) fn authority_dir(org: &Org, authority: Usage) -> PathBuf {
+    org.dir().join(authority_folder(authority))
+}
+
+/// The file of [`crate::crypto::RetiredCa::successor`] in a folder `renewed-…`.
+pub(crate) fn successor(kept: &Path, authority: Usage) -> PathBuf {
+    kept.join(format!("{}-successor.pem", authority_folder(authority)))
+}
+
+/// `<name>-cert.pem`.
+pub(crate) fn certificate_name(common_name: &str) -> String {
+    format!("{common_name}-cert.pem")
+}
+
+/// The certificate of an authority.
+pub(crate) fn authority_certificate(org: &Org, authority: Usage) -> PathBuf {
+    authority_dir(org, authority).join(certificate_name(&authority.ca_name(org)))
+}
+
+/// The verifying MSP of an org.
+pub(crate) fn org_msp(org: &Org) -> PathBuf {
+    org.dir().join("msp")
+}
+
+/// The folder of a member.
+pub(crate) fn member_dir(org: &Org, member: Member<'_>) -> PathBuf {
+    let section = match member {
+        Member::Node(node) => match node.role {
+            Role::Orderer => ORDERERS,
+            Role::Peer => "peers",
+        },
+        Member::User(_) => USERS,
+        Member::FabricCa(_) => FABRIC_CA,
+        Member::Chaincode(_) => CHAINCODES,
+    };
+    let mut dir = org.dir();
+    dir.extend([section, member.common_name()]);
+    dir
+}
+
+/// The folder of a user, below the store.
+pub fn user_dir(org: &Org, user: &User) -> PathBuf {
+    member_dir(org, Member::User(user))
+}
+
+/// The MSP folder of the administrator in an org's folder, whose name is its domain.
+pub(crate) fn admin_msp(org: &Path) -> PathBuf {
+    let admin = format!("Admin@{}", org.file_name().unwrap_or_default().display());
+    org.join(USERS).join(admin).join("msp")
+}
+
+/// The file with a node's TLS root, below the store.
+pub fn tls_root(org: &Org, node: &Node) -> PathBuf {
+    tls_ca(org, Member::Node(node))
+}
+
+/// The MSP of a member.
+pub(crate) fn member_msp(org: &Org, member: Member<'_>) -> PathBuf {
+    member_dir(org, member).join("msp")
+}
+
+/// The path of a pair's certificate if fabkube generates it.
+pub(crate) fn certificate(org: &Org, member: Member<'_>, usage: Usage) -> PathBuf {
+    match usage {
+        Usage::Identity => member_msp(org, member)
+            .join("signcerts")
+            .join(certificate_name(member.common_name())),
+        Usage::Tls => tls(org, member, "crt"),
+    }
+}
+
+/// The path of a pair's private key if fabkube generates it.
+pub(crate) fn key(org: &Org, member: Member<'_>, usage: Usage) -> PathBuf {
+    match usage {
+        Usage::Identity => keystore(org, member).join(KEY),
+        Usage::Tls => tls(org, member, "key"),
+    }
+}
+
+/// The folder of a member's signing keys.
+pub(crate) fn keystore(org: &Org, member: Member<'_>) -> PathBuf {
+    member_msp(org, member).join("keystore")
+}
+
+fn tls(org: &Org, member: Member<'_>, extension: &str) -> PathBuf {
+    let stem = match member {
+        Member::Node(_) | Member::FabricCa(_) | Member::Chaincode(_) => "server",
+        Member::User(_) => "client",
+    };
+    member_dir(org, member)
+        .join("tls")
+        .join(format!("{stem}.{extension}"))
+}
+
+/// The TLS CA's certificate next to a member's TLS pair.
+pub(crate) fn tls_ca(org: &Org, member: Member<'_>) -> PathBuf {
+    member_dir(org, member).join("tls").join("ca.crt")
+}
+
+/// The certificates of an orderer that may not be in the network: the TLS certificate, and the
+/// folder of the signing certificate.
+pub(crate) fn certificates_of_orderer(dir: &Path) -> [PathBuf; 2] {
+    [dir.join("tls/server.crt"), dir.join("msp/signcerts")]
+}
+
+/// Checks that a name can be a single folder or file name.
+pub(crate) fn check_name(name: &str) -> Result<(), String> {
+    if matches!(name, "" | "." | "..") || name.contains(['/', '\\', '\0']) {
+        return Err(format!("`{name}` is not a valid folder name"));
+    }
+    Ok(())
+}

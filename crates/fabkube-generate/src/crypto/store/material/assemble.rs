@@ -1,0 +1,152 @@
+//! Builds the material of a network from files that have been checked.
+
+use super::{
+    FabricCaKeys, IdentityPublic, Material, OrgKeys, OrgPublic, PairKeys, PublicMaterial, TlsPublic,
+};
+use crate::crypto::msp::revocations::Revocations;
+use crate::crypto::store::ca_rotation;
+use crate::crypto::store::reader::{Pair, StoredMember, StoredOrg, StoredPair};
+use crate::crypto::store::request::Request;
+use crate::crypto::store::sealed::backup_key;
+use crate::crypto::x509::certificate::Certificate;
+use crate::crypto::x509::key::PrivateKey;
+use crate::crypto::x509::profile::Usage;
+use crate::crypto::x509::secret::Secret;
+use fabkube_model::diag::Stop;
+use fabkube_model::network::Org;
+use rayon::prelude::*;
+
+pub(crate) fn assemble(
+    request: &Request<'_>,
+    mut found: Vec<StoredOrg>,
+    mut made: Vec<String>,
+) -> Result<Material, Stop> {
+    ca_rotation::rewind(request, &mut found)?;
+    let orgs = request.network.orgs.par_iter().zip(found);
+    let orgs: Vec<_> = orgs.map(|(org, found)| of_org(org, found)).collect();
+    let (orgs, keys) = orgs.into_iter().collect::<Result<_, Stop>>()?;
+    let schedule = request.network.agents.backups.schedule.as_ref();
+    let backup = schedule.map(|_| backup_key::secret(request, &mut made));
+    Ok(Material {
+        public: PublicMaterial { orgs },
+        keys,
+        backup: backup.transpose()?.flatten(),
+        made,
+    })
+}
+
+fn of_org(org: &Org, found: StoredOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
+    let authorities = Usage::BOTH.map(|authority| found.authorities(authority));
+    // In the order of [`Member::all`].
+    let mut members = found.members.into_iter();
+
+    let (mut nodes, mut node_keys) = identities(members.by_ref().take(org.nodes.len()))?;
+    let (users, user_keys) = identities(members.by_ref().take(org.users.len()))?;
+    let fabric_ca = match org.fabric_ca {
+        Some(_) => members.next().map(server).transpose()?,
+        None => None,
+    };
+    let (chaincodes, chaincode_keys) = members.map(server).collect::<Result<_, Stop>>()?;
+
+    for (node, keys) in org.nodes.iter().zip(&mut node_keys) {
+        if node.hsm {
+            keys.identity = None;
+        }
+    }
+    // A node checks its administrators, for example when they install a chaincode, only against
+    // its own MSP. So that MSP needs the org's revocation lists too.
+    for node in &mut nodes {
+        node.msp
+            .crls
+            .retain(|own| found.msp.crls.iter().all(|list| list.bytes != own.bytes));
+        node.msp.crls.extend_from_slice(&found.msp.crls);
+    }
+
+    let (ca, ca_key) = certificate_and_key(found.ca.pair, "ca")?;
+    let (tlsca, tlsca_key) = certificate_and_key(found.tlsca.pair, "tlsca")?;
+    let (mut fabric_ca, tls) = fabric_ca.unzip();
+    let former = found.former.iter().filter(|ca| ca.usage == Usage::Tls);
+    let successors = former.filter_map(|former| former.successor.as_ref());
+    let chain: String = successors.map(Certificate::block).collect();
+    let node_tls = nodes.iter_mut().map(|node| &mut node.tls);
+    for server in node_tls.chain(&mut fabric_ca) {
+        server.chain.clone_from(&chain);
+    }
+
+    let names = org.nodes.iter().map(|node| &node.common_name);
+    let revoked = names.filter(|name| !found.revoked.of_holder(name).is_empty());
+    let public = OrgPublic {
+        revocations: Revocations::of(&found.msp),
+        revoked_nodes: revoked.cloned().collect(),
+        msp: found.msp,
+        ca,
+        tlsca,
+        nodes,
+        users,
+        authorities,
+        former: found.former,
+        fabric_ca,
+        chaincodes,
+    };
+    let fabric_ca = tls.map(|tls| FabricCaKeys {
+        ca: ca_key,
+        tlsca: tlsca_key,
+        tls,
+    });
+    let keys = OrgKeys {
+        nodes: node_keys,
+        users: user_keys,
+        fabric_ca,
+        chaincodes: chaincode_keys,
+    };
+    Ok((public, keys))
+}
+
+fn identities(
+    members: impl Iterator<Item = StoredMember>,
+) -> Result<(Vec<IdentityPublic>, Vec<PairKeys>), Stop> {
+    members.map(member).collect()
+}
+
+fn member(found: StoredMember) -> Result<(IdentityPublic, PairKeys), Stop> {
+    let (certificate, identity) = certificate_and_key(found.identity, "identity key")?;
+    let (tls_certificate, tls) = certificate_and_key(found.tls, "tls key")?;
+    let public = IdentityPublic {
+        msp: found.msp,
+        certificate,
+        tls: tls_public(tls_certificate, found.tls_ca),
+    };
+    let identity = Some(identity);
+    Ok((public, PairKeys { identity, tls }))
+}
+
+/// The TLS pair of a Fabric CA or a chaincode server.
+fn server(found: StoredMember) -> Result<(TlsPublic, Secret), Stop> {
+    let (certificate, key) = certificate_and_key(found.tls, "tls key")?;
+    Ok((tls_public(certificate, found.tls_ca), key))
+}
+
+fn tls_public(certificate: Certificate, ca: Option<Vec<u8>>) -> TlsPublic {
+    TlsPublic {
+        certificate,
+        chain: String::new(),
+        ca: ca.unwrap_or_default(),
+    }
+}
+
+/// The certificate and the secret of a pair.
+fn certificate_and_key(found: StoredPair, purpose: &str) -> Result<(Certificate, Secret), Stop> {
+    let (certificate, key) = match found.pair {
+        Pair::Whole(certificate, key) => (certificate, Some(key)),
+        Pair::Certificate(certificate) => (certificate, None),
+        Pair::Missing | Pair::Broken => {
+            return Err(Stop::Internal(format!(
+                "`{}` is missing although it was checked",
+                found.path.display()
+            )));
+        }
+    };
+    let value = key.map(PrivateKey::into_pem);
+    let secret = Secret::new(&certificate.key_fingerprint, purpose, value);
+    Ok((certificate, secret))
+}

@@ -1,0 +1,35 @@
+//! The certificates of TLS CAs that chaincode packages contain.
+
+use super::{PublicMaterial, chain};
+use crate::crypto::store::reader;
+use crate::crypto::x509::profile::Usage;
+use fabkube_model::diag::Stop;
+use fabkube_model::network::{Network, OrgId};
+use fabkube_model::store::Store;
+use std::collections::BTreeMap;
+
+/// For each org whose chaincode servers use TLS: its TLS CA and the CAs above it, as PEM.
+pub type TlsChains = BTreeMap<OrgId, String>;
+
+impl PublicMaterial {
+    /// The chains of all orgs that need one.
+    pub fn tls_chains(&self, network: &Network) -> TlsChains {
+        network
+            .orgs_with_tls_packages()
+            .into_iter()
+            .map(|org| (org, self.org(org).tlsca_chain().concat()))
+            .collect()
+    }
+}
+
+/// Reads the chains from a store. New orgs have no CA yet, and are left out.
+pub fn stored_tls_chains(network: &Network, store: &Store) -> Result<TlsChains, Stop> {
+    let mut chains = TlsChains::new();
+    for org in network.orgs_with_tls_packages() {
+        let found = reader::read_authorities(network.org(org), store)?.found;
+        if let Some(ca) = found.tlsca.pair.certificate() {
+            chains.insert(org, chain(ca, &found.authorities(Usage::Tls)).concat());
+        }
+    }
+    Ok(chains)
+}

@@ -1,0 +1,298 @@
+//! Finds missing keys, certificates and MSP files, and checks whether they can be generated.
+
+pub(crate) mod msp_files;
+
+use super::layout;
+use super::reader::{self, Pair, StoredOrg};
+use super::request::{PrivateKeys, Request};
+use crate::crypto::x509::issue::{self, Issuer};
+use crate::crypto::x509::profile::{Member, Profile, Usage};
+use fabkube_model::diag::{Code, Place, Problem, Problems, more};
+use fabkube_model::network::Org;
+use msp_files::MspFiles;
+use std::path::{Path, PathBuf};
+
+/// What an org lacks.
+#[derive(Debug, Default)]
+pub(crate) struct Missing {
+    pub authorities: Vec<Usage>,
+    /// Members that lack something.
+    pub members: Vec<MissingOfMember>,
+    /// Files of the org's own MSP.
+    pub files: Vec<PublicFile>,
+}
+
+/// What a member lacks.
+#[derive(Debug)]
+pub(crate) struct MissingOfMember {
+    /// Its index in [`Member::all`].
+    pub index: usize,
+    /// Pairs without a certificate.
+    pub pairs: Vec<Usage>,
+    pub files: Vec<PublicFile>,
+}
+
+/// A public file to add.
+#[derive(Debug)]
+pub(crate) struct PublicFile {
+    pub path: PathBuf,
+    pub content: Content,
+}
+
+/// The content of a public file.
+#[derive(Clone, Debug)]
+pub(crate) enum Content {
+    Bytes(Vec<u8>),
+    /// The certificate of an authority.
+    Authority(Usage),
+    /// The signing certificate of the member at this index.
+    Member(usize),
+}
+
+impl Missing {
+    pub fn of(org: &Org, found: &StoredOrg) -> Self {
+        let authorities = Usage::BOTH
+            .into_iter()
+            .filter(|a| found.authority(*a).lacks_certificate())
+            .collect();
+        let shape = MspFiles::of(org, found);
+        let mut members = Vec::new();
+        for (index, (member, found)) in found.members_of(org).enumerate() {
+            let pairs: Vec<Usage> = member
+                .generated()
+                .iter()
+                .copied()
+                .filter(|usage| found.pair(*usage).lacks_certificate())
+                .collect();
+            let files = shape.files(org, index, member, found);
+            if !pairs.is_empty() || !files.is_empty() {
+                members.push(MissingOfMember {
+                    index,
+                    pairs,
+                    files,
+                });
+            }
+        }
+        Self {
+            authorities,
+            members,
+            files: shape.missing,
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.authorities.is_empty() && self.members.is_empty() && self.files.is_empty()
+    }
+
+    /// Reports every missing file, or only the folder if all of it is missing.
+    pub fn report(&self, request: &Request<'_>, org: &Org, problems: &mut Problems) {
+        let mut report = |path: &Path, what: &str| {
+            let message = format!("{what} is missing, and this command does not generate it");
+            let help = "on the machine with the network's keys, run `fabkube apply`, or `fabkube \
+                        render` without `--frozen` or `--check`";
+            let place = request.store.place(path);
+            problems.push(
+                Problem::new(Code::MissingKeys, message)
+                    .at(&place)
+                    .help(help),
+            );
+        };
+        let members: Vec<Member<'_>> = Member::all(org).collect();
+        let bare = self
+            .members
+            .iter()
+            .filter(|missing| missing.pairs.len() == members[missing.index].pairs().len())
+            .count();
+        if self.authorities.len() == Usage::BOTH.len() && bare == members.len() {
+            let what = format!("the crypto material of `{}`", org.domain);
+            return report(&org.dir(), &what);
+        }
+        for authority in &self.authorities {
+            let path = layout::authority_certificate(org, *authority);
+            report(&path, "the certificate of the CA");
+        }
+        for file in &self.files {
+            report(&file.path, "the file");
+        }
+        for missing in &self.members {
+            let member = members[missing.index];
+            let name = member.common_name();
+            match missing.pairs.as_slice() {
+                [] => {
+                    for file in &missing.files {
+                        report(&file.path, "the file");
+                    }
+                }
+                [Usage::Identity] => report(
+                    &layout::certificate(org, member, Usage::Identity),
+                    "the signing certificate",
+                ),
+                [Usage::Tls] => report(
+                    &layout::certificate(org, member, Usage::Tls),
+                    "the TLS certificate",
+                ),
+                _ => report(
+                    &layout::member_dir(org, member),
+                    &format!("the crypto material of `{name}`"),
+                ),
+            }
+        }
+    }
+
+    /// Checks that everything missing can be generated: names must be valid, and CAs must be able
+    /// to issue.
+    pub fn check(
+        &self,
+        request: &Request<'_>,
+        org: &Org,
+        found: &StoredOrg,
+        problems: &mut Problems,
+    ) {
+        self.check_names(org, problems);
+        for authority in Usage::BOTH {
+            let pair = found.authority(authority);
+            let place = request.store.place(&pair.path);
+            if matches!(pair.pair, Pair::Missing) {
+                let mut pairs = found.members.iter().map(|member| member.pair(authority));
+                let Some(orphan) = pairs.find(|pair| pair.certificate().is_some()) else {
+                    continue;
+                };
+                let message = format!(
+                    "a CA of `{}` is missing, but certificates that it issued exist",
+                    org.domain
+                );
+                let orphan = request.store.place(&orphan.path);
+                problems.push(
+                    Problem::new(Code::CaCannotIssue, message)
+                        .at(&place)
+                        .at(&orphan)
+                        .help("restore the CA from a backup"),
+                );
+                continue;
+            }
+            let members: Vec<Member<'_>> = Member::all(org).collect();
+            let wanted: Vec<Member<'_>> = self
+                .members
+                .iter()
+                .filter(|missing| missing.pairs.contains(&authority))
+                .map(|missing| members[missing.index])
+                .collect();
+            let Some(first) = wanted.first() else {
+                continue;
+            };
+            let Some(Obstacle { reason, help }) = obstacle(request, found, authority) else {
+                continue;
+            };
+            let others = more(wanted.len(), 1);
+            let message = format!(
+                "`{}`{others} needs a certificate, but the CA in the org's folder cannot issue \
+                 it: {reason}",
+                first.common_name()
+            );
+            let missing = wanted
+                .iter()
+                .map(|member| layout::certificate(org, *member, authority))
+                .map(|path| request.store.place(&path));
+            let problem = Problem::new(Code::CaCannotIssue, message).at(&place);
+            problems.push(problem.at_all(missing).help(help));
+        }
+    }
+
+    /// The members for which everything missing can be generated.
+    pub fn makeable(
+        &self,
+        request: &Request<'_>,
+        found: &StoredOrg,
+    ) -> impl Iterator<Item = &MissingOfMember> {
+        let stuck: Vec<Usage> = Usage::BOTH
+            .into_iter()
+            .filter(|authority| obstacle(request, found, *authority).is_some())
+            .collect();
+        self.members
+            .iter()
+            .filter(move |missing| !missing.pairs.iter().any(|usage| stuck.contains(usage)))
+    }
+
+    fn check_names(&self, org: &Org, problems: &mut Problems) {
+        let members: Vec<Member<'_>> = Member::all(org).collect();
+        let mut report = |checked: Result<(), String>, place: &Place| {
+            if let Err(reason) = checked {
+                let help = "change the name in crypto-config.yaml";
+                problems.push(
+                    Problem::new(Code::InvalidSubjectName, reason)
+                        .at(place)
+                        .help(help),
+                );
+            }
+        };
+        for &authority in &self.authorities {
+            let profile = Profile::of_authority(org, authority);
+            report(layout::check_name(&org.domain), &org.place);
+            report(layout::check_name(&authority.ca_name(org)), &org.place);
+            report(issue::check(&profile), &org.place);
+        }
+        for missing in &self.members {
+            let member = members[missing.index];
+            let place = match member {
+                Member::Node(node) => &node.place,
+                Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => &org.place,
+            };
+            report(layout::check_name(member.common_name()), place);
+            for &usage in &missing.pairs {
+                report(issue::check(&Profile::of_member(org, member, usage)), place);
+            }
+        }
+    }
+}
+
+/// The reason why a CA cannot issue, and the remedy.
+pub(crate) struct Obstacle {
+    pub reason: String,
+    pub help: String,
+}
+
+impl Obstacle {
+    pub fn new(reason: impl Into<String>, help: impl Into<String>) -> Self {
+        Self {
+            reason: reason.into(),
+            help: help.into(),
+        }
+    }
+}
+
+/// The reason why an existing CA cannot issue.
+fn obstacle(request: &Request<'_>, found: &StoredOrg, authority: Usage) -> Option<Obstacle> {
+    let pair = found.authority(authority);
+    match &pair.pair {
+        Pair::Whole(..) | Pair::Certificate(_) if !found.msp_knows_issuer(authority) => {
+            Some(Obstacle::new(
+                "the org's MSP does not contain this CA",
+                "restore the org's own CA; or, to issue certificates with this new CA, add its \
+             certificate to `cacerts` (TLS: `tlscacerts`) in the org's `msp` folder",
+            ))
+        }
+        Pair::Certificate(_) if request.private_keys == PrivateKeys::Unopened => None,
+        Pair::Certificate(_) => Some(
+            match pair.encrypted.as_ref().map(|path| request.store.path(path)) {
+                Some(encrypted) => Obstacle::new(
+                    "the CA's private key is encrypted",
+                    reader::decryption_help(&encrypted),
+                ),
+                None => Obstacle::new(
+                    "the CA's private key was not found",
+                    "run `fabkube crypto unseal` if the keys are sealed; or put the CA's key next \
+                     to its certificate; or run `fabkube crypto generate` on the machine that has \
+                     it, and copy the new certificate and its private key to this one",
+                ),
+            },
+        ),
+        Pair::Whole(certificate, key) => {
+            let help = "issue the certificate with the tool that created the CA, and copy it and \
+                        its key into the `crypto-config` folder";
+            Issuer::open(certificate, key)
+                .err()
+                .map(|reason| Obstacle::new(reason, help))
+        }
+        Pair::Missing | Pair::Broken => None,
+    }
+}

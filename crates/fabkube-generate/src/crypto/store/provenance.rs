@@ -1,0 +1,65 @@
+//! Finds out whether fabkube or another tool issued a network's first certificates.
+
+use super::layout;
+use crate::crypto::x509::certificate::Certificate;
+use crate::crypto::x509::profile::{Member, Usage};
+use fabkube_model::diag::Stop;
+use fabkube_model::network::addresses::is_service;
+use fabkube_model::network::{Network, Node, Org};
+use fabkube_model::store::Store;
+use std::net::{IpAddr, Ipv4Addr};
+use std::path::{Path, PathBuf};
+
+/// A node's first TLS certificate, if fabkube issued it. It contains names that cryptogen does not
+/// add: the node's Service and 127.0.0.1.
+pub fn issued(network: &Network, store: &Store) -> Result<Option<PathBuf>, Stop> {
+    let machine = IpAddr::V4(Ipv4Addr::LOCALHOST);
+    first_of(network, store, |node, certificate| {
+        certificate.dns_names.contains(&network.service_fqdn(node))
+            && certificate.ip_addresses.contains(&machine)
+    })
+}
+
+/// Whether a node's first TLS certificate contains no Service names, so that the node must be
+/// dialled by the hosts in the user's files.
+pub fn names_hosts_alone(network: &Network, store: &Store) -> Result<bool, Stop> {
+    let found = first_of(network, store, |_, certificate| {
+        !certificate.dns_names.iter().any(|name| is_service(name))
+    })?;
+    Ok(found.is_some())
+}
+
+/// The first TLS certificate of the first node for which `matches` holds.
+fn first_of(
+    network: &Network,
+    store: &Store,
+    matches: impl Fn(&Node, &Certificate) -> bool,
+) -> Result<Option<PathBuf>, Stop> {
+    for org in &network.orgs {
+        for node in &org.nodes {
+            let path = first_certificate(org, node, store)?;
+            if let Some(bytes) = store.read(&path)?
+                && Certificate::parse(&bytes).is_ok_and(|certificate| matches(node, &certificate))
+            {
+                return Ok(Some(store.path(&path)));
+            }
+        }
+    }
+    Ok(None)
+}
+
+/// The path of a node's first TLS certificate: renewal keeps old certificates next to the new ones.
+fn first_certificate(org: &Org, node: &Node, store: &Store) -> Result<PathBuf, Stop> {
+    let member = Member::Node(node);
+    let dir = layout::member_dir(org, member);
+    let current = layout::certificate(org, member, Usage::Tls);
+    let below = current.strip_prefix(&dir).unwrap_or(Path::new(""));
+
+    for folder in store.list(&dir)? {
+        let kept = dir.join(&folder).join(below);
+        if layout::is_kept(&folder) && store.has(&kept)? {
+            return Ok(kept);
+        }
+    }
+    Ok(current)
+}

@@ -1,0 +1,67 @@
+//! Gives a network its keys: reads, checks, and generates what is missing.
+
+use super::check::{Check, lock_file};
+use super::generate::{self, Completed};
+use super::material::{Material, assemble};
+use super::missing::Missing;
+use super::reader::{self, StoredOrg};
+use super::request::Request;
+use super::sealed::backup_key::keeping_proofs;
+use fabkube_model::diag::{Place, Problems, Progress, Stop};
+use fabkube_model::lock::Lock;
+use fabkube_model::network::{Network, OrgId};
+use fabkube_model::store::Store;
+use rayon::prelude::*;
+
+/// Checks the existing material, and adds what is missing to the store. Adds nothing if
+/// `problems` has an error.
+pub fn provision(
+    request: &Request<'_>,
+    progress: &dyn Progress,
+    problems: &mut Problems,
+) -> Result<Material, Stop> {
+    let Request { network, store, .. } = *request;
+    let found = reader::read(network, store, problems)?;
+    let without_ca = lock_file::check(request, &found, problems)?;
+    let missing = missing_of(network, &found);
+    let of_orgs: Vec<Problems> = (&network.orgs, &found, &missing)
+        .into_par_iter()
+        .filter(|(org, ..)| !without_ca.contains(&org.id.index()))
+        .map(|(org, found, missing)| {
+            let mut problems = Problems::new();
+            if request.is_frozen {
+                missing.report(request, org, &mut problems);
+            } else {
+                missing.check(request, org, found, &mut problems);
+            }
+            Check::new(request, org, found, missing).run(&mut problems);
+            problems
+        })
+        .collect();
+    for of_org in of_orgs {
+        problems.append(of_org);
+    }
+    problems.stop_on_errors()?;
+    if missing.iter().all(Missing::is_empty) {
+        return assemble::assemble(request, found, Vec::new());
+    }
+
+    let Completed { found, made } = keeping_proofs(network, store, || {
+        generate::generate(request, found, &missing, progress)
+    })?;
+    if !missing_of(network, &found).iter().all(Missing::is_empty) {
+        return Err(Stop::Internal(
+            "the generated keys are not in the store".to_owned(),
+        ));
+    }
+    assemble::assemble(request, found, made)
+}
+
+fn missing_of(network: &Network, found: &[StoredOrg]) -> Vec<Missing> {
+    network
+        .orgs
+        .par_iter()
+        .zip(found)
+        .map(|(org, found)| Missing::of(org, found))
+        .collect()
+}

@@ -1,0 +1,180 @@
+//! Finds a certificate and its private key among the files of their folders.
+
+use super::Reader;
+use crate::crypto::msp::folder::PemFile;
+use crate::crypto::store::layout;
+use crate::crypto::x509::certificate::Certificate;
+use crate::crypto::x509::key::{self, Fit, PrivateKey};
+use fabkube_model::fs::SecretBytes;
+use std::path::{Path, PathBuf};
+
+/// A certificate and its private key.
+#[derive(Debug)]
+pub struct StoredPair {
+    /// The path of the certificate, even if it does not exist.
+    pub path: PathBuf,
+    pub pair: Pair,
+    /// The keys in the key's folder, if none belongs to the certificate, or if that is missing.
+    pub others: Vec<PathBuf>,
+    /// An encrypted key in the key's folder, if its own key is not there.
+    pub encrypted: Option<PathBuf>,
+}
+
+/// Which parts of a pair exist.
+#[derive(Debug)]
+pub enum Pair {
+    Missing,
+    Certificate(Certificate),
+    Whole(Certificate, PrivateKey),
+    /// A file cannot be read; the problem has been reported.
+    Broken,
+}
+
+impl StoredPair {
+    pub fn certificate(&self) -> Option<&Certificate> {
+        match &self.pair {
+            Pair::Certificate(certificate) | Pair::Whole(certificate, _) => Some(certificate),
+            Pair::Missing | Pair::Broken => None,
+        }
+    }
+
+    /// Its private key, if that is here.
+    pub fn key(&self) -> Option<&PrivateKey> {
+        match &self.pair {
+            Pair::Whole(_, key) => Some(key),
+            Pair::Missing | Pair::Certificate(_) | Pair::Broken => None,
+        }
+    }
+
+    /// The fingerprint of its public key.
+    pub fn fingerprint(&self) -> Option<String> {
+        Some(self.certificate()?.key_fingerprint.clone())
+    }
+
+    /// A pair without other keys in its folder.
+    pub fn new(path: PathBuf, pair: Pair) -> Self {
+        Self {
+            path,
+            pair,
+            others: Vec::new(),
+            encrypted: None,
+        }
+    }
+
+    pub fn is_broken(&self) -> bool {
+        matches!(self.pair, Pair::Broken)
+    }
+
+    /// Whether a certificate has to be generated.
+    pub fn lacks_certificate(&self) -> bool {
+        matches!(self.pair, Pair::Missing)
+    }
+}
+
+/// A file in a folder of private keys.
+pub struct KeyFile {
+    pub path: PathBuf,
+    /// `None` if it cannot be read as a key.
+    key: Option<PrivateKey>,
+    /// It needs a password, so it is unknown which certificate it matches.
+    is_encrypted: bool,
+}
+
+impl KeyFile {
+    pub fn read(path: PathBuf, bytes: &SecretBytes) -> Self {
+        let key = PrivateKey::parse(bytes.expose());
+        Self {
+            path,
+            is_encrypted: key.is_none() && key::is_encrypted(bytes.expose()),
+            key,
+        }
+    }
+
+    /// Whether it certainly matches this certificate.
+    pub fn fits(&self, file: &CertificateFile) -> bool {
+        match (&self.key, file) {
+            (Some(key), (_, Ok(certificate))) => key.fits(certificate) == Fit::Yes,
+            _ => false,
+        }
+    }
+}
+
+/// The path of a certificate, and the certificate or the reason why it cannot be read.
+pub type CertificateFile = (PathBuf, Result<Certificate, String>);
+
+pub fn read_file(file: &PemFile) -> Result<Certificate, String> {
+    file.certificate().cloned().map_err(str::to_owned)
+}
+
+/// The files of a pair.
+pub struct Parts {
+    pub certificate: Option<CertificateFile>,
+    /// All files that may be its key.
+    pub keys: Vec<KeyFile>,
+    /// The paths that a generated certificate and key would have.
+    pub expected: PathBuf,
+    pub key: PathBuf,
+}
+
+impl Parts {
+    /// Finds the pair, and reports its problems.
+    pub fn pair(self, reader: &mut Reader<'_>) -> StoredPair {
+        match self.certificate {
+            Some((path, Ok(certificate))) => with_key(path, certificate, self.keys),
+            Some((path, Err(reason))) => {
+                reader.unreadable(&path, &reason);
+                StoredPair::new(path, Pair::Broken)
+            }
+            None => {
+                let keys = self.keys.into_iter().filter(|file| {
+                    file.key.is_some() || file.is_encrypted || file.path == self.key
+                });
+                StoredPair {
+                    others: keys.map(|file| file.path).collect(),
+                    ..StoredPair::new(self.expected, Pair::Missing)
+                }
+            }
+        }
+    }
+}
+
+/// Finds a certificate's key among these files.
+fn with_key(path: PathBuf, certificate: Certificate, files: Vec<KeyFile>) -> StoredPair {
+    let mut unknown = None;
+    let mut encrypted = None;
+    let mut others = Vec::new();
+    for file in files {
+        match file.key {
+            Some(key) => match key.fits(&certificate) {
+                Fit::Yes => return StoredPair::new(path, Pair::Whole(certificate, key)),
+                Fit::Unknown => unknown = unknown.or(Some(key)),
+                Fit::No => others.push(file.path),
+            },
+            None if file.is_encrypted => encrypted = encrypted.or(Some(file.path)),
+            None => {}
+        }
+    }
+    match unknown {
+        Some(key) => StoredPair::new(path, Pair::Whole(certificate, key)),
+        None => StoredPair {
+            path,
+            pair: Pair::Certificate(certificate),
+            others,
+            encrypted,
+        },
+    }
+}
+
+/// The remedy for an encrypted key: neither fabkube nor Fabric asks for passwords.
+pub fn decryption_help(path: &Path) -> String {
+    let mut plain = path.with_file_name(layout::KEY);
+    if plain == path {
+        plain.set_file_name("plain.key");
+    }
+    let path = path.display();
+    let plain = plain.display();
+    format!(
+        "decrypt it with `openssl pkey -in {path} -out {plain}`, and move the encrypted file out \
+         of the `crypto-config` folder"
+    )
+}

@@ -1,0 +1,240 @@
+//! The keys and CAs that `crypto renew --new-key` has replaced, in folders `renewed-…`. Genesis
+//! blocks and older backups still contain them.
+
+use super::StoredPair;
+use crate::crypto::msp::folder::{MspFolder, PemFile, files_with_keys, private_keys};
+use crate::crypto::msp::revocations::{List, Revocations};
+use crate::crypto::store::{layout, reader};
+use crate::crypto::x509::certificate::Certificate;
+use crate::crypto::x509::certificate::signature::Signed;
+use crate::crypto::x509::issue::Issuer;
+use crate::crypto::x509::key::{Fit, PrivateKey};
+use crate::crypto::x509::profile::{Member, Usage};
+use fabkube_model::diag::Stop;
+use fabkube_model::network::{Consensus, Network, Org, Role};
+use fabkube_model::store::Store;
+use std::path::{Path, PathBuf};
+use zeroize::Zeroizing;
+
+/// A root CA of an org in a folder `renewed-…`.
+#[derive(Clone, Debug)]
+pub struct RetiredCa {
+    pub usage: Usage,
+    pub certificate: Certificate,
+    /// Its certificate for the key of the CA that has replaced it, if its own key was at hand. This
+    /// shows that the new CA needs no new trust. Servers also send it along with their TLS
+    /// certificate, for clients that know only the old CA. A peer that starts from the genesis
+    /// block is always one of them.
+    pub successor: Option<Certificate>,
+    /// Whether nodes still run with its certificates. See `stages.rs`.
+    pub is_in_use: bool,
+    /// The folder `renewed-…`.
+    pub(crate) dir: PathBuf,
+    /// The administrators and revocation lists that the org had.
+    pub(crate) msp: MspFolder,
+}
+
+impl RetiredCa {
+    /// The fingerprint of its key.
+    pub fn key(&self) -> &String {
+        &self.certificate.key_fingerprint
+    }
+
+    /// The certificates that it has revoked.
+    pub fn revocations(&self) -> Revocations {
+        Revocations::of(&MspFolder {
+            cacerts: vec![PemFile::new(String::new(), self.certificate.pem.clone())],
+            crls: self.msp.crls.clone(),
+            ..MspFolder::default()
+        })
+    }
+
+    pub(crate) fn is(&self, other: &Self) -> bool {
+        self.key() == other.key()
+    }
+
+    pub(crate) fn has_signed(&self, list: &PemFile) -> bool {
+        List::parse(&list.bytes).is_ok_and(|list| list.is_from(&self.certificate) != Signed::No)
+    }
+
+    /// `None` if its key is not here.
+    pub(crate) fn open(&self, store: &Store) -> Result<Option<Issuer>, Stop> {
+        let dir = self.dir.join(layout::authority_folder(self.usage));
+        let key = key_in(store, &dir, &self.certificate)?;
+        Ok(key.and_then(|key| Issuer::open(&self.certificate, &key).ok()))
+    }
+}
+
+fn key_in(store: &Store, dir: &Path, of: &Certificate) -> Result<Option<PrivateKey>, Stop> {
+    let keys = private_keys(store, dir)?;
+    Ok(keys.into_iter().find(|key| key.fits(of) != Fit::No))
+}
+
+/// The folders `renewed-…` in a folder, the newest first.
+pub(crate) fn kept_dirs(store: &Store, dir: &Path) -> Result<Vec<PathBuf>, Stop> {
+    let mut names = store.list(dir)?;
+    names.retain(|name| layout::is_kept(name));
+    names.sort_by_cached_key(|name| {
+        let (day, number) = name.split_once('.').unwrap_or((name, "1"));
+        (day.to_owned(), number.parse::<u32>().ok())
+    });
+    Ok(names.iter().rev().map(|name| dir.join(name)).collect())
+}
+
+/// The newest certificate of each root CA in an org's folders `renewed-…`, the newest first. A
+/// renewal leaves a current CA there too.
+pub(crate) fn kept_authorities(store: &Store, org: &Org) -> Result<Vec<RetiredCa>, Stop> {
+    let mut all = Vec::<RetiredCa>::new();
+    for dir in kept_dirs(store, &org.dir())? {
+        for usage in Usage::BOTH {
+            for file in files_with_keys(store, &dir.join(layout::authority_folder(usage)))? {
+                let root = Certificate::parse(file.bytes.expose()).ok();
+                let Some(root) = root.filter(|root| root.is_issued_by(root)) else {
+                    continue;
+                };
+                let successor = store
+                    .read(&layout::successor(&dir, usage))?
+                    .and_then(|pem| Certificate::parse(&pem).ok())
+                    .filter(|successor| successor.is_ca && successor.subject == root.subject)
+                    .filter(|successor| successor.signed_by(&root) == Signed::Yes);
+                let former = RetiredCa {
+                    usage,
+                    successor,
+                    // Without anything else that the file contains.
+                    certificate: Certificate::parse(root.block().as_bytes())
+                        .map_err(Stop::Internal)?,
+                    is_in_use: false,
+                    msp: match usage {
+                        Usage::Identity => MspFolder::read_unchecked(store, &dir.join("msp"))?,
+                        Usage::Tls => MspFolder::default(),
+                    },
+                    dir: dir.clone(),
+                };
+                if !all.iter().any(|newer| newer.is(&former)) {
+                    all.push(former);
+                }
+            }
+        }
+    }
+    Ok(all)
+}
+
+/// The last pair that a former CA issued to a member.
+pub(crate) struct Kept {
+    /// The folder `renewed-…`.
+    pub dir: PathBuf,
+    pub pair: StoredPair,
+    /// Only with its own certificate and its administrators.
+    pub msp: MspFolder,
+}
+
+/// `None` if the member is newer than the CA.
+pub(crate) fn kept_by(
+    store: &Store,
+    org: &Org,
+    member: Member<'_>,
+    former: &RetiredCa,
+) -> Result<Option<Kept>, Stop> {
+    for dir in kept_dirs(store, &layout::member_dir(org, member))? {
+        if let Some(pair) = pair(store, org, member, former.usage, &dir)?
+            && let Some(certificate) = pair.certificate()
+            && certificate.is_issued_by(&former.certificate)
+        {
+            let msp = MspFolder::read_unchecked(store, &dir.join("msp"))?;
+            return Ok(Some(Kept { dir, pair, msp }));
+        }
+    }
+    Ok(None)
+}
+
+/// `kept` has the layout of the member's own folder. After a renewal, it has no key.
+pub(crate) fn pair(
+    store: &Store,
+    org: &Org,
+    member: Member<'_>,
+    usage: Usage,
+    kept: &Path,
+) -> Result<Option<StoredPair>, Stop> {
+    let own = layout::member_dir(org, member);
+    let [certificates, keys] = [layout::certificate, layout::key].map(|path| {
+        let path = path(org, member, usage);
+        let path = kept.join(path.strip_prefix(&own).unwrap_or(&path));
+        fabkube_model::fs::parent(&path).to_owned()
+    });
+    for file in files_with_keys(store, &certificates)? {
+        if let Ok(certificate) = Certificate::parse(file.bytes.expose()) {
+            let pair = match key_in(store, &keys, &certificate)? {
+                Some(key) => reader::Pair::Whole(certificate, key),
+                None => reader::Pair::Certificate(certificate),
+            };
+            return Ok(Some(StoredPair::new(certificates.join(file.name), pair)));
+        }
+    }
+    Ok(None)
+}
+
+/// A certificate with its private key, as PEM.
+type Pair = (Certificate, Zeroizing<String>);
+
+fn whole(found: StoredPair) -> Option<Pair> {
+    match found.pair {
+        reader::Pair::Whole(certificate, key) => Some((certificate, key.into_pem())),
+        _ => None,
+    }
+}
+
+/// The keys by which channels once knew a consenter. They cannot be printed.
+pub struct RetiredKeys {
+    /// The common name of the orderer.
+    pub holder: String,
+    tls: Pair,
+    /// Only BFT knows consenters by this one too.
+    identity: Option<Pair>,
+}
+
+impl RetiredKeys {
+    /// The fingerprint of the TLS key.
+    pub fn tls_key(&self) -> &str {
+        &self.tls.0.key_fingerprint
+    }
+
+    /// Whether they include the signing key.
+    pub fn has_identity(&self) -> bool {
+        self.identity.is_some()
+    }
+
+    /// Their content, by the names of the files in an orderer's Secrets.
+    pub fn files(&self) -> impl Iterator<Item = (&'static str, &[u8])> {
+        let identity = self
+            .identity
+            .iter()
+            .map(|pair| (["cert.pem", "key.pem"], pair));
+        let pairs = identity.chain([(["tls.crt", "tls.key"], &self.tls)]);
+        pairs.flat_map(|(names, (certificate, key))| {
+            names.into_iter().zip([&*certificate.pem, key.as_bytes()])
+        })
+    }
+}
+
+/// The former keys of all orderers that are still in the store.
+pub fn former_keys(network: &Network, store: &Store) -> Result<Vec<RetiredKeys>, Stop> {
+    let mut channels = network.channels.iter();
+    let is_bft =
+        channels.any(|channel| matches!(channel.config.consensus(), Some(Consensus::Bft { .. })));
+    let mut found = Vec::new();
+    for node in network.nodes().filter(|node| node.role == Role::Orderer) {
+        let org = network.org(node.id.org());
+        let member = Member::Node(node);
+        for kept in kept_dirs(store, &layout::member_dir(org, member))? {
+            let identity = pair(store, org, member, Usage::Identity, &kept)?.and_then(whole);
+            if let Some(tls) = pair(store, org, member, Usage::Tls, &kept)?.and_then(whole) {
+                found.push(RetiredKeys {
+                    holder: node.common_name.clone(),
+                    tls,
+                    identity: if is_bft { identity } else { None },
+                });
+            }
+        }
+    }
+    Ok(found)
+}

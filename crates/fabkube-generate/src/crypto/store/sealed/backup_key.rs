@@ -1,0 +1,432 @@
+//! The project's key for backups: an age identity that encrypts them, and an HMAC key that is
+//! derived from it, because age does not say who wrote a file.
+//!
+//! A pull request can replace `backup.pub`, the sealed identity, and even the identity itself,
+//! because git overwrites ignored files. So `backup.pub` has a *proof* for each administrator: a
+//! value that only its private key can derive from the public key. fabkube uses an identity only if
+//! all administrators whose keys are here have a proof for it.
+
+use super::digest;
+use super::encryption::{self, Identities, Recipient, Unopened};
+use crate::crypto::msp::folder::private_keys;
+use crate::crypto::store::reader::{self, StoredOrg};
+use crate::crypto::store::request::{PrivateKeys, Request};
+use crate::crypto::store::{layout, spare_keys};
+use crate::crypto::x509::profile::Member;
+use crate::crypto::x509::secret::Secret;
+use age::secrecy::ExposeSecret;
+use age::x25519;
+use fabkube_model::diag::{Code, Problem, Stop};
+use fabkube_model::fs::SecretBytes;
+use fabkube_model::network::{Network, Org};
+use fabkube_model::store::Store;
+use hkdf::Hkdf;
+use ring::hmac;
+use sha2::Sha256;
+use std::collections::BTreeMap;
+use std::io::{self, Read};
+use std::path::Path;
+use std::sync::Arc;
+use zeroize::Zeroizing;
+
+const HEADER: &str =
+    "# The public key for backups. The proofs tie it to the keys of your administrators.\n";
+
+const PROOF: &str = "# proof: ";
+
+/// Encrypts and authenticates backups. It cannot be printed.
+#[derive(Clone)]
+pub struct BackupKey {
+    recipient: Recipient,
+    hmac: hmac::Key,
+    /// Empty in the CronJob, which cannot read backups.
+    identity: Arc<Identities>,
+}
+
+/// What the CronJob gets of a [`BackupKey`].
+#[derive(Debug)]
+pub struct BackupSecret {
+    /// `age1…`.
+    pub recipient: String,
+    /// In hex.
+    pub hmac_key: Secret,
+}
+
+impl BackupKey {
+    /// A new key that is stored nowhere.
+    pub fn random() -> Self {
+        Self::of(x25519::Identity::generate())
+    }
+
+    /// From the values of a [`BackupSecret`]; `None` if they are invalid.
+    pub fn for_writing(recipient: &[u8], hmac_key: &[u8]) -> Option<Self> {
+        if hmac_key.is_empty() {
+            return None;
+        }
+        Some(Self {
+            recipient: str::from_utf8(recipient).ok()?.parse().ok()?,
+            hmac: hmac::Key::new(hmac::HMAC_SHA256, hmac_key),
+            identity: Arc::default(),
+        })
+    }
+
+    fn of(identity: x25519::Identity) -> Self {
+        Self {
+            recipient: Recipient::Age(identity.to_public()),
+            hmac: hmac::Key::new(hmac::HMAC_SHA256, hmac_key(&identity).as_bytes()),
+            identity: Arc::new(identity.into()),
+        }
+    }
+
+    /// `age1…`.
+    pub fn recipient(&self) -> String {
+        self.recipient.to_string()
+    }
+
+    /// Appends the encrypted form of `plain` to `output`.
+    pub fn encrypt(&self, plain: &[u8], output: Vec<u8>) -> io::Result<Vec<u8>> {
+        encryption::encrypt(std::slice::from_ref(&self.recipient), plain, output)
+    }
+
+    /// The content of an encrypted file. Anybody can have encrypted it.
+    pub fn decrypt<'f>(&self, file: &'f [u8]) -> Result<impl Read + use<'f>, Unopened> {
+        self.identity.reader(file)
+    }
+
+    /// The HMAC-SHA256 of a message, in hex.
+    pub fn tag(&self, message: &[u8]) -> String {
+        hex::encode(hmac::sign(&self.hmac, message))
+    }
+
+    /// Checks a result of [`Self::tag`], in constant time.
+    pub fn has_tagged(&self, message: &[u8], tag: &str) -> bool {
+        hex::decode(tag).is_ok_and(|tag| hmac::verify(&self.hmac, message, &tag).is_ok())
+    }
+}
+
+fn hmac_key(identity: &x25519::Identity) -> Zeroizing<String> {
+    let text = identity.to_string();
+    let mut key = Zeroizing::new([0; 32]);
+    // This fails only for far longer outputs.
+    let _ = Hkdf::<Sha256>::new(None, text.expose_secret().as_bytes())
+        .expand(b"fabkube backup index", key.as_mut_slice());
+    Zeroizing::new(hex::encode(key.as_slice()))
+}
+
+fn parse_identity(file: &[u8]) -> Option<x25519::Identity> {
+    let mut lines = encryption::lines(str::from_utf8(file).ok()?);
+    lines.next()?.parse().ok()
+}
+
+/// The public key of the identity in a file.
+pub(crate) fn recipient_of(file: &[u8]) -> Option<String> {
+    Some(parse_identity(file)?.to_public().to_string())
+}
+
+/// `backup.pub`, which age can read as a file of recipients.
+pub(crate) struct PublicFile {
+    pub recipient: String,
+    /// Each with the [`digest`] of the key that has derived it.
+    proofs: BTreeMap<String, String>,
+}
+
+impl PublicFile {
+    fn new(recipient: String) -> Self {
+        Self {
+            recipient,
+            proofs: BTreeMap::new(),
+        }
+    }
+
+    /// `None` if it is missing, or has no public key.
+    pub fn read(store: &Store) -> Result<Option<Self>, Stop> {
+        let bytes = store.read(layout::BACKUP_PUBLIC.as_ref())?;
+        let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
+        let mut keys = encryption::lines(&text).flat_map(str::parse::<x25519::Recipient>);
+        let key = keys.next();
+        if keys.any(|other| Some(other) != key) {
+            return Err(refusal(
+                store,
+                layout::BACKUP_PUBLIC,
+                "this file has a merge conflict between two keys for backups",
+                "take the whole file from the branch whose key has encrypted your backups",
+            ));
+        }
+        let proofs = text
+            .lines()
+            .filter_map(|line| line.trim_end().strip_prefix(PROOF)?.split_once(' '));
+        Ok(key.map(|key| Self {
+            recipient: key.to_string(),
+            proofs: proofs
+                .map(|(proof, key)| (proof.to_owned(), key.to_owned()))
+                .collect(),
+        }))
+    }
+
+    /// The proofs that the keys in the keystore of an org's administrator derive.
+    fn proofs_of(&self, org: &Org, store: &Store) -> Result<BTreeMap<String, String>, Stop> {
+        let Some(admin) = org.admin() else {
+            return Ok(BTreeMap::new());
+        };
+        let keys = private_keys(store, &layout::keystore(org, Member::User(admin)))?;
+        let purpose = format!("backup key {}", self.recipient);
+        let proofs = keys
+            .iter()
+            .filter_map(|key| Some((key.proof(&purpose)?, digest(&key.fingerprint()?))));
+        Ok(proofs.collect())
+    }
+
+    /// Warns, without private keys, if a merge has left an org's administrator without a proof.
+    pub fn lacks_proof(&self, store: &Store, org: &Org, found: &StoredOrg) -> Option<Problem> {
+        let (admin, found) = found
+            .members_of(org)
+            .find(|(member, _)| member.is_admin())?;
+        let own = digest(&found.identity.fingerprint()?);
+        if self.proofs.values().any(|key| *key == own) {
+            return None;
+        }
+        let message = format!(
+            "`{}` has not confirmed the key for backups, so a clone cannot unseal it",
+            admin.common_name()
+        );
+        let help = "where that administrator's key is, run `fabkube backup trust KEY` with the \
+                    last line of `backup.pub` in a commit that you trust, and commit";
+        let place = store.place(layout::BACKUP_PUBLIC.as_ref());
+        Some(
+            Problem::new(Code::MissingBackupProof, message)
+                .at(&place)
+                .help(help),
+        )
+    }
+
+    /// Whether an administrator's key is here, and every key in their folders has a proof. A pull
+    /// request can add keys with proofs, so one of them must also fit the certificate.
+    fn is_proven(&self, network: &Network, store: &Store) -> Result<bool, Stop> {
+        let mut has_any = false;
+        for org in &network.orgs {
+            let Some(admin) = org.admin() else { continue };
+            let proofs = self.proofs_of(org, store)?;
+            if proofs.is_empty() {
+                continue;
+            }
+            let admin = reader::read_member(org, Member::User(admin), store)?.found;
+            if admin.identity.key().is_none()
+                || !proofs.keys().all(|proof| self.proofs.contains_key(proof))
+            {
+                return Ok(false);
+            }
+            has_any = true;
+        }
+        Ok(has_any)
+    }
+
+    /// Fails unless it is proven.
+    pub fn check(&self, network: &Network, store: &Store) -> Result<(), Stop> {
+        if !self.is_proven(network, store)? {
+            return Err(untrusted(store));
+        }
+        Ok(())
+    }
+
+    /// Writes it, with proofs of the administrators whose keys are here.
+    fn prove(mut self, network: &Network, store: &Store) -> Result<(), Stop> {
+        for org in &network.orgs {
+            let proofs = self.proofs_of(org, store)?;
+            self.proofs.extend(proofs);
+        }
+        if self.proofs.is_empty() {
+            let message = "the key for backups needs the private key of an administrator";
+            let help = "in a clone, run `fabkube crypto unseal` first; for a new network, run \
+                        `fabkube crypto generate`";
+            return Err(Problem::new(Code::MissingPrivateKey, message)
+                .help(help)
+                .into());
+        }
+        let proofs = self
+            .proofs
+            .iter()
+            .map(|(proof, key)| format!("{PROOF}{proof} {key}\n"));
+        let text = format!("{HEADER}{}{}\n", proofs.collect::<String>(), self.recipient);
+        store.replace(layout::BACKUP_PUBLIC.as_ref(), text.as_bytes())?;
+        Ok(store.keep()?)
+    }
+}
+
+fn refusal(store: &Store, file: &str, message: &str, help: &str) -> Stop {
+    let place = store.place(file.as_ref());
+    let problem = Problem::new(Code::NoBackupKey, message).at(&place);
+    problem.help(help).into()
+}
+
+fn untrusted(store: &Store) -> Stop {
+    refusal(
+        store,
+        layout::BACKUP_PUBLIC,
+        "the keys of your administrators do not confirm the key for backups",
+        "if their keys are missing, run `fabkube crypto unseal`. Otherwise, somebody may have \
+         replaced `backup.pub` or `backup.key`: restore both. If you have replaced an \
+         administrator's key by hand, on another branch, or in a run that was interrupted, run \
+         `fabkube backup trust KEY` with the last line of an older commit of `backup.pub`",
+    )
+}
+
+/// The project's identity; `None` if it has never had one. Fails if it is missing or not proven.
+fn read(network: &Network, store: &Store) -> Result<Option<x25519::Identity>, Stop> {
+    let file = store.read_secret(layout::BACKUP_KEY.as_ref())?;
+    match (file, PublicFile::read(store)?) {
+        (Some(file), None)
+            if crate::crypto::store::sealed::has_backup_key(store, file.expose())? =>
+        {
+            Err(untrusted(store))
+        }
+        // A key without its public files is what another branch has left behind.
+        (_, None) => Ok(None),
+        (None, Some(_)) => Err(refusal(
+            store,
+            layout::BACKUP_KEY,
+            "the key for backups was not found",
+            "run `fabkube crypto unseal`, or copy it from the machine that has it; if it is lost, \
+             so are your backups: delete `backup.pub` to get a new one",
+        )),
+        (Some(file), Some(public))
+            if recipient_of(file.expose()).as_ref() == Some(&public.recipient) =>
+        {
+            public.check(network, store)?;
+            Ok(parse_identity(file.expose()))
+        }
+        (Some(_), _) => Err(untrusted(store)),
+    }
+}
+
+/// The project's key; `None` if it has never had one. Fails if it is missing or not proven.
+pub fn backup_key(network: &Network, store: &Store) -> Result<Option<BackupKey>, Stop> {
+    Ok(read(network, store)?.map(BackupKey::of))
+}
+
+/// The public key in `backup.pub`, without checking its proofs.
+pub fn backup_recipient(store: &Store) -> Result<Option<String>, Stop> {
+    Ok(PublicFile::read(store)?.map(|public| public.recipient))
+}
+
+/// Generates the key of a project that has none.
+pub fn generate_backup_key(network: &Network, store: &Store) -> Result<BackupKey, Stop> {
+    generate(network, store).map(BackupKey::of)
+}
+
+fn generate(network: &Network, store: &Store) -> Result<x25519::Identity, Stop> {
+    let identity = x25519::Identity::generate();
+    let recipient = identity.to_public().to_string();
+    let text = identity.to_string();
+    let parts = [
+        "# public key: ",
+        &recipient,
+        "\n",
+        text.expose_secret(),
+        "\n",
+    ];
+    let file = SecretBytes::new(parts.concat().into_bytes());
+
+    // The public file comes first. If the run is killed before it writes the key, the next run
+    // explains how to get a new one.
+    PublicFile::new(recipient).prove(network, store)?;
+    spare_keys::put(store, layout::BACKUP_KEY.as_ref(), file.expose())?;
+    store.keep()?;
+    Ok(identity)
+}
+
+/// The Secret for scheduled backups. Without private keys, it has only the public key, and is
+/// `None` if there is none yet. A new key is added to `made`.
+pub(crate) fn secret(
+    request: &Request<'_>,
+    made: &mut Vec<String>,
+) -> Result<Option<BackupSecret>, Stop> {
+    let Request { network, store, .. } = *request;
+    let keys = request.private_keys;
+    let secret = |recipient: String, hmac_key| BackupSecret {
+        hmac_key: Secret::new(&recipient, "backup index", hmac_key),
+        recipient,
+    };
+    if keys == PrivateKeys::Unopened
+        || keys != PrivateKeys::Required && !store.has(layout::BACKUP_KEY.as_ref())?
+    {
+        let public = PublicFile::read(store)?;
+        if public.is_none() && keys == PrivateKeys::Unopened && !request.is_frozen {
+            // No administrator could confirm a new key, and a review saves nothing.
+            let unsaved = x25519::Identity::generate().to_public();
+            return Ok(Some(secret(unsaved.to_string(), None)));
+        }
+        let can_generate = !request.is_frozen && has_admin_key(network, store)?;
+        if public.is_some() || !can_generate {
+            return Ok(public.map(|public| secret(public.recipient, None)));
+        }
+    }
+
+    let identity = match read(network, store)? {
+        Some(identity) => identity,
+        None if request.is_frozen => {
+            let place = store.place(Path::new(layout::BACKUP_KEY));
+            let message = "the key for backups is missing, and this command does not generate it";
+            let help = "on the machine with the network's keys, run `fabkube crypto generate`";
+            let problem = Problem::new(Code::MissingKeys, message).at(&place);
+            return Err(problem.help(help).into());
+        }
+        None => {
+            made.push(layout::BACKUP_KEY.to_owned());
+            generate(network, store)?
+        }
+    };
+    let recipient = identity.to_public().to_string();
+    Ok(Some(secret(recipient, Some(hmac_key(&identity)))))
+}
+
+/// Whether the store has an administrator's key that can prove a new key for backups.
+fn has_admin_key(network: &Network, store: &Store) -> Result<bool, Stop> {
+    let blank = PublicFile::new(String::new());
+    let mut has_any = false;
+    for org in &network.orgs {
+        has_any |= !blank.proofs_of(org, store)?.is_empty();
+    }
+    Ok(has_any)
+}
+
+/// Runs something that may give administrators new keys. These confirm the key for backups if the
+/// old ones did.
+pub fn keeping_proofs<T>(
+    network: &Network,
+    store: &Store,
+    change: impl FnOnce() -> Result<T, Stop>,
+) -> Result<T, Stop> {
+    let proven = match PublicFile::read(store)? {
+        Some(public) if public.is_proven(network, store)? => Some(public),
+        _ => None,
+    };
+    let changed = change()?;
+    if let Some(public) = proven {
+        public.prove(network, store)?;
+    }
+    Ok(changed)
+}
+
+/// Lets the administrators confirm `backup.key`, if it belongs to this public key.
+pub fn trust_backup_key(network: &Network, store: &Store, key: &Recipient) -> Result<(), Stop> {
+    let file = store.read_secret(layout::BACKUP_KEY.as_ref())?;
+    let recipient = key.to_string();
+    let public = PublicFile::read(store)?.filter(|public| public.recipient == recipient);
+    // Without the file, `unseal` can restore it afterwards.
+    let is_match = match file {
+        Some(file) => recipient_of(file.expose()).as_ref() == Some(&recipient),
+        None => public.is_some(),
+    };
+    if !is_match {
+        return Err(refusal(
+            store,
+            layout::BACKUP_KEY,
+            "the key for backups does not belong to this public key",
+            "restore `backup.pub` and `sealed` from git, delete `backup.key`, and run `fabkube \
+             crypto unseal`",
+        ));
+    }
+    public
+        .unwrap_or(PublicFile::new(recipient))
+        .prove(network, store)
+}

@@ -1,0 +1,159 @@
+//! Encrypts and decrypts in the format of age (<https://age-encryption.org/v1>), so that `age -d`
+//! opens everything without fabkube.
+
+use age::armor::{ArmoredReader, ArmoredWriter, Format};
+use age::{DecryptError, Decryptor, Encryptor, ssh, x25519};
+use fabkube_model::diag::Stop;
+use fabkube_model::fs::SecretBytes;
+use std::fmt;
+use std::io::{self, Read, Write};
+use std::str::FromStr;
+
+/// A public key of age or SSH. It prints without the comment of an SSH key.
+#[derive(Clone, Debug)]
+pub enum Recipient {
+    Age(x25519::Recipient),
+    Ssh(Box<ssh::Recipient>),
+}
+
+impl FromStr for Recipient {
+    type Err = &'static str;
+
+    /// The error does not repeat the text, which may be a private key.
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let text = text.trim();
+        text.parse()
+            .map(Self::Age)
+            .or_else(|_| text.parse().map(|key| Self::Ssh(Box::new(key))))
+            .map_err(|_| "expected a public key: `age1…`, `ssh-ed25519 …` or `ssh-rsa …`")
+    }
+}
+
+impl fmt::Display for Recipient {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Age(key) => key.fmt(f),
+            Self::Ssh(key) => key.fmt(f),
+        }
+    }
+}
+
+/// The lines of a file of age, without comments.
+pub(crate) fn lines(text: &str) -> impl Iterator<Item = &str> {
+    let lines = text.lines().map(str::trim);
+    lines.filter(|line| !line.is_empty() && !line.starts_with('#'))
+}
+
+impl Recipient {
+    /// The keys in a file with one on each line. Fails if it has none, or anything else.
+    pub fn parse_all(text: &str) -> Result<Vec<Self>, &'static str> {
+        let all: Vec<_> = lines(text).map(str::parse).collect::<Result<_, _>>()?;
+        if all.is_empty() {
+            return Err("expected a public key, but found none");
+        }
+        Ok(all)
+    }
+}
+
+/// Appends the encrypted form of `plain` to `output`.
+pub(crate) fn encrypt<W: Write>(to: &[Recipient], plain: &[u8], output: W) -> io::Result<W> {
+    let recipients = to.iter().map(|recipient| match recipient {
+        Recipient::Age(key) => key as &dyn age::Recipient,
+        Recipient::Ssh(key) => &**key,
+    });
+    let encryptor = Encryptor::with_recipients(recipients).map_err(io::Error::other)?;
+    let mut writer = encryptor.wrap_output(output)?;
+    writer.write_all(plain)?;
+    writer.finish()
+}
+
+/// The same as text, which survives git's conversion of line endings.
+pub(crate) fn encrypt_as_text(to: &[Recipient], plain: &[u8]) -> Result<Vec<u8>, Stop> {
+    ArmoredWriter::wrap_output(Vec::new(), Format::AsciiArmor)
+        .and_then(|writer| encrypt(to, plain, writer)?.finish())
+        .map_err(|error| Stop::Internal(format!("cannot encrypt: {error}")))
+}
+
+/// Whether a file is one of age, as far as that shows without an identity.
+pub(crate) fn is_well_formed(file: &[u8]) -> bool {
+    Decryptor::new_buffered(ArmoredReader::new(file)).is_ok()
+        && io::copy(&mut ArmoredReader::new(file), &mut io::sink()).is_ok()
+}
+
+/// Why a file cannot be decrypted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Unopened {
+    ForOthers,
+    Damaged,
+}
+
+/// Private keys of age or SSH. They cannot be printed.
+#[derive(Default)]
+pub struct Identities(Vec<Box<dyn age::Identity + Send + Sync>>);
+
+impl From<x25519::Identity> for Identities {
+    fn from(identity: x25519::Identity) -> Self {
+        Self(vec![Box::new(identity)])
+    }
+}
+
+impl Identities {
+    /// Adds the keys in a file of `age-keygen` or `ssh-keygen`. `passphrase` is only called for an
+    /// encrypted SSH key. Fails with the reason.
+    pub fn add(
+        &mut self,
+        file: &[u8],
+        passphrase: impl FnOnce() -> Option<String>,
+    ) -> Result<(), &'static str> {
+        const INVALID: &str = "it is not a private key of age or SSH";
+
+        let text = str::from_utf8(file).map_err(|_| INVALID)?.trim_start();
+        if !text.starts_with("-----BEGIN") {
+            let keys = lines(text).map(x25519::Identity::from_str);
+            let keys: Vec<_> = keys.collect::<Result<_, _>>().map_err(|_| INVALID)?;
+            if keys.is_empty() {
+                return Err(INVALID);
+            }
+            for key in keys {
+                self.0.push(Box::new(key));
+            }
+            return Ok(());
+        }
+
+        // CI systems strip the last line break of a variable.
+        let file = text.trim_end().as_bytes().chain(&b"\n"[..]);
+        let key = match ssh::Identity::from_buffer(file, None).map_err(|_| INVALID)? {
+            ssh::Identity::Unencrypted(key) => key,
+            ssh::Identity::Encrypted(key) => {
+                let passphrase = passphrase().ok_or("it needs a passphrase, and a terminal")?;
+                let key = key.decrypt(passphrase.into());
+                key.map_err(|_| "the passphrase is wrong")?
+            }
+            ssh::Identity::Unsupported(_) => {
+                return Err("age supports only Ed25519 and RSA keys in the format of OpenSSH");
+            }
+        };
+        self.0.push(Box::new(ssh::Identity::from(key)));
+        Ok(())
+    }
+
+    /// The content of an encrypted file, as it is read. Reading fails where the file was changed.
+    pub(crate) fn reader<'f>(&self, file: &'f [u8]) -> Result<impl Read + use<'f>, Unopened> {
+        let keys = self.0.iter().map(|key| &**key as &dyn age::Identity);
+        Decryptor::new_buffered(ArmoredReader::new(file))
+            .and_then(|decryptor| decryptor.decrypt(keys))
+            .map_err(|error| match error {
+                DecryptError::NoMatchingKeys => Unopened::ForOthers,
+                _ => Unopened::Damaged,
+            })
+    }
+
+    /// The whole content of an encrypted file.
+    pub(crate) fn decrypt(&self, file: &[u8]) -> Result<SecretBytes, Unopened> {
+        // The content is shorter than the file, so it never moves in memory.
+        let mut plain = Vec::with_capacity(file.len());
+        let read = self.reader(file)?.read_to_end(&mut plain);
+        let plain = SecretBytes::new(plain);
+        read.map(|_| plain).map_err(|_| Unopened::Damaged)
+    }
+}

@@ -1,0 +1,151 @@
+//! Finds out, without any private key, whether a clone could unseal what it needs to deploy.
+
+use super::backup_key::PublicFile;
+use super::{Name, digest, names, not_sealed, warn_of_ignored};
+use crate::crypto::store::layout;
+use crate::crypto::store::reader::{self, StoredOrg};
+use crate::crypto::x509::profile::Usage;
+use fabkube_model::diag::{Code, Problem, Problems, Stop, count};
+use fabkube_model::fs;
+use fabkube_model::network::{Network, Org};
+use fabkube_model::store::Store;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+/// Warns of what would stop a deployer, if the project seals its keys. `ungenerated` names the
+/// keys, blocks and ports that the project still lacks.
+pub fn warn_of_undeployable(
+    network: &Network,
+    store: &Store,
+    ungenerated: &[String],
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let names = names(store)?;
+    if names.is_empty() {
+        return Ok(());
+    }
+    warn_of_ignored(store, problems);
+    let found = reader::read(network, store, &mut Problems::new())?;
+    if let Some(first) = ungenerated.first() {
+        let message = format!("`{first}` is not generated yet, so a clone cannot deploy");
+        let help =
+            "run your usual `fabkube render` where the keys are, seal any new ones, and commit";
+        problems.push(Problem::new(Code::NotGenerated, message).help(help));
+    }
+
+    let current = current(store, &names)?;
+    let mut lacking = BTreeSet::new();
+    let mut sealed = BTreeSet::new();
+    for name in &current {
+        sealed.insert((fs::parent(&name.path), &name.id));
+        if !name.is_usable(store)? {
+            lacking.insert(name.path.clone());
+        }
+    }
+    let public = PublicFile::read(store)?;
+    let mut needed = BTreeMap::new();
+    if let Some(public) = &public {
+        needed.insert(layout::BACKUP_KEY.into(), public.recipient.clone());
+    }
+    for (org, found) in network.orgs.iter().zip(&found) {
+        needed.extend(deployed_keys(org, found));
+        problems.extend(withheld_from_fabric_ca(org, &current));
+        problems.extend(
+            public
+                .as_ref()
+                .and_then(|public| public.lacks_proof(store, org, found)),
+        );
+    }
+    needed.retain(|path, key| !sealed.contains(&(fs::parent(path), &digest(key))));
+    lacking.extend(needed.into_keys());
+    problems.extend(not_sealed(store, &lacking));
+    problems.extend(other_recipients(store, &current));
+    Ok(())
+}
+
+/// Those that `unseal` opens.
+pub(super) fn current<'n>(store: &Store, names: &'n [Name]) -> Result<Vec<&'n Name>, Stop> {
+    let mut current = Vec::new();
+    for name in names {
+        if name.is_current(store)? {
+            current.push(name);
+        }
+    }
+    Ok(current)
+}
+
+/// The fingerprints of the keys that an org's Secrets need, by their usual paths. The keys of other
+/// users and of CAs may be kept elsewhere.
+fn deployed_keys(org: &Org, found: &StoredOrg) -> BTreeMap<PathBuf, String> {
+    let mut keys = BTreeMap::new();
+    for (member, found) in found.members_of(org) {
+        if member.has_secret() {
+            for &usage in member.generated() {
+                let path = layout::key(org, member, usage);
+                keys.extend(found.pair(usage).fingerprint().map(|key| (path, key)));
+            }
+        }
+    }
+    if org.fabric_ca.is_some() {
+        for usage in Usage::BOTH {
+            let path = layout::authority_dir(org, usage).join(layout::KEY);
+            keys.extend(found.authority(usage).fingerprint().map(|key| (path, key)));
+        }
+    }
+    keys
+}
+
+fn withheld_from_fabric_ca(org: &Org, current: &[&Name]) -> Option<Problem> {
+    org.fabric_ca.as_ref()?;
+    let audience = |dir: &Path| {
+        let name = current.iter().find(|name| name.path.starts_with(dir))?;
+        Some(&name.audience)
+    };
+    let owners = audience(&layout::authority_dir(org, Usage::Identity))?;
+    if owners == audience(&layout::admin_msp(&org.dir()))? {
+        return None;
+    }
+    let message = format!(
+        "the Fabric CA of `{}` needs the keys of its CAs, which a `--deployer` cannot open",
+        org.domain
+    );
+    let help = "repeat your `fabkube crypto seal` with `--to` in place of `--deployer`; if no \
+                deployer applies the Secrets, add `--allow FK1052`";
+    Some(
+        Problem::new(Code::FabricCaSealed, message)
+            .at(&org.place)
+            .help(help),
+    )
+}
+
+/// One `seal` has one audience for the keys of CAs, and one for all others. It is unknown which of
+/// several is the right one, so this names the files of the rarer ones.
+pub(super) fn other_recipients(store: &Store, current: &[&Name]) -> Option<Problem> {
+    let (deployed, of_cas): (Vec<&Name>, Vec<&Name>) = current
+        .iter()
+        .partition(|name| layout::is_deployed(&name.path));
+    let mut odd = Vec::new();
+    for names in [deployed, of_cas] {
+        let mut audiences = BTreeMap::<_, Vec<_>>::new();
+        for name in names {
+            audiences.entry(&name.audience).or_default().push(name);
+        }
+        let mut groups: Vec<_> = audiences.into_values().collect();
+        groups.sort_by_key(Vec::len);
+        groups.pop();
+        odd.extend(groups.concat());
+    }
+    if odd.is_empty() {
+        return None;
+    }
+    let keys = count(odd.len(), "private key");
+    let message = format!("{keys} not sealed for the same recipients as the others");
+    let help = "whoever has these keys, or can get them with `fabkube crypto unseal`, must repeat \
+                `fabkube crypto seal --to …` with all current recipients, and commit";
+    let places = odd.iter().map(|name| store.place(&name.file()));
+    Some(
+        Problem::new(Code::RecipientsDiffer, message)
+            .at_all(places)
+            .help(help),
+    )
+}

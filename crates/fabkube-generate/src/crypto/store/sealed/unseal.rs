@@ -1,0 +1,153 @@
+//! Restores missing keys from their sealed copies.
+
+use super::backup_key::PublicFile;
+use super::encryption::{Identities, Unopened};
+use super::{Key, Name, first_line, identify, keys, names};
+use crate::crypto::store::{layout, spare_keys};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::fs::SecretBytes;
+use fabkube_model::guard;
+use fabkube_model::network::Network;
+use fabkube_model::store::Store;
+use std::collections::BTreeSet;
+use std::path::Path;
+
+/// Numbers of sealed keys after [`unseal`].
+#[derive(Debug, Default)]
+pub struct Unsealed {
+    pub restored: usize,
+    /// They were here before.
+    pub present: usize,
+    /// They are sealed for other recipients.
+    pub closed: usize,
+}
+
+/// Restores the keys that are missing, and that these identities can open. Checks all against
+/// their certificates before it writes the first. Other keys in their places are set aside.
+pub fn unseal(
+    network: &Network,
+    store: &Store,
+    identities: &Identities,
+    problems: &mut Problems,
+) -> Result<Unsealed, Stop> {
+    let names = names(store)?;
+    let here = keys(store)?;
+    let mut opened = Vec::<Key>::new();
+    let mut closed = BTreeSet::new();
+    for name in &names {
+        // Keys that are here are opened too, to test whether a clone could restore them.
+        if name.is_current(store)? && opened.iter().all(|key| key.path != name.path) {
+            match open(store, name, identities)? {
+                Ok(key) => opened.push(key),
+                Err(Unopened::ForOthers) => drop(closed.insert(&name.path)),
+                Err(Unopened::Damaged) => problems.push(damaged(store, name)),
+            }
+        }
+    }
+    closed.retain(|path| opened.iter().all(|key| key.path != **path));
+    problems.stop_on_errors()?;
+    if opened.is_empty() {
+        return Err(nothing_to_open(store, closed.len()).into());
+    }
+
+    let (present, missing): (Vec<&Key>, Vec<&Key>) = opened.iter().partition(|key| {
+        here.iter()
+            .any(|other| other.path.parent() == key.path.parent() && other.id == key.id)
+    });
+    for key in &missing {
+        store.dir().writable(&key.path)?;
+        if let Some(file) = store.read_secret(&key.path)?
+            && !guard::holds_key(file.expose())
+        {
+            problems.push(in_the_way(store, &key.path));
+        }
+    }
+    problems.stop_on_errors()?;
+
+    restore(network, store, &missing)?;
+    Ok(Unsealed {
+        restored: missing.len(),
+        present: present.len(),
+        closed: closed.len(),
+    })
+}
+
+/// Writes the `missing` keys.
+fn restore(network: &Network, store: &Store, missing: &[&Key]) -> Result<(), Stop> {
+    layout::ignore_keys(store)?;
+    let (for_backups, others): (Vec<&Key>, Vec<&Key>) = missing
+        .iter()
+        .partition(|key| key.path == Path::new(layout::BACKUP_KEY));
+    let add = |key: &Key| spare_keys::put(store, &key.path, key.file.expose());
+    others.into_iter().try_for_each(add)?;
+    store.keep()?;
+    // The key for backups comes last, because the administrators' keys must confirm it.
+    for (key, public) in for_backups.into_iter().zip(PublicFile::read(store)?) {
+        public.check(network, store)?;
+        add(key)?;
+        store.keep()?;
+    }
+    Ok(())
+}
+
+fn open(
+    store: &Store,
+    name: &Name,
+    identities: &Identities,
+) -> Result<Result<Key, Unopened>, Stop> {
+    let plain = match identities.decrypt(&store.read(&name.file())?.unwrap_or_default()) {
+        Ok(plain) => plain,
+        Err(unopened) => return Ok(Err(unopened)),
+    };
+    let line = first_line(store, &name.path);
+    let file = plain.expose().strip_prefix(line.as_bytes());
+    let file = SecretBytes::copy_of(file.unwrap_or_default());
+    let id = identify(store, &name.path, file.expose())?.filter(|id| *id == name.id);
+    let path = name.path.clone();
+    Ok(id.map(|id| Key { path, id, file }).ok_or(Unopened::Damaged))
+}
+
+fn damaged(store: &Store, name: &Name) -> Problem {
+    if name.is_from_elsewhere(store) {
+        let help = "if you have moved the folder, repeat `fabkube crypto seal --to …` where the keys \
+                    are, or move it back to unseal them; otherwise, find out with `git log` who has \
+                    copied them";
+        return Problem::new(
+            Code::SealingFailed,
+            "some keys were not sealed in this environment",
+        )
+        .at(&store.place(layout::SEALED.as_ref()))
+        .help(help);
+    }
+    let message = "this sealed file is damaged, or does not contain the key that its name says";
+    Problem::new(Code::SealingFailed, message)
+        .at(&store.place(&name.file()))
+        .help("find out with `git log` who has changed it, and restore it from git")
+}
+
+fn in_the_way(store: &Store, path: &Path) -> Problem {
+    Problem::new(
+        Code::SealingFailed,
+        "this file is not the key that is sealed",
+    )
+    .at(&store.place(path))
+    .help("move it out of `crypto-config`, and run this command again")
+}
+
+fn nothing_to_open(store: &Store, closed: usize) -> Problem {
+    let (message, help) = match closed {
+        0 => (
+            "this project has no sealed keys",
+            "run `fabkube crypto seal` on the machine that has the keys, and commit \
+             `crypto-config`",
+        ),
+        _ => (
+            "no key is sealed for this identity",
+            "use another identity, or let somebody who has the keys add your public key to \
+             `fabkube crypto seal`",
+        ),
+    };
+    Problem::new(Code::SealingFailed, message)
+        .at(&store.place(layout::SEALED.as_ref()))
+        .help(help)
+}

@@ -1,0 +1,311 @@
+//! Reads signing identities: the certificate and the key of an MSP folder.
+
+use super::reader::retired;
+use super::request::Request;
+use super::{ca_rotation, layout};
+use crate::crypto::x509::certificate::Certificate;
+use crate::crypto::x509::key::signer::MessageSigner;
+use crate::crypto::x509::key::{Fit, PrivateKey};
+use crate::crypto::x509::profile::{Member, Usage};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::Dir;
+use fabkube_model::lock::{OrgLock, RotationStage};
+use fabkube_model::network::Network;
+use fabric_proto::msp::SerializedIdentity;
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// The identity of an MSP folder, as `peer` uses it with `CORE_PEER_MSPCONFIGPATH` and
+/// `CORE_PEER_LOCALMSPID`.
+pub struct SigningIdentity {
+    msp_id: String,
+    certificate: Certificate,
+    pub(crate) signer: Arc<MessageSigner>,
+}
+
+impl fmt::Debug for SigningIdentity {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "SigningIdentity({}, {})",
+            self.msp_id, self.certificate.common_name
+        )
+    }
+}
+
+impl SigningIdentity {
+    /// Reads the first certificate in `signcerts/`, as Fabric does, and its key in `keystore/`,
+    /// whatever the key's file name. Older certificates for the same key come first: until a
+    /// channel is updated, it knows an administrator by one of these.
+    pub fn read(dir: &Dir, msp_id: &str, problems: &mut Problems) -> Result<Vec<Self>, Stop> {
+        Self::read_below(dir, Path::new(""), msp_id, problems)
+    }
+
+    /// The same for an MSP folder in a store.
+    fn read_below(
+        store: &Dir,
+        dir: &Path,
+        msp_id: &str,
+        problems: &mut Problems,
+    ) -> Result<Vec<Self>, Stop> {
+        let certificate = signcert(store, dir, problems)?;
+        let key = key_of(store, dir, &certificate, problems)?;
+        let Some(signer) = MessageSigner::open(&key) else {
+            let message = unsupported_key(&certificate);
+            let problem = Problem::new(Code::UnsupportedKeyType, message)
+                .at(&Place::file(&store.path(&dir.join("signcerts"))));
+            problems.push(problem.help(
+                "use an identity with an ECDSA key (P-256 or P-384), or since Fabric 3.0 an \
+                 Ed25519 key",
+            ));
+            return Err(Stop::Reported);
+        };
+        let mut certificates = Vec::new();
+        for path in files(store, &dir.join("admincerts"))? {
+            certificates.extend(Certificate::parse(&store.read(&path)?.unwrap_or_default()));
+        }
+        certificates.retain(|older| {
+            older.key_fingerprint == certificate.key_fingerprint && !older.is_same_as(&certificate)
+        });
+        certificates.push(certificate);
+        let signer = Arc::new(signer);
+        let identities = certificates.into_iter().map(|certificate| Self {
+            msp_id: msp_id.to_owned(),
+            certificate,
+            signer: signer.clone(),
+        });
+        Ok(identities.collect())
+    }
+
+    /// An identity from a certificate and its private key in PEM, or why they cannot sign.
+    pub fn from_bytes(certificate: &[u8], key: &[u8], msp_id: &str) -> Result<Self, String> {
+        let certificate = Certificate::parse(certificate)?;
+        let key = PrivateKey::parse(key).ok_or("the private key is encrypted or invalid")?;
+        if matches!(key.fits(&certificate), Fit::No) {
+            let name = &certificate.common_name;
+            return Err(format!("the private key does not belong to `{name}`"));
+        }
+
+        let signer = MessageSigner::open(&key).ok_or_else(|| unsupported_key(&certificate))?;
+        Ok(Self {
+            msp_id: msp_id.to_owned(),
+            certificate,
+            signer: Arc::new(signer),
+        })
+    }
+
+    pub fn msp_id(&self) -> &str {
+        &self.msp_id
+    }
+
+    pub fn certificate(&self) -> &Certificate {
+        &self.certificate
+    }
+
+    /// The certificate as Fabric writes it into signatures: only its PEM block.
+    pub fn id_bytes(&self) -> Vec<u8> {
+        self.certificate.block().into_bytes()
+    }
+
+    /// A signature over a message: ECDSA over its SHA-256 on either curve, with a low S, or Ed25519
+    /// (fabric `msp/identities.go`).
+    pub fn sign(&self, message: &[u8]) -> Result<Vec<u8>, Stop> {
+        self.signer.sign(message)
+    }
+}
+
+impl fabric_proto::Signer for SigningIdentity {
+    fn identity(&self) -> SerializedIdentity {
+        SerializedIdentity {
+            mspid: self.msp_id.clone(),
+            id_bytes: self.id_bytes(),
+        }
+    }
+
+    fn sign(&self, message: &[u8]) -> fabric_proto::Result<Vec<u8>> {
+        let signature = self.signer.sign(message);
+        signature.map_err(|stop| fabric_proto::Error::Credentials(stop.to_string()))
+    }
+}
+
+/// The administrators of a network's orgs whose keys are in its store. Until channels trust a new
+/// CA, they sign with their old keys.
+pub fn administrators(
+    request: &Request<'_>,
+    problems: &mut Problems,
+) -> Result<Vec<SigningIdentity>, Stop> {
+    let Request { network, store, .. } = *request;
+    let mut found = Vec::new();
+    for org in &network.orgs {
+        let Some(admin) = org.admin() else { continue };
+        let member = Member::User(admin);
+        let mut dir = layout::member_msp(org, member);
+        let former = retired::kept_authorities(store, org)?;
+        if let Some((pending, RotationStage::Trust)) =
+            ca_rotation::pending(request.lock, org, &former)
+            && let Some(former) = pending.iter().find(|ca| ca.usage == Usage::Identity)
+            && let Some(kept) = retired::kept_by(store, org, member, former)?
+        {
+            dir = kept.dir.join("msp");
+        }
+        if !files(store.dir(), &dir.join("keystore"))?.is_empty() {
+            let read = SigningIdentity::read_below(store.dir(), &dir, &org.msp_id, problems);
+            found.extend(read?);
+        }
+    }
+    Ok(found)
+}
+
+/// The replaced keys of administrators whom channels know by their certificates. Only these can
+/// sign the update with the new ones.
+pub fn former_administrators(network: &Network, store: &Dir) -> Result<Vec<SigningIdentity>, Stop> {
+    let mut found = Vec::new();
+    for org in &network.orgs {
+        if !org.node_ous.lists_admins() {
+            continue;
+        }
+        let Some(admin) = org.admin() else { continue };
+        let dir = layout::member_dir(org, Member::User(admin));
+        for name in store.list(&dir)? {
+            if layout::is_kept(&name) {
+                found.extend(readable(store, &dir.join(name).join("msp"), &org.msp_id));
+            }
+        }
+    }
+    Ok(found)
+}
+
+/// The administrators of orgs that the files no longer have, if their keys are still in the store.
+/// In a channel of two orgs, each must sign its own removal.
+pub fn removed_administrators(request: &Request<'_>) -> Vec<SigningIdentity> {
+    let Request { network, store, .. } = *request;
+    let mut found = Vec::new();
+    for (folder, OrgLock { msp_id, .. }) in &request.lock.orgs {
+        let is_in_files =
+            network.has_member(msp_id) || network.orgs.iter().any(|org| org.msp_id == *msp_id);
+        if !msp_id.is_empty() && !is_in_files {
+            let dir = layout::admin_msp(Path::new(folder));
+            found.extend(readable(store.dir(), &dir, msp_id));
+        }
+    }
+    found
+}
+
+/// The identities of an MSP folder; none if it cannot sign, as after a renewal, which keeps no key.
+fn readable(store: &Dir, dir: &Path, msp_id: &str) -> Vec<SigningIdentity> {
+    SigningIdentity::read_below(store, dir, msp_id, &mut Problems::new()).unwrap_or_default()
+}
+
+fn unsupported_key(certificate: &Certificate) -> String {
+    format!(
+        "Fabric does not accept signatures with a key of type {}",
+        certificate.key_kind
+    )
+}
+
+fn signcert(store: &Dir, dir: &Path, problems: &mut Problems) -> Result<Certificate, Stop> {
+    let signcerts = dir.join("signcerts");
+    let mut reason = "`signcerts` is empty".to_owned();
+    for path in files(store, &signcerts)? {
+        match Certificate::parse(&store.read(&path)?.unwrap_or_default()) {
+            Ok(certificate) => return Ok(certificate),
+            Err(why) => reason = format!("`{}`: {why}", store.path(&path).display()),
+        }
+    }
+    let message = format!(
+        "`{}` has no certificate to sign with: {reason}",
+        store.path(dir).display()
+    );
+    problems.push(
+        Problem::new(Code::UnreadableCertificate, message)
+            .at(&Place::file(&store.path(&signcerts)))
+            .help(
+                "set `--msp-dir` to the MSP folder of an administrator: \
+                 `crypto-config/peerOrganizations/<Domain>/users/Admin@<Domain>/msp`",
+            ),
+    );
+    Err(Stop::Reported)
+}
+
+/// The key of a certificate, whatever its file name.
+fn key_of(
+    store: &Dir,
+    dir: &Path,
+    certificate: &Certificate,
+    problems: &mut Problems,
+) -> Result<PrivateKey, Stop> {
+    let keystore = dir.join("keystore");
+    let mut passed_through = None;
+    for path in files(store, &keystore)? {
+        let bytes = fabkube_model::fs::KeyDir::new(store).read(&path)?;
+        let Some(key) = bytes.and_then(|bytes| PrivateKey::parse(bytes.expose())) else {
+            continue;
+        };
+        match key.fits(certificate) {
+            Fit::Yes => return Ok(key),
+            Fit::No => {}
+            Fit::Unknown => passed_through = Some(key),
+        }
+    }
+    if let Some(key) = passed_through {
+        return Ok(key);
+    }
+    let message = format!(
+        "the private key of `{}` was not found",
+        certificate.common_name
+    );
+    problems.push(
+        Problem::new(Code::MissingPrivateKey, message)
+            .at(&Place::file(&store.path(&keystore)))
+            .help(
+                "put the private key that belongs to the certificate into the `keystore` folder, \
+                 with any file name; it must be unencrypted (PKCS#8 or SEC1)",
+            ),
+    );
+    Err(Stop::Reported)
+}
+
+/// The files of a folder, sorted by name.
+fn files(store: &Dir, dir: &Path) -> Result<Vec<PathBuf>, Stop> {
+    let mut files = Vec::new();
+    for path in store.list(dir)?.into_iter().map(|name| dir.join(name)) {
+        if !store.is_dir(&path)? {
+            files.push(path);
+        }
+    }
+    Ok(files)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fabkube_model::fs::testing::plain_path;
+
+    #[test]
+    fn an_identity_from_bytes_needs_the_key_of_its_certificate() {
+        let org = fabkube_model::fs::testing::repository()
+            .join("tests/fixtures/bft/crypto-config/ordererOrganizations/east.example.com");
+        let msp = org.join("orderers/orderer.east.example.com/msp");
+        let pem = signcert(
+            &Dir::named(&plain_path(&org)).unwrap(),
+            msp.strip_prefix(&org).unwrap(),
+            &mut Problems::new(),
+        )
+        .unwrap()
+        .pem
+        .clone();
+        let with = |key: PathBuf| {
+            SigningIdentity::from_bytes(
+                &pem,
+                &fabkube_model::fs::testing::read(&key).unwrap(),
+                "East",
+            )
+        };
+
+        let identity = with(msp.join("keystore/priv_sk")).unwrap();
+        assert!(identity.sign(b"message").is_ok());
+        let reason = with(org.join("ca/priv_sk")).unwrap_err();
+        assert!(reason.contains("does not belong"), "{reason}");
+    }
+}

@@ -1,0 +1,89 @@
+//! Keys without a certificate. A pull request may have planted them, so no CA certifies them. Their
+//! certificate may be on another branch, so they are never deleted: see `match_keys.rs`.
+
+use super::layout;
+use super::reader::StoredPair;
+use crate::crypto::msp::folder::files_with_keys;
+use crate::crypto::x509::key::PrivateKey;
+use fabkube_model::diag::{Code, Problem, Stop};
+use fabkube_model::fs::{self, Mode};
+use fabkube_model::store::Store;
+use std::path::Path;
+
+/// Moves the keys that are in the way of a new pair to [`layout::unused`].
+pub(crate) fn set_aside(store: &Store, pair: &StoredPair) -> Result<(), Stop> {
+    if store.keys().is_none() {
+        return Ok(());
+    }
+    pair.others
+        .iter()
+        .try_for_each(|path| move_away(store, path))
+}
+
+/// Writes a key, and sets aside those that are in its way.
+pub(crate) fn put(store: &Store, path: &Path, key: &[u8]) -> Result<(), Stop> {
+    if holds(store, path, key)? {
+        return Ok(());
+    }
+    layout::ignore_keys(store)?;
+    check_ignored(store, path)?;
+    move_away(store, path)?;
+    // Applications take the first file in `keystore`, whatever its name.
+    let dir = fs::parent(path);
+    if dir.ends_with("keystore") {
+        for file in files_with_keys(store, dir)? {
+            if PrivateKey::parse(file.bytes.expose()).is_some() {
+                move_away(store, &dir.join(file.name))?;
+            }
+        }
+    }
+    Ok(store.add(path, key, Mode::Secret)?)
+}
+
+/// Removes a file if it is a copy of this key, which must be safe in another place.
+pub(crate) fn remove_copy(store: &Store, path: &Path, key: &[u8]) -> Result<(), Stop> {
+    if holds(store, path, key)? {
+        store.remove(path)?;
+    }
+    Ok(())
+}
+
+/// Fails if a `.gitignore` further down has exceptions, which override the store's own rules.
+fn check_ignored(store: &Store, key: &Path) -> Result<(), Stop> {
+    for dir in key.ancestors().skip(1).filter(|dir| dir.parent().is_some()) {
+        let file = dir.join(".gitignore");
+        if store
+            .read_secret(&file)?
+            .is_some_and(|rules| rules.expose().contains(&b'!'))
+        {
+            let message = "this file can make git commit a private key that belongs below it";
+            let help = "remove it; if you have not written it, find out with `git log` who has";
+            return Err(Problem::new(Code::KeyInPublicText, message)
+                .at(&store.place(&file))
+                .help(help)
+                .into());
+        }
+    }
+    Ok(())
+}
+
+fn holds(store: &Store, path: &Path, key: &[u8]) -> Result<bool, Stop> {
+    Ok(store
+        .read_secret(path)?
+        .is_some_and(|file| file.expose() == key))
+}
+
+fn move_away(store: &Store, path: &Path) -> Result<(), Stop> {
+    // A link could lead to the key of another holder.
+    store.dir().writable(path)?;
+    let Some(key) = store.read_secret(path)? else {
+        return Ok(());
+    };
+    let kept = layout::unused(path, key.expose());
+    if !holds(store, &kept, key.expose())? {
+        check_ignored(store, &kept)?;
+        store.add(&kept, key.expose(), Mode::Secret)?;
+        store.keep()?;
+    }
+    Ok(store.remove(path)?)
+}

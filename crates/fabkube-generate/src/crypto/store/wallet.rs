@@ -1,0 +1,141 @@
+//! The keys and certificates for calls to a running network. They are read as they are, without
+//! checks: a network with an expired certificate must still be visible.
+
+use super::ca_rotation;
+use super::inventory::{self, Entry};
+use super::material::OrgPublic;
+use super::reader::retired::RetiredCa;
+use super::reader::{self, StoredMember};
+use super::request::Request;
+use super::signing_identity::SigningIdentity;
+use crate::crypto::msp::revocations::Revocations;
+use crate::crypto::x509::certificate::Certificate;
+use crate::crypto::x509::key::PrivateKey;
+use crate::crypto::x509::key::signer::MessageSigner;
+use crate::crypto::x509::profile::{Member, Usage};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::fs::{Dir, NamedPath};
+use fabric_proto::msp::SerializedIdentity;
+use fabric_proto::{Error, Signer, TlsIdentity};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+use zeroize::Zeroizing;
+
+/// What the project has of one org.
+#[derive(Default)]
+pub struct Wallet {
+    /// Fingerprints of the keys of its CAs and TLS CAs.
+    pub authorities: BTreeSet<String>,
+    /// The certificates of its TLS CAs, as PEM.
+    pub tls_roots: Vec<u8>,
+    /// The CAs that it has replaced.
+    pub former: Vec<RetiredCa>,
+    /// Those in its MSP.
+    pub revocations: Revocations,
+    pub certificates: Vec<Entry>,
+    /// The users who have a certificate and its key, by common name.
+    pub users: BTreeMap<String, Arc<Credentials>>,
+}
+
+/// The keys of a user. They cannot be printed.
+pub struct Credentials {
+    pub certificate: Certificate,
+    msp_id: String,
+    signer: Arc<MessageSigner>,
+    tls: Option<(Certificate, Zeroizing<String>)>,
+}
+
+/// The wallets of all orgs, in their order. Generates nothing.
+pub fn wallets(request: &Request<'_>, problems: &mut Problems) -> Result<Vec<Wallet>, Stop> {
+    let Request { network, store, .. } = *request;
+    let mut found = reader::read(network, store, problems)?;
+    ca_rotation::rewind(request, &mut found)?;
+    let wallets = network.orgs.iter().zip(&found).map(|(org, found)| {
+        let mut users = BTreeMap::new();
+        for (member, found) in found.members_of(org) {
+            if let Member::User(user) = member
+                && let Some(credentials) = Credentials::new(&org.msp_id, found)
+            {
+                users.insert(user.common_name.clone(), Arc::new(credentials));
+            }
+        }
+        let authorities = Usage::BOTH.map(|usage| found.authorities(usage));
+        Wallet {
+            revocations: Revocations::of(&found.msp),
+            certificates: inventory::entries(org, found, store),
+            users,
+            ..Wallet::of_authorities(&authorities, &found.former)
+        }
+    });
+    Ok(wallets.collect())
+}
+
+impl Wallet {
+    /// The wallet of someone who has no private keys.
+    pub fn public(org: &OrgPublic) -> Self {
+        Self::of_authorities(&org.authorities, &org.former)
+    }
+
+    fn of_authorities(authorities: &[Vec<Certificate>; 2], former: &[RetiredCa]) -> Self {
+        let [signing, tls] = authorities;
+        let all = signing.iter().chain(tls);
+        Self {
+            authorities: all.map(|ca| ca.key_fingerprint.clone()).collect(),
+            tls_roots: tls.iter().flat_map(|ca| ca.block().into_bytes()).collect(),
+            former: former.to_vec(),
+            ..Self::default()
+        }
+    }
+}
+
+impl Credentials {
+    /// An identity with the `tls.crt` and `tls.key` in a folder, where a pod mounts its Secret.
+    pub fn mounted(identity: &SigningIdentity, tls: &NamedPath) -> Result<Self, Stop> {
+        let tls = Dir::named(tls)?;
+        let certificate = tls.read(Path::new("tls.crt"))?.unwrap_or_default();
+        let certificate = Certificate::parse(&certificate).ok();
+        let key = fabkube_model::fs::KeyDir::new(&tls).read(Path::new("tls.key"))?;
+        let key = key.and_then(|pem| PrivateKey::parse(pem.expose()));
+        Ok(Self {
+            certificate: identity.certificate().clone(),
+            msp_id: identity.msp_id().to_owned(),
+            signer: identity.signer.clone(),
+            tls: certificate.zip(key.map(PrivateKey::into_pem)),
+        })
+    }
+
+    fn new(msp_id: &str, found: &StoredMember) -> Option<Self> {
+        let tls_key = found.tls.key().map(|key| key.pem().to_owned().into());
+        Some(Self {
+            certificate: found.identity.certificate()?.clone(),
+            msp_id: msp_id.to_owned(),
+            signer: MessageSigner::open(found.identity.key()?)?.into(),
+            tls: found.tls.certificate().cloned().zip(tls_key),
+        })
+    }
+
+    /// The user's client certificate for mutual TLS, with its key.
+    pub fn tls(&self) -> Option<TlsIdentity<'_>> {
+        let (certificate, key) = self.tls.as_ref()?;
+        Some(TlsIdentity {
+            certificate: &certificate.pem,
+            key: key.as_bytes(),
+        })
+    }
+}
+
+impl Signer for Credentials {
+    fn identity(&self) -> SerializedIdentity {
+        SerializedIdentity {
+            mspid: self.msp_id.clone(),
+            id_bytes: self.certificate.block().into_bytes(),
+        }
+    }
+
+    fn sign(&self, message: &[u8]) -> fabric_proto::Result<Vec<u8>> {
+        self.signer
+            .sign(message)
+            .map_err(|stop| Error::Credentials(stop.to_string()))
+    }
+}

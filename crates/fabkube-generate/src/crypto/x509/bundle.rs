@@ -1,0 +1,90 @@
+//! Finds and replaces certificates in files with several of them, such as chains.
+
+use super::certificate::Certificate;
+
+const BEGIN: &str = "-----BEGIN CERTIFICATE-----";
+const END: &str = "-----END CERTIFICATE-----";
+
+/// Whether a file contains one of these certificates.
+pub(crate) fn holds(file: &[u8], is_meant: impl Fn(&Certificate) -> bool) -> bool {
+    Certificate::parse_all(file).iter().any(is_meant)
+}
+
+/// The file with these certificates replaced by a new one. Everything else stays, including text
+/// between blocks.
+pub(crate) fn with_replaced(
+    file: &[u8],
+    is_meant: impl Fn(&Certificate) -> bool,
+    new: &[u8],
+) -> Vec<u8> {
+    let text = String::from_utf8_lossy(file);
+    let mut whole = Vec::new();
+    let mut rest: &str = &text;
+    while let Some(begin) = rest.find(BEGIN) {
+        let Some(length) = rest[begin..].find(END).map(|at| at + END.len()) else {
+            break;
+        };
+        let (before, from_block) = rest.split_at(begin);
+        let (block, after) = from_block.split_at(length);
+        whole.extend(before.as_bytes());
+        if Certificate::parse(block.as_bytes()).is_ok_and(|certificate| is_meant(&certificate)) {
+            // The new block ends with a newline.
+            whole.extend(new);
+            rest = after
+                .strip_prefix("\r\n")
+                .or(after.strip_prefix('\n'))
+                .unwrap_or(after);
+        } else {
+            whole.extend(block.as_bytes());
+            rest = after;
+        }
+    }
+    whole.extend(rest.as_bytes());
+    whole
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::crypto::x509::issue;
+    use crate::crypto::x509::key::signer;
+    use crate::crypto::x509::profile::{Profile, Usage};
+    use fabkube_model::network::{KeyAlgorithm, sample};
+
+    fn certificate() -> String {
+        let key = signer::new_key(KeyAlgorithm::Ecdsa).unwrap();
+        let org = sample::two_orgs().orgs.remove(1);
+        issue::authority(
+            &Profile::of_authority(&org, Usage::Identity),
+            &key,
+            issue::now(),
+        )
+        .unwrap()
+    }
+
+    #[test]
+    fn only_the_matching_certificate_is_replaced() {
+        let [leaf, ca, new] = [certificate(), certificate(), certificate()];
+        let fingerprint = Certificate::parse(leaf.as_bytes())
+            .unwrap()
+            .key_fingerprint
+            .clone();
+        let is_meant = |certificate: &Certificate| certificate.key_fingerprint == fingerprint;
+        assert!(
+            holds(format!("{ca}{leaf}").as_bytes(), is_meant) && !holds(ca.as_bytes(), is_meant)
+        );
+        let replaced = |file: String| {
+            String::from_utf8(with_replaced(file.as_bytes(), is_meant, new.as_bytes())).unwrap()
+        };
+        assert_eq!(replaced(leaf.clone()), new);
+        assert_eq!(
+            replaced(format!("# a chain\n{leaf}{ca}")),
+            format!("# a chain\n{new}{ca}")
+        );
+        assert_eq!(
+            replaced(format!("{ca}\n{leaf}# end\n")),
+            format!("{ca}\n{new}# end\n")
+        );
+        assert_eq!(replaced(ca.clone()), ca);
+    }
+}

@@ -1,0 +1,446 @@
+//! Parses certificates.
+
+pub(crate) mod signature;
+
+use super::armor;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use signature::{Signature, Signed, has_high_s};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::net::IpAddr;
+use std::ops::Deref;
+use std::sync::Arc;
+use time::OffsetDateTime;
+use x509_parser::extensions::{GeneralName, ParsedExtension, X509Extension};
+use x509_parser::prelude::{FromDer, SubjectPublicKeyInfo, X509Certificate};
+
+/// A certificate read from a PEM file. Its clones share their data.
+#[derive(Clone)]
+pub struct Certificate(Arc<Fields>);
+
+impl Deref for Certificate {
+    type Target = Fields;
+
+    fn deref(&self) -> &Fields {
+        &self.0
+    }
+}
+
+impl PartialEq for Certificate {
+    fn eq(&self, other: &Self) -> bool {
+        self.pem == other.pem
+    }
+}
+
+impl Eq for Certificate {}
+
+/// The content of a [`Certificate`].
+pub struct Fields {
+    /// The whole file.
+    pub pem: Vec<u8>,
+    pub der: Vec<u8>,
+    /// `sha256:` and the hex SHA-256 of the DER SubjectPublicKeyInfo.
+    pub key_fingerprint: String,
+    pub common_name: String,
+    pub not_before: OffsetDateTime,
+    pub not_after: OffsetDateTime,
+    pub dns_names: Vec<String>,
+    pub ip_addresses: Vec<IpAddr>,
+    /// Names as DER.
+    pub subject: Vec<u8>,
+    pub issuer: Vec<u8>,
+    pub is_ca: bool,
+    pub subject_key_id: Option<Vec<u8>>,
+    pub authority_key_id: Option<Vec<u8>>,
+    /// The subject as text: `C=US, ST=California, CN=peer0.org1.example.com`.
+    pub subject_text: String,
+    /// The OUs of the subject, in order.
+    pub units: Vec<String>,
+    pub key_kind: KeyKind,
+    /// For attribute-based access control.
+    pub attributes: BTreeMap<String, String>,
+    /// `None` means that it may be used for anything.
+    pub(crate) extended_usage: Option<ExtendedUsage>,
+    /// Whether its key usage, if it has one, allows it to sign certificates.
+    pub(crate) signs_certificates: bool,
+    /// The serial number's bytes, without leading zeros.
+    pub(crate) serial: Vec<u8>,
+    /// The public key's bits: the point, for an elliptic curve.
+    pub(crate) public_key: Vec<u8>,
+    pub(crate) issuance: Issuance,
+}
+
+/// Whether a certificate exists yet.
+pub(crate) enum Issuance {
+    Signed(Signature),
+    /// The CA with this key will sign it, in a run that opens private keys. Its PEM has an empty
+    /// signature, so a copy that is parsed again has no issuer.
+    Planned {
+        ca_key: String,
+    },
+}
+
+impl Fields {
+    /// Fills the fields that an extension defines.
+    fn read_extension(&mut self, extension: &X509Extension<'_>) {
+        match extension.parsed_extension() {
+            ParsedExtension::SubjectKeyIdentifier(id) => self.subject_key_id = Some(id.0.to_vec()),
+            ParsedExtension::AuthorityKeyIdentifier(id) => {
+                self.authority_key_id = id.key_identifier.as_ref().map(|id| id.0.to_vec());
+            }
+            ParsedExtension::SubjectAlternativeName(names) => {
+                for name in &names.general_names {
+                    match name {
+                        GeneralName::DNSName(name) => self.dns_names.push((*name).to_owned()),
+                        GeneralName::IPAddress(ip) => self.ip_addresses.extend(ip_address(ip)),
+                        _ => {}
+                    }
+                }
+            }
+            ParsedExtension::ExtendedKeyUsage(usage) => {
+                self.extended_usage = Some(ExtendedUsage {
+                    server: usage.any || usage.server_auth,
+                    client: usage.any || usage.client_auth,
+                });
+            }
+            ParsedExtension::KeyUsage(usage) => self.signs_certificates = usage.key_cert_sign(),
+            _ => {
+                let arcs = extension.oid.iter();
+                if arcs.is_some_and(|arcs| arcs.eq(Attributes::OID)) {
+                    let json = serde_json::from_slice::<Attributes>(extension.value);
+                    self.attributes = json.map(|json| json.attrs).unwrap_or_default();
+                }
+            }
+        }
+    }
+}
+
+/// The JSON of the extension in which a Fabric CA keeps attributes (fabric-ca
+/// `lib/attrmgr/attrmgr.go`).
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Attributes {
+    pub attrs: BTreeMap<String, String>,
+}
+
+impl Attributes {
+    pub const OID: [u64; 9] = [1, 2, 3, 4, 5, 6, 7, 8, 1];
+}
+
+/// The type of a certificate's key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum KeyKind {
+    /// `P-224`, `P-256`, `P-384`, `P-521`, or a curve's object identifier.
+    Ecdsa(String),
+    /// How many bits.
+    Rsa(usize),
+    Ed25519,
+    /// Its object identifier.
+    Other(String),
+}
+
+impl KeyKind {
+    /// Whether Go's `crypto/x509` reads a certificate with such a key.
+    pub(crate) fn is_known_to_go(&self) -> bool {
+        match self {
+            KeyKind::Ecdsa(curve) => ["P-224", "P-256", "P-384", "P-521"].contains(&curve.as_str()),
+            KeyKind::Rsa(_) | KeyKind::Ed25519 => true,
+            KeyKind::Other(_) => false,
+        }
+    }
+}
+
+impl fmt::Display for KeyKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            KeyKind::Ecdsa(curve) => write!(f, "ECDSA {curve}"),
+            KeyKind::Rsa(bits) => write!(f, "RSA {bits}"),
+            KeyKind::Ed25519 => f.write_str("Ed25519"),
+            KeyKind::Other(oid) => f.write_str(oid),
+        }
+    }
+}
+
+/// The extended key usages that Go's TLS and Fabric's MSP check; `any` counts as both.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct ExtendedUsage {
+    pub server: bool,
+    pub client: bool,
+}
+
+impl fmt::Debug for Certificate {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "Certificate({}, {})",
+            self.common_name, self.key_fingerprint
+        )
+    }
+}
+
+/// The fingerprint of the public key in a PEM certificate; `None` if it cannot be read.
+pub fn key_fingerprint(pem: &[u8]) -> Option<String> {
+    let certificate = Certificate::parse(pem).ok()?;
+    Some(certificate.key_fingerprint.clone())
+}
+
+/// `sha256:<hex>` of a DER SubjectPublicKeyInfo.
+pub(crate) fn fingerprint(spki: &[u8]) -> String {
+    format!("sha256:{}", hex::encode(Sha256::digest(spki)))
+}
+
+/// Whether a file contains a PEM block. Fabric reads every such file of an MSP folder.
+pub(crate) fn holds_pem(bytes: &[u8]) -> bool {
+    pem::parse_many(bytes).is_ok_and(|blocks| !blocks.is_empty())
+}
+
+/// Whether a file is meant to be a certificate, even if it is damaged. Other files in a CA's folder
+/// may be its key.
+pub(crate) fn is_meant_as_certificate(bytes: &[u8]) -> bool {
+    String::from_utf8_lossy(bytes).contains("BEGIN CERT")
+}
+
+impl Certificate {
+    /// The first certificate of a PEM file.
+    pub fn parse(bytes: &[u8]) -> Result<Self, String> {
+        Ok(Self(Arc::new(Self::fields(bytes)?)))
+    }
+
+    /// A certificate that `ca` has yet to sign.
+    pub(crate) fn planned(unsigned: &[u8], ca: &Certificate) -> Result<Self, String> {
+        let ca_key = ca.key_fingerprint.clone();
+        Ok(Self(Arc::new(Fields {
+            issuance: Issuance::Planned { ca_key },
+            ..Self::fields(unsigned)?
+        })))
+    }
+
+    /// `None` if it is only planned.
+    pub(crate) fn signature(&self) -> Option<&Signature> {
+        match &self.issuance {
+            Issuance::Signed(signature) => Some(signature),
+            Issuance::Planned { .. } => None,
+        }
+    }
+
+    fn fields(bytes: &[u8]) -> Result<Fields, String> {
+        let der = armor::first_certificate(bytes)?;
+        let (rest, read) = X509Certificate::from_der(&der)
+            .map_err(|e| format!("its X.509 structure is damaged: {e}"))?;
+        if !rest.is_empty() {
+            return Err("there is extra data after its X.509 structure".to_owned());
+        }
+        let mut fields = Fields {
+            pem: bytes.to_vec(),
+            key_fingerprint: fingerprint(read.public_key().raw),
+            common_name: read
+                .subject()
+                .iter_common_name()
+                .filter_map(|a| a.as_str().ok())
+                .collect(),
+            not_before: read.validity().not_before.to_datetime(),
+            not_after: read.validity().not_after.to_datetime(),
+            dns_names: Vec::new(),
+            ip_addresses: Vec::new(),
+            subject: read.subject().as_raw().to_vec(),
+            issuer: read.issuer().as_raw().to_vec(),
+            is_ca: read.is_ca(),
+            subject_text: read.subject().to_string(),
+            units: read
+                .subject()
+                .iter_organizational_unit()
+                .filter_map(|a| Some(a.as_str().ok()?.to_owned()))
+                .collect(),
+            key_kind: key_kind(read.public_key()),
+            attributes: BTreeMap::new(),
+            extended_usage: None,
+            signs_certificates: true,
+            serial: without_zeros(read.raw_serial()).to_vec(),
+            subject_key_id: None,
+            authority_key_id: None,
+            public_key: read.public_key().subject_public_key.data.to_vec(),
+            issuance: Issuance::Signed(Signature::new(
+                read.tbs_certificate.as_ref(),
+                &read.signature_algorithm,
+                &read.signature_value.data,
+            )),
+            der: Vec::new(),
+        };
+        for extension in read.extensions() {
+            fields.read_extension(extension);
+        }
+        drop(read);
+        fields.der = der;
+        Ok(fields)
+    }
+
+    /// Only its PEM block, without the rest of the file.
+    pub(crate) fn block(&self) -> String {
+        armor::write("CERTIFICATE", &self.der)
+    }
+
+    /// All readable certificates of a PEM file.
+    pub(crate) fn parse_all(bytes: &[u8]) -> Vec<Self> {
+        let blocks = pem::parse_many(bytes).unwrap_or_default();
+        let of_certificates = blocks.iter().filter(|block| block.tag() == "CERTIFICATE");
+        of_certificates
+            .filter_map(|block| Self::parse(pem::encode(block).as_bytes()).ok())
+            .collect()
+    }
+
+    /// The OU of its role, if it has one.
+    pub(crate) fn role(&self) -> Option<&str> {
+        let mut units = self.units.iter().map(String::as_str);
+        units.find(|unit| ["client", "peer", "admin", "orderer"].contains(unit))
+    }
+
+    /// Its names for TLS, as text: DNS names first.
+    pub fn sans(&self) -> Vec<String> {
+        let addresses = self.ip_addresses.iter().map(ToString::to_string);
+        self.dns_names.iter().cloned().chain(addresses).collect()
+    }
+
+    /// Whether a TLS client that dials this host accepts the certificate, by Go's rules
+    /// (`crypto/x509.VerifyHostname`).
+    pub fn names(&self, host: &str) -> bool {
+        let literal = host
+            .strip_prefix('[')
+            .and_then(|h| h.strip_suffix(']'))
+            .unwrap_or(host);
+        if let Ok(address) = literal.parse::<IpAddr>() {
+            return self.ip_addresses.contains(&address);
+        }
+        self.dns_names
+            .iter()
+            .any(|pattern| dns_name_matches(pattern, host))
+    }
+
+    /// Whether one of these authorities issued it: by name, key identifier and signature.
+    pub(crate) fn is_issued_by_one_of<'a>(
+        &self,
+        authorities: impl IntoIterator<Item = &'a Certificate>,
+    ) -> bool {
+        authorities
+            .into_iter()
+            .any(|authority| self.is_issued_by(authority))
+    }
+
+    /// Whether it has the name and the key identifier of this CA as its issuer. The signature is
+    /// not verified.
+    fn names_issuer(&self, authority: &Certificate) -> bool {
+        let same_id = match (&self.authority_key_id, &authority.subject_key_id) {
+            (Some(wanted), Some(id)) => wanted == id,
+            _ => true,
+        };
+        same_id && authority.subject == self.issuer
+    }
+
+    /// Whether this CA has issued it, or is planned to.
+    pub(crate) fn is_issued_by(&self, authority: &Certificate) -> bool {
+        if let Issuance::Planned { ca_key } = &self.issuance {
+            return authority.subject == self.issuer && authority.key_fingerprint == *ca_key;
+        }
+        // `check` reports a CA without `CA:TRUE`. Go verifies the signature whatever the key
+        // identifiers say.
+        authority.subject == self.issuer
+            && match self.signed_by(authority) {
+                Signed::Yes => true,
+                Signed::No => false,
+                Signed::Unknown => self.names_issuer(authority),
+            }
+    }
+
+    /// Whether both are the same certificate. Signatures do not count, because Fabric rewrites
+    /// high-S signatures before it compares.
+    pub fn is_same_as(&self, other: &Certificate) -> bool {
+        (&self.serial, &self.key_fingerprint, &self.issuer)
+            == (&other.serial, &other.key_fingerprint, &other.issuer)
+            && (self.not_before, self.not_after, &self.subject)
+                == (other.not_before, other.not_after, &other.subject)
+    }
+
+    /// Whether its key has signed one of Fabric's messages, which are hashed with SHA-256 for every
+    /// curve.
+    pub fn has_signed(&self, message: &[u8], signature: &[u8]) -> bool {
+        !has_high_s(&self.key_kind, signature)
+            && Signature::of_message(message, &self.key_kind, signature).made_by(self)
+                == Signed::Yes
+    }
+
+    /// Whether the key of that certificate signed it; names are not compared.
+    pub(crate) fn signed_by(&self, signer: &Certificate) -> Signed {
+        self.signature()
+            .map_or(Signed::No, |signature| signature.made_by(signer))
+    }
+}
+
+fn key_kind(key: &SubjectPublicKeyInfo<'_>) -> KeyKind {
+    let algorithm = key.algorithm.algorithm.to_id_string();
+    match algorithm.as_str() {
+        "1.2.840.10045.2.1" => KeyKind::Ecdsa(curve_name(key)),
+        "1.2.840.113549.1.1.1" => KeyKind::Rsa(key.parsed().map_or(0, |key| key.key_size())),
+        "1.3.101.112" => KeyKind::Ed25519,
+        _ => KeyKind::Other(algorithm),
+    }
+}
+
+fn curve_name(key: &SubjectPublicKeyInfo<'_>) -> String {
+    let parameters = key.algorithm.parameters.as_ref();
+    let oid = parameters.and_then(|curve| Some(curve.as_oid().ok()?.to_id_string()));
+    match oid.as_deref() {
+        Some("1.3.132.0.33") => "P-224".to_owned(),
+        Some("1.2.840.10045.3.1.7") => "P-256".to_owned(),
+        Some("1.3.132.0.34") => "P-384".to_owned(),
+        Some("1.3.132.0.35") => "P-521".to_owned(),
+        Some(other) => other.to_owned(),
+        None => "of an unnamed curve".to_owned(),
+    }
+}
+
+pub(crate) fn without_zeros(bytes: &[u8]) -> &[u8] {
+    let zeros = bytes.iter().take_while(|byte| **byte == 0).count();
+    &bytes[zeros..]
+}
+
+fn ip_address(octets: &[u8]) -> Option<IpAddr> {
+    match <[u8; 4]>::try_from(octets) {
+        Ok(v4) => Some(v4.into()),
+        Err(_) => <[u8; 16]>::try_from(octets).ok().map(IpAddr::from),
+    }
+}
+
+/// `*` matches exactly one label, the first.
+fn dns_name_matches(pattern: &str, host: &str) -> bool {
+    let pattern = pattern.to_ascii_lowercase();
+    let host = host.to_ascii_lowercase();
+    let host = host.strip_suffix('.').unwrap_or(&host);
+    if pattern.is_empty() || host.is_empty() {
+        return false;
+    }
+    match (pattern.strip_prefix("*."), host.split_once('.')) {
+        (Some(parent), Some((first, rest))) => !first.is_empty() && parent == rest,
+        _ => pattern == host,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn wildcard_matches_one_label() {
+        assert!(dns_name_matches("*.example.com", "Peer0.example.com"));
+        assert!(!dns_name_matches("*.example.com", "a.peer0.example.com"));
+        assert!(!dns_name_matches("*.example.com", "example.com"));
+        assert!(dns_name_matches("peer0", "peer0."));
+    }
+
+    #[test]
+    fn damaged_certificate_fails_without_panicking() {
+        for text in ["", "garbage", "-----BEGIN CERTIFICATE-----\n", "\u{0}\u{1}"] {
+            assert!(Certificate::parse(text.as_bytes()).is_err(), "{text:?}");
+        }
+        let block = armor::write("CERTIFICATE", &[0x30, 0x82, 0xff, 0xff, 1, 2, 3]);
+        assert!(Certificate::parse(block.as_bytes()).is_err());
+    }
+}

@@ -1,0 +1,289 @@
+//! Issues certificates, with rcgen. Only this module of `crypto` reads the clock.
+
+use super::certificate::{Attributes, Certificate};
+use super::key::signer::{Signer, random};
+use super::key::{PrivateKey, PublicKey};
+use super::profile::{CA_LIFETIME, Profile, Purpose};
+use super::{armor, der};
+use fabkube_model::diag::Stop;
+use rcgen::string::{Ia5String, PrintableString};
+use rcgen::{
+    BasicConstraints, CertificateParams, CertificateRevocationListParams, CustomExtension,
+    DistinguishedName, DnValue, ExtendedKeyUsagePurpose, IsCa, KeyIdMethod, KeyUsagePurpose,
+    RevokedCertParams, SanType, SerialNumber,
+};
+use sha2::{Digest, Sha256};
+use std::net::IpAddr;
+use time::OffsetDateTime;
+
+const BASIC_CONSTRAINTS: &[u64] = &[2, 5, 29, 19];
+
+pub(crate) fn now() -> OffsetDateTime {
+    OffsetDateTime::now_utc()
+}
+
+/// The start date of a certificate that is issued at `now`: the nearest minute, minus five minutes
+/// for clocks that are behind.
+fn begin(now: OffsetDateTime) -> OffsetDateTime {
+    let seconds = (now.unix_timestamp() + 30).div_euclid(60) * 60 - 5 * 60;
+    OffsetDateTime::from_unix_timestamp(seconds).unwrap_or(now)
+}
+
+/// A self-signed certificate, as PEM.
+pub(crate) fn authority(
+    profile: &Profile,
+    key: &PrivateKey,
+    now: OffsetDateTime,
+) -> Result<String, Stop> {
+    let (signer, public) = Signer::open(key)
+        .zip(key.public())
+        .ok_or_else(|| Stop::Internal("a CA was planned with a key that cannot sign".to_owned()))?;
+    let params = params(profile, public, begin(now)).map_err(Stop::Internal)?;
+    let made = params.self_signed(public).map_err(failed)?;
+    pem(Some(&signer), made.der(), None)
+}
+
+/// Checks that a certificate can contain the values of the profile.
+pub(crate) fn check(profile: &Profile) -> Result<(), String> {
+    subject(profile)?;
+    sans(profile).map(drop)
+}
+
+/// A CA that can issue.
+pub(crate) struct Issuer {
+    pub inner: rcgen::Issuer<'static, PublicKey>,
+    pub signer: Signer,
+    pub certificate: Certificate,
+}
+
+impl Issuer {
+    /// Opens a CA, or returns the reason why it cannot issue.
+    pub fn open(certificate: &Certificate, key: &PrivateKey) -> Result<Self, String> {
+        let (signer, public) = Signer::open(key).zip(key.public()).ok_or(
+            "the CA's key is not ECDSA (P-256, P-384), Ed25519 or RSA (2048 to 4096 bits)",
+        )?;
+        let mut params = CertificateParams::default();
+        let id = certificate
+            .subject_key_id
+            .clone()
+            .unwrap_or_else(|| key_id(public));
+        params.key_identifier_method = KeyIdMethod::PreSpecified(id);
+        Ok(Self {
+            inner: rcgen::Issuer::new(params, public.clone()),
+            signer,
+            certificate: certificate.clone(),
+        })
+    }
+
+    /// A certificate for this key, as PEM.
+    pub fn issue(
+        &self,
+        profile: &Profile,
+        key: &PublicKey,
+        now: OffsetDateTime,
+    ) -> Result<String, Stop> {
+        let ca = &self.certificate;
+        let params = leaf_params(ca, profile, key, now)?;
+        let made = params.signed_by(key, &self.inner).map_err(failed)?;
+        pem(Some(&self.signer), made.der(), Some(&ca.subject))
+    }
+
+    /// A revocation list with these certificates, as PEM.
+    pub fn revoke(
+        &self,
+        certificates: &[&Certificate],
+        now: OffsetDateTime,
+    ) -> Result<String, Stop> {
+        let ca = &self.certificate;
+        let revoked = certificates.iter().map(|certificate| RevokedCertParams {
+            serial_number: SerialNumber::from_slice(&certificate.serial),
+            revocation_time: now,
+            reason_code: None,
+            invalidity_date: None,
+        });
+        let params = CertificateRevocationListParams {
+            this_update: now,
+            // Fabric ignores the dates of a list.
+            next_update: now + CA_LIFETIME,
+            crl_number: now.unix_timestamp().unsigned_abs().into(),
+            issuing_distribution_point: None,
+            revoked_certs: revoked.collect(),
+            key_identifier_method: KeyIdMethod::PreSpecified(
+                ca.subject_key_id.clone().unwrap_or_default(),
+            ),
+        };
+        let blank = params.signed_by(&self.inner).map_err(failed)?;
+        let damaged = || Stop::Internal("a new revocation list cannot be parsed".to_owned());
+        let [content, algorithm, _] = der::children(blank.der())
+            .and_then(der::exactly)
+            .ok_or_else(damaged)?;
+        // Version, algorithm, issuer.
+        let mut fields = der::children(content).ok_or_else(damaged)?;
+        *fields.get_mut(2).ok_or_else(damaged)? = &ca.subject;
+        signed("X509 CRL", &self.signer, &der::sequence(&fields), algorithm)
+    }
+}
+
+/// The certificate that a CA would issue for this key, without opening the CA's key.
+pub(crate) fn plan(
+    ca: &Certificate,
+    profile: &Profile,
+    key: &PublicKey,
+    now: OffsetDateTime,
+) -> Result<Certificate, Stop> {
+    let blank = leaf_params(ca, profile, key, now)?
+        .self_signed(key)
+        .map_err(failed)?;
+    let unsigned = pem(None, blank.der(), Some(&ca.subject))?;
+    Certificate::planned(unsigned.as_bytes(), ca).map_err(Stop::Internal)
+}
+
+fn leaf_params(
+    ca: &Certificate,
+    profile: &Profile,
+    key: &PublicKey,
+    now: OffsetDateTime,
+) -> Result<CertificateParams, Stop> {
+    // Fabric verifies a chain as of the start date of the leaf, so the CA must be valid then.
+    let mut params = params(profile, key, begin(now).max(ca.not_before)).map_err(Stop::Internal)?;
+    // A certificate is useless when its CA has expired, and lists should show that. An expired CA
+    // is reported elsewhere.
+    if ca.not_after > now {
+        params.not_after = params.not_after.min(ca.not_after);
+    }
+    params.use_authority_key_identifier_extension = true;
+    Ok(params)
+}
+
+/// Leaves the signature empty while rcgen writes a certificate. The real one follows later, because
+/// rcgen cannot copy every issuer's name: it keeps one value per attribute type, and one attribute
+/// per RDN.
+impl rcgen::SigningKey for PublicKey {
+    fn sign(&self, _: &[u8]) -> Result<Vec<u8>, rcgen::Error> {
+        Ok(Vec::new())
+    }
+}
+
+/// Adds the issuer's name, and the signature if there is a signer, and returns the certificate as PEM.
+fn pem(signer: Option<&Signer>, blank: &[u8], issuer: Option<&[u8]>) -> Result<String, Stop> {
+    let damaged = || Stop::Internal("a new certificate cannot be parsed".to_owned());
+    let [to_be_signed, algorithm, no_signature] = der::children(blank)
+        .and_then(der::exactly)
+        .ok_or_else(damaged)?;
+    let to_be_signed = match issuer {
+        None => to_be_signed.to_vec(),
+        Some(name) => {
+            // Version, serial, algorithm, issuer (fabric reads no version 1).
+            let mut fields = der::children(to_be_signed).ok_or_else(damaged)?;
+            *fields.get_mut(3).ok_or_else(damaged)? = name;
+            der::sequence(&fields)
+        }
+    };
+    let Some(signer) = signer else {
+        let der = der::sequence(&[&to_be_signed, algorithm, no_signature]);
+        return Ok(armor::write("CERTIFICATE", &der));
+    };
+    signed("CERTIFICATE", signer, &to_be_signed, algorithm)
+}
+
+/// The certificate or revocation list with these contents, signed, as PEM.
+pub(crate) fn signed(
+    label: &str,
+    signer: &Signer,
+    to_be_signed: &[u8],
+    algorithm: &[u8],
+) -> Result<String, Stop> {
+    let signature = der::bit_string(&signer.sign(to_be_signed)?);
+    let der = der::sequence(&[to_be_signed, algorithm, &signature]);
+    Ok(armor::write(label, &der))
+}
+
+/// The key identifier as Fabric computes it: all 32 bytes.
+fn key_id(key: &PublicKey) -> Vec<u8> {
+    Sha256::digest(&key.bytes).to_vec()
+}
+
+fn failed(error: impl std::fmt::Display) -> Stop {
+    Stop::Internal(format!("could not issue a certificate: {error}"))
+}
+
+fn params(
+    profile: &Profile,
+    key: &PublicKey,
+    not_before: OffsetDateTime,
+) -> Result<CertificateParams, String> {
+    use ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
+    use KeyUsagePurpose::{CrlSign, DigitalSignature, KeyCertSign, KeyEncipherment};
+
+    let mut serial = [0u8; 16];
+    random(&mut serial).map_err(|e| e.to_string())?;
+    // The first two bits make the number positive, and always 16 bytes long.
+    serial[0] = serial[0] & 0x7f | 0x40;
+    let mut params = CertificateParams::default();
+    params.serial_number = Some(SerialNumber::from_slice(&serial));
+    params.not_before = not_before;
+    params.not_after = not_before + profile.lifetime;
+    params.distinguished_name = subject(profile)?;
+    params.subject_alt_names = sans(profile)?;
+    params.key_identifier_method = KeyIdMethod::PreSpecified(key_id(key));
+    (params.key_usages, params.extended_key_usages) = match profile.purpose {
+        Purpose::Authority => (
+            vec![DigitalSignature, KeyEncipherment, KeyCertSign, CrlSign],
+            vec![ClientAuth, ServerAuth],
+        ),
+        Purpose::Identity => (vec![DigitalSignature], vec![]),
+        Purpose::Tls => (
+            vec![DigitalSignature, KeyEncipherment],
+            vec![ServerAuth, ClientAuth],
+        ),
+    };
+    if profile.purpose == Purpose::Authority {
+        params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    } else {
+        // rcgen's own way to say CA:FALSE adds a subject key identifier, which cryptogen's leaves
+        // do not have.
+        let mut no_ca = CustomExtension::from_oid_content(BASIC_CONSTRAINTS, vec![0x30, 0x00]);
+        no_ca.set_criticality(true);
+        params.custom_extensions.push(no_ca);
+    }
+    if !profile.attributes.is_empty() {
+        let attrs = profile.attributes.clone();
+        let json = serde_json::to_vec(&Attributes { attrs }).map_err(|error| error.to_string())?;
+        let extension = CustomExtension::from_oid_content(&Attributes::OID, json);
+        params.custom_extensions.push(extension);
+    }
+    Ok(params)
+}
+
+fn subject(profile: &Profile) -> Result<DistinguishedName, String> {
+    let mut name = DistinguishedName::new();
+    for (attribute, value) in &profile.subject {
+        if value.chars().any(char::is_control) {
+            return Err(format!("{value:?} contains a control character"));
+        }
+        // Like Go: PrintableString if it allows every character, otherwise UTF8String.
+        let value = PrintableString::try_from(value.as_str()).map_or_else(
+            |_| DnValue::Utf8String(value.clone()),
+            DnValue::PrintableString,
+        );
+        name.push(attribute.clone(), value);
+    }
+    Ok(name)
+}
+
+fn sans(profile: &Profile) -> Result<Vec<SanType>, String> {
+    let typed = profile.sans.iter().map(|san| match san.parse::<IpAddr>() {
+        Ok(address) => Ok(SanType::IpAddress(address)),
+        Err(_) => Ia5String::try_from(san.as_str())
+            .map(SanType::DnsName)
+            .map_err(|_| {
+                format!(
+                    "`{san}` contains characters that a certificate does not allow in DNS names"
+                )
+            }),
+    });
+    typed.collect()
+}
+
+#[cfg(test)]
+mod tests;

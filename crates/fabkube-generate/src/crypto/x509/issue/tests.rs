@@ -1,0 +1,105 @@
+//! Tests new keys and certificates. `tests/it/crypto` compares them with those of cryptogen.
+
+use super::*;
+use crate::crypto::x509::key::signer::new_key;
+use crate::crypto::x509::profile::{Member, Usage};
+use fabkube_model::network::{KeyAlgorithm, Org, sample};
+use p256::ecdsa::Signature;
+use p256::pkcs8::DecodePrivateKey;
+use time::Duration;
+
+/// An org with every attribute, and the authority of its signing certificates.
+fn org() -> (Org, Certificate, Issuer, PrivateKey) {
+    let mut org = sample::two_orgs().orgs.remove(1);
+    org.ca.subject.organizational_unit = "Ledger Team".into();
+    org.ca.subject.street_address = "1 Canal Street".into();
+    org.ca.subject.postal_code = "3511 AB".into();
+    let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
+    let pem = authority(&Profile::of_authority(&org, Usage::Identity), &key, now()).unwrap();
+    let certificate = Certificate::parse(pem.as_bytes()).unwrap();
+    let issuer = Issuer::open(&certificate, &key).unwrap();
+    (org, certificate, issuer, key)
+}
+
+fn leaf(org: &Org, issuer: &Issuer, usage: Usage) -> Certificate {
+    let profile = Profile::of_member(org, Member::Node(&org.nodes[0]), usage);
+    let pem = issuer
+        .issue(
+            &profile,
+            new_key(KeyAlgorithm::Ecdsa).unwrap().public().unwrap(),
+            now(),
+        )
+        .unwrap();
+    Certificate::parse(pem.as_bytes()).unwrap()
+}
+
+#[test]
+fn signatures_are_low_s() {
+    let (org, certificate, issuer, _) = org();
+    for _ in 0..20 {
+        let made = leaf(&org, &issuer, Usage::Identity);
+        let (_, read) = x509_parser::parse_x509_certificate(&made.der).unwrap();
+        let signature = Signature::from_der(&read.signature_value.data).unwrap();
+        assert!(signature.normalize_s().is_none());
+        assert!(made.is_issued_by_one_of([&certificate]));
+    }
+}
+
+#[test]
+fn leaf_validity_never_starts_before_its_ca() {
+    let (org, certificate, issuer, key) = org();
+    assert!(leaf(&org, &issuer, Usage::Tls).not_before >= certificate.not_before);
+    let profile = Profile::of_authority(&org, Usage::Identity);
+    let pem = authority(&profile, &key, now() + Duration::days(1)).unwrap();
+    let certificate = Certificate::parse(pem.as_bytes()).unwrap();
+    let later = Issuer::open(&certificate, &key).unwrap();
+    let made = leaf(&org, &later, Usage::Tls);
+    assert_eq!(
+        made.not_before.unix_timestamp(),
+        certificate.not_before.unix_timestamp()
+    );
+    assert_eq!(made.not_after - made.not_before, CA_LIFETIME);
+}
+
+#[test]
+fn validity_begins_five_minutes_before_the_nearest_minute() {
+    let at =
+        |seconds| begin(OffsetDateTime::from_unix_timestamp(seconds).unwrap()).unix_timestamp();
+    assert_eq!(
+        (at(1000 * 60 + 29), at(1000 * 60 + 30)),
+        (995 * 60, 996 * 60)
+    );
+}
+
+#[test]
+fn new_key_uses_cryptogen_format() {
+    let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
+    let der = pem::parse(key.pem()).unwrap().into_contents();
+    // PKCS#8 v0, an ECPrivateKey inside without parameters, and the public key.
+    assert_eq!(
+        (der.len(), &der[27..36]),
+        (
+            138,
+            [0x04, 0x6d, 0x30, 0x6b, 0x02, 0x01, 0x01, 0x04, 0x20].as_slice()
+        )
+    );
+    assert!(p256::SecretKey::from_pkcs8_der(&der).is_ok());
+    assert!(
+        key.pem().starts_with("-----BEGIN PRIVATE KEY-----\n") && key.pem().ends_with("-----\n")
+    );
+}
+
+#[test]
+fn key_identifiers_are_full_hashes_and_leaves_only_have_an_aki() {
+    let (org, certificate, issuer, _) = org();
+    let id = Sha256::digest(&certificate.public_key).to_vec();
+    assert_eq!(
+        (&certificate.subject_key_id, &certificate.authority_key_id),
+        (&Some(id.clone()), &None)
+    );
+    let made = leaf(&org, &issuer, Usage::Identity);
+    assert_eq!(
+        (made.subject_key_id.clone(), made.authority_key_id.clone()),
+        (None, Some(id))
+    );
+}

@@ -1,0 +1,203 @@
+//! Reads private keys: parses the types that Fabric and company CAs use, and passes others through
+//! unchanged.
+
+pub(crate) mod signer;
+
+use super::certificate::{self, Certificate, KeyKind};
+use super::secret::Secret;
+use super::{armor, der};
+use hkdf::Hkdf;
+use rcgen::PublicKeyData;
+use sha2::Sha256;
+use std::fmt;
+use zeroize::Zeroizing;
+
+/// A private key. It cannot be printed, compared or copied, and its memory is wiped. Only copies
+/// inside ring (see `signer`), and HMAC's state while a password is derived, cannot be wiped.
+pub(crate) struct PrivateKey {
+    text: Zeroizing<String>,
+    der: Zeroizing<Vec<u8>>,
+    encoding: Encoding,
+    /// `None` for a type that is passed through.
+    public: Option<PublicKey>,
+}
+
+/// The format of a key's DER.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Encoding {
+    /// `PRIVATE KEY`.
+    Pkcs8,
+    /// `EC PRIVATE KEY`.
+    Sec1,
+    /// `RSA PRIVATE KEY`.
+    Pkcs1,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Algorithm {
+    EcdsaP256,
+    EcdsaP384,
+    Ed25519,
+    Rsa,
+}
+
+/// A public key, as in a certificate.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct PublicKey {
+    pub algorithm: Algorithm,
+    /// The bits of the SubjectPublicKeyInfo: the point, for an elliptic curve.
+    pub bytes: Vec<u8>,
+}
+
+/// Whether a private key belongs to a certificate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Fit {
+    Yes,
+    No,
+    /// The key's type is unknown, and the certificate's key is not P-256.
+    Unknown,
+}
+
+impl PrivateKey {
+    /// The first private key of a PEM file, in PKCS#8, SEC1 or PKCS#1; `None` if it has none, or
+    /// only an encrypted one.
+    pub fn parse(bytes: &[u8]) -> Option<Self> {
+        let mut key = Self::without_public(bytes)?;
+        key.public = signer::public_key(&key.der, key.encoding);
+        Some(key)
+    }
+
+    /// Like [`PrivateKey::parse`], but skips computing the public key, which takes most of the
+    /// time.
+    fn without_public(bytes: &[u8]) -> Option<Self> {
+        let text = str::from_utf8(bytes).ok()?;
+        let block = armor::find(text, |label| {
+            label.ends_with("PRIVATE KEY") && !label.starts_with("ENCRYPTED")
+        })?;
+        let encoding = match block.label {
+            "EC PRIVATE KEY" => Encoding::Sec1,
+            "RSA PRIVATE KEY" => Encoding::Pkcs1,
+            _ => Encoding::Pkcs8,
+        };
+        if block.is_encrypted || block.der.is_empty() {
+            return None;
+        }
+        Some(Self {
+            text: Zeroizing::new(text.to_owned()),
+            der: block.der,
+            encoding,
+            public: None,
+        })
+    }
+
+    /// A new key, from its PKCS#8.
+    pub fn new(der: Zeroizing<Vec<u8>>, public: PublicKey) -> Self {
+        let text = Zeroizing::new(armor::write("PRIVATE KEY", &der));
+        Self {
+            text,
+            der,
+            encoding: Encoding::Pkcs8,
+            public: Some(public),
+        }
+    }
+
+    /// The file's text.
+    pub fn pem(&self) -> &str {
+        &self.text
+    }
+
+    pub fn into_pem(self) -> Zeroizing<String> {
+        self.text
+    }
+
+    pub fn der(&self) -> (&[u8], Encoding) {
+        (&self.der, self.encoding)
+    }
+
+    /// Its public key; `None` if fabkube cannot sign with keys of this type.
+    pub fn public(&self) -> Option<&PublicKey> {
+        self.public.as_ref()
+    }
+
+    /// The fingerprint of its public key, if that is known.
+    pub fn fingerprint(&self) -> Option<String> {
+        let spki = self.public()?.subject_public_key_info();
+        Some(certificate::fingerprint(&spki))
+    }
+
+    /// Whether it belongs to the certificate.
+    pub fn fits(&self, certificate: &Certificate) -> Fit {
+        match &self.public {
+            Some(own) if own.bytes == certificate.public_key => Fit::Yes,
+            Some(_) => Fit::No,
+            None if p256::PublicKey::from_sec1_bytes(&certificate.public_key).is_ok() => Fit::No,
+            None => Fit::Unknown,
+        }
+    }
+
+    /// A value that can be published, and that only this key can derive for `purpose`.
+    pub fn proof(&self, purpose: &str) -> Option<String> {
+        let kind = match self.public()?.algorithm {
+            Algorithm::EcdsaP256 => KeyKind::Ecdsa("P-256".to_owned()),
+            _ => KeyKind::Other(String::new()),
+        };
+        Some(self.derive(&kind, purpose)?.to_string())
+    }
+
+    /// See [`password`].
+    fn derive(&self, kind: &KeyKind, purpose: &str) -> Option<Zeroizing<String>> {
+        let mut derived = Zeroizing::new([0u8; 16]);
+        Hkdf::<Sha256>::new(None, &self.material(kind))
+            .expand(purpose.as_bytes(), derived.as_mut_slice())
+            .ok()?;
+        Some(Zeroizing::new(hex::encode(derived.as_slice())))
+    }
+
+    /// The secret to derive passwords from: the scalar of a P-256 key, whatever its file format,
+    /// otherwise the DER.
+    fn material(&self, kind: &KeyKind) -> Zeroizing<Vec<u8>> {
+        let scalar = match (kind, self.ec_scalar()) {
+            (KeyKind::Ecdsa(curve), Some(scalar)) if curve == "P-256" => scalar,
+            _ => return self.der.clone(),
+        };
+        // Some tools leave out leading zeros.
+        let mut material = Zeroizing::new(vec![0; 32]);
+        let zeros = 32_usize.saturating_sub(scalar.len());
+        material.splice(zeros.., scalar.iter().copied());
+        material
+    }
+
+    /// The private scalar, provided that this is a key on an elliptic curve.
+    fn ec_scalar(&self) -> Option<&[u8]> {
+        let sec1 = match self.encoding {
+            Encoding::Pkcs8 => der::content(der::children(&self.der)?.get(2)?)?,
+            Encoding::Sec1 | Encoding::Pkcs1 => &self.der,
+        };
+        der::content(der::children(sec1)?.get(1)?)
+    }
+}
+
+impl fmt::Debug for PrivateKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("PrivateKey(..)")
+    }
+}
+
+/// Derives a password, so that it need not be stored: HKDF-SHA256 over the private scalar of an
+/// identity's key, with `purpose` as info; 32 hex digits. Its digest is known without the key.
+pub fn password(identity: &Certificate, key: &Secret, purpose: &str) -> Secret {
+    let value = key
+        .expose()
+        .and_then(|text| PrivateKey::without_public(text.as_bytes()))
+        .and_then(|key| key.derive(&identity.key_kind, purpose));
+    let purpose = format!("password {purpose}");
+    Secret::new(&identity.key_fingerprint, &purpose, value)
+}
+
+/// Whether a file contains an encrypted private key, in either format of openssl.
+pub(crate) fn is_encrypted(bytes: &[u8]) -> bool {
+    let text = str::from_utf8(bytes).unwrap_or_default();
+    armor::find(text, |label| label == "ENCRYPTED PRIVATE KEY").is_some()
+        || armor::find(text, |label| label.ends_with("PRIVATE KEY"))
+            .is_some_and(|block| block.is_encrypted)
+}

@@ -1,0 +1,238 @@
+//! Signs with private keys, and generates new ones, with ring.
+//!
+//! ring is many times as fast as RustCrypto, and networks have thousands of keys. But it does not
+//! wipe its key pairs, nor the PKCS#8 of new keys on the stack. So it gets a key only for one
+//! operation, or as long as a CA issues. p256 wipes its keys.
+
+use super::{Algorithm, Encoding, PrivateKey, PublicKey};
+use crate::crypto::x509::der;
+use fabkube_model::diag::Stop;
+use fabkube_model::network::KeyAlgorithm;
+use p256::ecdsa::Signature;
+use p256::ecdsa::signature::hazmat::PrehashSigner;
+use p256::pkcs8::{DecodePrivateKey, EncodePrivateKey};
+use rand_core::{OsRng, RngCore};
+use rcgen::{
+    PKCS_ECDSA_P256_SHA256, PKCS_ECDSA_P384_SHA384, PKCS_ED25519, PKCS_RSA_SHA256, PublicKeyData,
+    SignatureAlgorithm,
+};
+use ring::rand::SystemRandom;
+use ring::signature::{
+    ECDSA_P256_SHA256_ASN1_SIGNING, ECDSA_P384_SHA384_ASN1_SIGNING, EcdsaKeyPair, Ed25519KeyPair,
+    KeyPair, RSA_PKCS1_SHA256, RsaKeyPair,
+};
+use sha2::{Digest, Sha256};
+use zeroize::Zeroizing;
+
+/// PKCS#8 of an ed25519 key up to the key itself, as Go writes it: version 1, so without the public
+/// key.
+const ED25519_PKCS8: [u8; 16] = [
+    0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x04, 0x22, 0x04, 0x20,
+];
+/// The inside of PKCS#8 around a SEC1 key on P-384: version, id-ecPublicKey, secp384r1.
+const P384_PKCS8: [u8; 21] = [
+    0x02, 0x01, 0x00, 0x30, 0x10, 0x06, 0x07, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x02, 0x01, 0x06, 0x05,
+    0x2b, 0x81, 0x04, 0x00, 0x22,
+];
+
+impl PublicKeyData for PublicKey {
+    fn der_bytes(&self) -> &[u8] {
+        &self.bytes
+    }
+
+    fn algorithm(&self) -> &'static SignatureAlgorithm {
+        match self.algorithm {
+            Algorithm::EcdsaP256 => &PKCS_ECDSA_P256_SHA256,
+            Algorithm::EcdsaP384 => &PKCS_ECDSA_P384_SHA384,
+            Algorithm::Ed25519 => &PKCS_ED25519,
+            Algorithm::Rsa => &PKCS_RSA_SHA256,
+        }
+    }
+}
+
+/// A key that signs certificates. ring's copy of it is freed without being wiped.
+pub(crate) enum Signer {
+    Ecdsa(EcdsaKeyPair, Algorithm),
+    Ed25519(Ed25519KeyPair),
+    Rsa(Box<RsaKeyPair>),
+}
+
+impl Signer {
+    /// `None` if fabkube cannot sign with keys of this type.
+    pub fn open(key: &PrivateKey) -> Option<Self> {
+        let (der, encoding) = key.der();
+        Self::of_der(der, encoding)
+    }
+
+    fn of_der(der: &[u8], encoding: Encoding) -> Option<Self> {
+        match encoding {
+            Encoding::Pkcs8 => Self::of_pkcs8(der)
+                .or_else(|| Self::of_p256(&p256::SecretKey::from_pkcs8_der(der).ok()?)),
+            Encoding::Sec1 => match p256::SecretKey::from_sec1_der(der) {
+                Ok(key) => Self::of_p256(&key),
+                Err(_) => Self::of_pkcs8(&p384_in_pkcs8(der)?),
+            },
+            Encoding::Pkcs1 => Some(Self::Rsa(Box::new(RsaKeyPair::from_der(der).ok()?))),
+        }
+    }
+
+    fn of_pkcs8(der: &[u8]) -> Option<Self> {
+        for (signing, algorithm) in [
+            (&ECDSA_P256_SHA256_ASN1_SIGNING, Algorithm::EcdsaP256),
+            (&ECDSA_P384_SHA384_ASN1_SIGNING, Algorithm::EcdsaP384),
+        ] {
+            if let Ok(pair) = EcdsaKeyPair::from_pkcs8(signing, der, &SystemRandom::new()) {
+                return Some(Self::Ecdsa(pair, algorithm));
+            }
+        }
+        if let Ok(pair) = Ed25519KeyPair::from_pkcs8_maybe_unchecked(der) {
+            return Some(Self::Ed25519(pair));
+        }
+        Some(Self::Rsa(Box::new(RsaKeyPair::from_pkcs8(der).ok()?)))
+    }
+
+    /// Encodes the key again, because ring requires the public key inside, which some tools omit.
+    fn of_p256(key: &p256::SecretKey) -> Option<Self> {
+        Self::of_pkcs8(key.to_pkcs8_der().ok()?.as_bytes())
+    }
+
+    fn public(&self) -> PublicKey {
+        let (algorithm, bytes) = match self {
+            Self::Ecdsa(pair, algorithm) => (*algorithm, pair.public_key().as_ref().to_vec()),
+            Self::Ed25519(pair) => (Algorithm::Ed25519, pair.public_key().as_ref().to_vec()),
+            Self::Rsa(pair) => (Algorithm::Rsa, pair.public_key().as_ref().to_vec()),
+        };
+        PublicKey { algorithm, bytes }
+    }
+
+    /// A signature for a certificate. ECDSA signatures are low-S, as Fabric requires.
+    pub fn sign(&self, message: &[u8]) -> Result<Vec<u8>, Stop> {
+        let failed = |_| Stop::Internal("could not sign a certificate".to_owned());
+        let random = SystemRandom::new();
+        match self {
+            Self::Ecdsa(pair, algorithm) => loop {
+                let signature = pair.sign(&random, message).map_err(failed)?;
+                if let Some(signature) = low_s(*algorithm, signature.as_ref()) {
+                    return Ok(signature);
+                }
+            },
+            Self::Ed25519(pair) => Ok(pair.sign(message).as_ref().to_vec()),
+            Self::Rsa(pair) => {
+                let mut signature = vec![0; pair.public().modulus_len()];
+                pair.sign(&RSA_PKCS1_SHA256, &random, message, &mut signature)
+                    .map_err(failed)?;
+                Ok(signature)
+            }
+        }
+    }
+}
+
+/// A key that signs Fabric's messages. Fabric hashes them with SHA-256 for every curve, which ring
+/// supports only for P-256.
+pub(crate) enum MessageSigner {
+    Ring(Signer),
+    P384(p384::ecdsa::SigningKey),
+}
+
+impl MessageSigner {
+    /// `None` if Fabric does not accept signatures with keys of this type.
+    pub fn open(key: &PrivateKey) -> Option<Self> {
+        match key.public()?.algorithm {
+            Algorithm::EcdsaP256 | Algorithm::Ed25519 => Some(Self::Ring(Signer::open(key)?)),
+            Algorithm::EcdsaP384 => {
+                let (der, encoding) = key.der();
+                let secret = match encoding {
+                    Encoding::Sec1 => p384::SecretKey::from_sec1_der(der).ok()?,
+                    Encoding::Pkcs8 | Encoding::Pkcs1 => {
+                        p384::SecretKey::from_pkcs8_der(der).ok()?
+                    }
+                };
+                Some(Self::P384(secret.into()))
+            }
+            Algorithm::Rsa => None,
+        }
+    }
+
+    /// ECDSA signatures are low-S, as Fabric requires.
+    pub fn sign(&self, message: &[u8]) -> Result<Vec<u8>, Stop> {
+        match self {
+            Self::Ring(signer) => signer.sign(message),
+            Self::P384(key) => {
+                let signed: Result<p384::ecdsa::Signature, _> =
+                    key.sign_prehash(&Sha256::digest(message));
+                let signature =
+                    signed.map_err(|_| Stop::Internal("could not sign a message".to_owned()))?;
+                let signature = signature.normalize_s().unwrap_or(signature);
+                Ok(signature.to_der().as_bytes().to_vec())
+            }
+        }
+    }
+}
+
+/// The signature with the smaller of the two valid S; `None` if the message has to be signed again
+/// for that.
+fn low_s(algorithm: Algorithm, der: &[u8]) -> Option<Vec<u8>> {
+    if algorithm == Algorithm::EcdsaP256 {
+        let signature = Signature::from_der(der).ok()?;
+        let signature = signature.normalize_s().unwrap_or(signature);
+        return Some(signature.to_der().as_bytes().to_vec());
+    }
+    // Half the order of P-384 begins with 7f ff. An S that is shorter, or that begins with a lower
+    // byte, is below it.
+    let [_, s] = der::children(der).and_then(der::exactly)?;
+    (s.len() < 2 + 48 || s.len() == 2 + 48 && s[2] < 0x7f).then(|| der.to_vec())
+}
+
+/// The public key of a private one; `None` if fabkube cannot sign with keys of this type.
+pub(crate) fn public_key(der: &[u8], encoding: Encoding) -> Option<PublicKey> {
+    Signer::of_der(der, encoding).map(|signer| signer.public())
+}
+
+/// Generates a key, in cryptogen's format.
+pub(crate) fn new_key(algorithm: KeyAlgorithm) -> Result<PrivateKey, Stop> {
+    let (der, public) = match algorithm {
+        KeyAlgorithm::Ecdsa => {
+            // PKCS#8 without curve parameters inside, with the public key.
+            let made =
+                EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_ASN1_SIGNING, &SystemRandom::new());
+            let der = Zeroizing::new(made.map_err(|_| no_random("ring"))?.as_ref().to_vec());
+            // The last 65 bytes are the point, so it need not be computed.
+            let public = der.last_chunk::<65>().map(|point| PublicKey {
+                algorithm: Algorithm::EcdsaP256,
+                bytes: point.to_vec(),
+            });
+            (der, public)
+        }
+        KeyAlgorithm::Ed25519 => {
+            let mut der = Zeroizing::new([0; ED25519_PKCS8.len() + 32].to_vec());
+            der[..ED25519_PKCS8.len()].copy_from_slice(&ED25519_PKCS8);
+            random(&mut der[ED25519_PKCS8.len()..])?;
+            let public = public_key(&der, Encoding::Pkcs8);
+            (der, public)
+        }
+    };
+    let public = public.ok_or_else(|| Stop::Internal("a new key cannot be read".to_owned()))?;
+    Ok(PrivateKey::new(der, public))
+}
+
+/// Fills with random bytes of the system.
+pub(crate) fn random(bytes: &mut [u8]) -> Result<(), Stop> {
+    OsRng.try_fill_bytes(bytes).map_err(no_random)
+}
+
+fn no_random(reason: impl std::fmt::Display) -> Stop {
+    Stop::Internal(format!("the system provides no random numbers: {reason}"))
+}
+
+/// Wraps a SEC1 key on P-384 into PKCS#8.
+fn p384_in_pkcs8(sec1: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
+    // All lengths here take two bytes, 128 to 255.
+    let length = |length: usize| u8::try_from(length).ok().filter(|length| *length >= 128);
+    let inside = P384_PKCS8.len() + 3 + sec1.len();
+    let mut der = Zeroizing::new(Vec::with_capacity(inside + 3));
+    der.extend([0x30, 0x81, length(inside)?]);
+    der.extend(P384_PKCS8);
+    der.extend([0x04, 0x81, length(sec1.len())?]);
+    der.extend(sec1);
+    Some(der)
+}

@@ -1,0 +1,274 @@
+//! Defines which certificates a network has, and their contents, as in cryptogen 2.5.
+
+use fabkube_model::network::{
+    ChaincodeTls, FabricCa, KeyAlgorithm, NamedUser, Node, NodeOus, Org, Role, User,
+};
+use rcgen::DnType;
+use std::collections::BTreeMap;
+use time::Duration;
+
+/// How long a CA is valid at least, as in cryptogen.
+pub(crate) const CA_LIFETIME: Duration = Duration::days(3650);
+
+/// The purpose of a certificate: signing messages, or TLS connections. An org has a CA for each.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Usage {
+    Identity,
+    Tls,
+}
+
+impl Usage {
+    pub const BOTH: [Usage; 2] = [Usage::Identity, Usage::Tls];
+
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Usage::Identity => "identity",
+            Usage::Tls => "tls",
+        }
+    }
+
+    /// The common name of the org's CA that issues such certificates.
+    pub(crate) fn ca_name(self, org: &Org) -> String {
+        match self {
+            Usage::Identity => org.ca.common_name.clone(),
+            Usage::Tls => format!("tls{}", org.ca.common_name),
+        }
+    }
+}
+
+/// A holder of certificates in an org.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Member<'a> {
+    Node(&'a Node),
+    User(&'a User),
+    /// Has only a TLS pair, because it signs nothing in its own name.
+    FabricCa(&'a FabricCa),
+    /// The server of a chaincode. Has only a TLS pair, too.
+    Chaincode(&'a ChaincodeTls),
+}
+
+impl<'a> Member<'a> {
+    /// The members of an org: its nodes, then its users, then its Fabric CA, then the servers of
+    /// its chaincodes.
+    pub fn all(org: &'a Org) -> impl Iterator<Item = Member<'a>> {
+        let users = org.users.iter().map(Member::User);
+        let servers = org
+            .chaincodes
+            .iter()
+            .filter_map(|server| server.tls.as_ref())
+            .map(Member::Chaincode);
+        org.nodes
+            .iter()
+            .map(Member::Node)
+            .chain(users)
+            .chain(org.fabric_ca.iter().map(Member::FabricCa))
+            .chain(servers)
+    }
+
+    /// The pairs that it has.
+    pub fn pairs(self) -> &'static [Usage] {
+        match self {
+            Member::Node(_) | Member::User(_) => &Usage::BOTH,
+            Member::FabricCa(_) | Member::Chaincode(_) => &[Usage::Tls],
+        }
+    }
+
+    /// The pairs that fabkube can generate.
+    pub fn generated(self) -> &'static [Usage] {
+        if self.has_hsm() {
+            &[Usage::Tls]
+        } else {
+            self.pairs()
+        }
+    }
+
+    /// Whether the private key of its identity is in an HSM.
+    pub fn has_hsm(self) -> bool {
+        matches!(self, Member::Node(node) if node.hsm)
+    }
+
+    pub fn common_name(self) -> &'a str {
+        match self {
+            Member::Node(node) => &node.common_name,
+            Member::User(user) => &user.common_name,
+            Member::FabricCa(ca) => &ca.common_name,
+            Member::Chaincode(server) => &server.common_name,
+        }
+    }
+
+    /// What values.yaml says about it, if it is a named user.
+    pub fn named(self) -> Option<&'a NamedUser> {
+        match self {
+            Member::User(user) => user.named.as_ref(),
+            _ => None,
+        }
+    }
+
+    /// Whether the network cannot do without it: it is a node, or the administrator as whom fabkube
+    /// acts.
+    pub fn is_essential(self) -> bool {
+        matches!(self, Member::Node(_)) || self.is_admin()
+    }
+
+    /// Whether the manifests have a Secret with its keys.
+    pub fn has_secret(self) -> bool {
+        match self {
+            Member::User(user) => user.admin || user.secret_namespace().is_some(),
+            Member::Node(_) | Member::FabricCa(_) | Member::Chaincode(_) => true,
+        }
+    }
+
+    /// Whether it is the org's `Admin`.
+    pub fn is_admin(self) -> bool {
+        matches!(self, Member::User(user) if user.admin)
+    }
+
+    /// Whether a name on the command line means it.
+    pub fn is_called(self, name: &str) -> bool {
+        self.common_name() == name || self.object_name() == Some(name)
+    }
+
+    /// The name of its Kubernetes objects, if it has any.
+    pub fn object_name(self) -> Option<&'a str> {
+        match self {
+            Member::Node(node) => Some(&node.name),
+            Member::User(_) => None,
+            Member::FabricCa(ca) => Some(&ca.name),
+            Member::Chaincode(server) => Some(&server.name),
+        }
+    }
+
+    /// The names by which it is dialled, which its TLS certificate must contain.
+    pub fn dialled(self) -> impl Iterator<Item = &'a str> {
+        let (by_all, by_clients): (&[String], &[String]) = match self {
+            Member::Node(node) if node.role == Role::Peer => (&node.dialled, &node.client_names),
+            Member::Node(node) => (&node.dialled, &[]),
+            Member::User(_) => (&[], &[]),
+            Member::FabricCa(ca) => (&ca.dialled, &[]),
+            Member::Chaincode(server) => (&server.dialled, &[]),
+        };
+        by_all.iter().chain(by_clients).map(String::as_str)
+    }
+
+    /// Whether it has a server certificate, because others dial it.
+    pub fn is_server(self) -> bool {
+        !matches!(self, Member::User(_))
+    }
+
+    pub fn key_algorithm(self) -> KeyAlgorithm {
+        match self {
+            Member::Node(node) => node.key_algorithm,
+            Member::User(user) => user.key_algorithm,
+            Member::FabricCa(_) | Member::Chaincode(_) => KeyAlgorithm::Ecdsa,
+        }
+    }
+
+    /// The OU of its role, if the org has NodeOUs.
+    pub fn role(self, node_ous: NodeOus) -> &'static str {
+        match self {
+            Member::Node(node) => node.role.as_str(),
+            Member::User(user) if user.administers() && !node_ous.lists_admins() => "admin",
+            Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => "client",
+        }
+    }
+}
+
+/// The type of a certificate, which determines its key usages and constraints.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Authority,
+    Identity,
+    Tls,
+}
+
+/// The contents of a certificate, except keys, serial number and start date.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Profile {
+    /// In order, without empty ones.
+    pub subject: Vec<(DnType, String)>,
+    pub purpose: Purpose,
+    pub sans: Vec<String>,
+    pub attributes: BTreeMap<String, String>,
+    pub lifetime: Duration,
+}
+
+impl Profile {
+    /// The certificate of an authority.
+    pub fn of_authority(org: &Org, usage: Usage) -> Self {
+        let own = [
+            (DnType::OrganizationName, org.domain.clone()),
+            (
+                DnType::OrganizationalUnitName,
+                org.ca.subject.organizational_unit.clone(),
+            ),
+            (DnType::CommonName, usage.ca_name(org)),
+        ];
+        Self {
+            subject: subject(org, own),
+            purpose: Purpose::Authority,
+            sans: Vec::new(),
+            attributes: BTreeMap::new(),
+            lifetime: org.ca.lifetime.max(CA_LIFETIME),
+        }
+    }
+
+    /// A certificate of a member.
+    pub fn of_member(org: &Org, member: Member<'_>, usage: Usage) -> Self {
+        let unit = org.ca.subject.organizational_unit.clone();
+        let (first, further) = match usage {
+            Usage::Identity if org.node_ous.has_roles(org.kind) => {
+                (member.role(org.node_ous).to_owned(), unit)
+            }
+            _ => (unit, String::new()),
+        };
+        let common_name = member.common_name().to_owned();
+        // cryptogen puts both OUs into one RDN, and Fabric reads all OUs. rcgen keeps only one
+        // value per type, so the second one uses a custom type with the same OID.
+        let further_unit = DnType::CustomDnType(vec![2, 5, 4, 11]);
+        let own = [
+            (DnType::OrganizationalUnitName, first),
+            (further_unit, further),
+            (DnType::CommonName, common_name),
+        ];
+        let (purpose, sans) = match (usage, member) {
+            (Usage::Identity, _) => (Purpose::Identity, Vec::new()),
+            (Usage::Tls, Member::Node(node)) => (Purpose::Tls, node.sans.clone()),
+            (Usage::Tls, Member::User(_)) => (Purpose::Tls, Vec::new()),
+            (Usage::Tls, Member::FabricCa(ca)) => (Purpose::Tls, ca.sans.clone()),
+            (Usage::Tls, Member::Chaincode(server)) => (Purpose::Tls, server.sans.clone()),
+        };
+        let attributes = match (usage, member.named()) {
+            (Usage::Identity, Some(user)) => user.attributes.clone(),
+            _ => BTreeMap::new(),
+        };
+        Self {
+            subject: subject(org, own),
+            purpose,
+            sans,
+            attributes,
+            lifetime: org.ca.lifetime,
+        }
+    }
+}
+
+fn subject<const N: usize>(org: &Org, own: [(DnType, String); N]) -> Vec<(DnType, String)> {
+    let from = &org.ca.subject;
+    let inherited = [
+        (DnType::CountryName, from.country.clone()),
+        (DnType::StateOrProvinceName, from.province.clone()),
+        (DnType::LocalityName, from.locality.clone()),
+        (
+            DnType::CustomDnType(vec![2, 5, 4, 9]),
+            from.street_address.clone(),
+        ),
+        (
+            DnType::CustomDnType(vec![2, 5, 4, 17]),
+            from.postal_code.clone(),
+        ),
+    ];
+    inherited
+        .into_iter()
+        .chain(own)
+        .filter(|(_, value)| !value.is_empty())
+        .collect()
+}

@@ -1,0 +1,280 @@
+//! Reissues a certificate for the same key, with the extensions that Fabric CA added.
+
+use super::certificate::Certificate;
+use super::issue::{self, Issuer};
+use super::key::PrivateKey;
+use super::key::signer::Signer;
+use super::profile::Profile;
+use super::{armor, der};
+use fabkube_model::diag::Stop;
+use time::OffsetDateTime;
+
+/// Indexes of the fields in a TBSCertificate with a version, which every certificate with
+/// extensions has.
+const SERIAL: usize = 1;
+const ALGORITHM: usize = 2;
+const ISSUER: usize = 3;
+const VALIDITY: usize = 4;
+const SUBJECT: usize = 5;
+const PUBLIC_KEY: usize = 6;
+/// The OID of an organizational unit.
+const UNIT: [u8; 3] = [0x55, 0x04, 11];
+const VERSION: u8 = 0xa0;
+const EXTENSIONS: u8 = 0xa3;
+
+/// The OIDs of extensions that the profile defines: subject key identifier, key usage, basic
+/// constraints, authority key identifier, extended key usage.
+const DECIDED: [[u8; 3]; 5] = [
+    [0x55, 0x1d, 14],
+    [0x55, 0x1d, 15],
+    [0x55, 0x1d, 19],
+    [0x55, 0x1d, 35],
+    [0x55, 0x1d, 37],
+];
+/// The subject alternative name.
+const NAMES: [u8; 3] = [0x55, 0x1d, 17];
+/// The types of names that the profile can have: dNSName and iPAddress (RFC 5280, GeneralName).
+const HOSTS: [u8; 2] = [0x82, 0x87];
+
+/// What to do with hosts that only the old certificate contains.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OldNames {
+    Kept,
+    Dropped,
+}
+
+impl Issuer {
+    /// A new certificate to replace `old`, without its private key. A `role` is added to the
+    /// subject.
+    pub fn reissue(
+        &self,
+        old: &Certificate,
+        profile: &Profile,
+        role: Option<&str>,
+        old_names: OldNames,
+        now: OffsetDateTime,
+    ) -> Result<Certificate, Stop> {
+        let name = &old.common_name;
+        let damaged = || Stop::Internal(format!("the certificate of `{name}` cannot be parsed"));
+        // Issued for the CA's own key, which is then replaced by that of the old certificate,
+        // because that can be of any type.
+        let fresh = self.issue(profile, self.inner.key(), now)?;
+        let fresh = Certificate::parse(fresh.as_bytes()).map_err(Stop::Internal)?;
+        let (mut fields, algorithm) = parts(&fresh).ok_or_else(damaged)?;
+        let (old_fields, _) = parts(old).ok_or_else(damaged)?;
+        for place in [SUBJECT, PUBLIC_KEY] {
+            *fields.get_mut(place).ok_or_else(damaged)? =
+                old_fields.get(place).ok_or_else(damaged)?;
+        }
+        let subject = with_role(fields[SUBJECT], role).ok_or_else(damaged)?;
+        fields[SUBJECT] = &subject;
+        let extensions = merged_extensions(&old_fields, &fields, old_names).ok_or_else(damaged)?;
+        fields.retain(|field| field.first() != Some(&EXTENSIONS));
+        fields.push(&extensions);
+        let made = signed(&fields, algorithm, &self.signer)?;
+        if made.key_fingerprint != old.key_fingerprint || !made.is_issued_by(&self.certificate) {
+            let message = format!("the new certificate of `{name}` does not match the old one");
+            return Err(Stop::Internal(message));
+        }
+        Ok(made)
+    }
+}
+
+/// Renews a CA's self-signed certificate, or returns the reason why it cannot. Only the serial
+/// number, the expiry date and the signature change. The start date stays: Fabric verifies the
+/// chain of an identity as of the identity's start date (`fabric/msp/mspimplvalidate.go`,
+/// `getValidityOptsForCert`), so a later one would invalidate everything that the CA issued.
+pub(crate) fn authority(
+    old: &Certificate,
+    key: &PrivateKey,
+    profile: &Profile,
+    now: OffsetDateTime,
+) -> Result<Certificate, String> {
+    let damaged = || "its X.509 structure cannot be parsed".to_owned();
+    if old.subject != old.issuer || !old.is_issued_by(old) {
+        return Err("another CA issued it".to_owned());
+    }
+    let Issuer { signer, .. } = Issuer::open(old, key)?;
+    issue::check(profile)?;
+    let fresh = issue::authority(profile, key, now).map_err(|stop| stop.to_string())?;
+    let fresh = Certificate::parse(fresh.as_bytes())?;
+    let ((fresh, algorithm), (mut fields, _)) =
+        parts(&fresh).zip(parts(old)).ok_or_else(damaged)?;
+    if fields.first().and_then(|field| field.first()) != Some(&VERSION)
+        || fields.len() <= PUBLIC_KEY
+    {
+        return Err("its X.509 version does not support extensions".to_owned());
+    }
+    let ([begin, _], [_, end]) = validity(&fields)
+        .zip(validity(&fresh))
+        .ok_or_else(damaged)?;
+    let validity = der::sequence(&[begin, end]);
+    for place in [SERIAL, ALGORITHM] {
+        fields[place] = fresh.get(place).ok_or_else(damaged)?;
+    }
+    fields[VALIDITY] = &validity;
+    let made = signed(&fields, algorithm, &signer).map_err(|stop| stop.to_string())?;
+    let same = made.key_fingerprint == old.key_fingerprint
+        && made.subject == old.subject
+        && made.is_issued_by(&made);
+    if same { Ok(made) } else { Err(damaged()) }
+}
+
+/// The self-signed certificate of a CA with the name of another one.
+pub(crate) fn namesake(
+    old: &Certificate,
+    profile: &Profile,
+    key: &PrivateKey,
+    now: OffsetDateTime,
+) -> Result<Certificate, Stop> {
+    let signer = Issuer::open(old, key).map_err(Stop::Internal)?.signer;
+    renamed(&issue::authority(profile, key, now)?, &old.subject, &signer)
+}
+
+impl Issuer {
+    /// A CA certificate for the key of another CA with the same name.
+    pub fn certify_namesake(
+        &self,
+        profile: &Profile,
+        other: &Self,
+        now: OffsetDateTime,
+    ) -> Result<Certificate, Stop> {
+        let fresh = self.issue(profile, other.inner.key(), now)?;
+        renamed(&fresh, &self.certificate.subject, &self.signer)
+    }
+}
+
+/// A new certificate in PEM, signed again with this name as its subject and its issuer.
+fn renamed(fresh: &str, name: &[u8], signer: &Signer) -> Result<Certificate, Stop> {
+    let damaged = || Stop::Internal("a new certificate cannot be parsed".to_owned());
+    let fresh = Certificate::parse(fresh.as_bytes()).map_err(Stop::Internal)?;
+    let (mut fields, algorithm) = parts(&fresh).ok_or_else(damaged)?;
+    for place in [ISSUER, SUBJECT] {
+        *fields.get_mut(place).ok_or_else(damaged)? = name;
+    }
+    signed(&fields, algorithm, signer)
+}
+
+/// A certificate with the public key of another one. Its signature no longer fits, so it is only an
+/// input for [`Issuer::reissue`].
+pub(crate) fn with_key_of(old: &Certificate, other: &Certificate) -> Option<Certificate> {
+    let key = *parts(other)?.0.get(PUBLIC_KEY)?;
+    with_field(old, PUBLIC_KEY, key)
+}
+
+/// A certificate with the name of its issuer as its subject, and a signature that no longer fits.
+/// It verifies nothing.
+pub(crate) fn with_name_of_issuer(certificate: &Certificate) -> Option<Certificate> {
+    with_field(certificate, SUBJECT, &certificate.issuer)
+}
+
+fn with_field(certificate: &Certificate, index: usize, value: &[u8]) -> Option<Certificate> {
+    let [body, algorithm, signature] = der::children(&certificate.der).and_then(der::exactly)?;
+    let mut fields = der::children(body)?;
+    *fields.get_mut(index)? = value;
+    let der = der::sequence(&[&der::sequence(&fields), algorithm, signature]);
+    Certificate::parse(armor::write("CERTIFICATE", &der).as_bytes()).ok()
+}
+
+/// The fields of a certificate's TBSCertificate, and the signature algorithm.
+fn parts(certificate: &Certificate) -> Option<(Vec<&[u8]>, &[u8])> {
+    let [body, algorithm, _] = der::children(&certificate.der).and_then(der::exactly)?;
+    Some((der::children(body)?, algorithm))
+}
+
+/// The subject, with a role as its last OU.
+fn with_role(subject: &[u8], role: Option<&str>) -> Option<Vec<u8>> {
+    let mut names = der::children(subject)?;
+    let unit = role.map(|role| {
+        let unit = [der::tagged(0x06, &UNIT), der::tagged(0x0c, role.as_bytes())];
+        der::tagged(0x31, &der::sequence(&[&unit[0], &unit[1]]))
+    });
+    names.extend(unit.as_deref());
+    Some(der::sequence(&names))
+}
+
+/// The start date and the expiry date.
+fn validity<'d>(fields: &[&'d [u8]]) -> Option<[&'d [u8]; 2]> {
+    fields
+        .get(VALIDITY)
+        .and_then(|field| der::children(field))
+        .and_then(der::exactly)
+}
+
+/// Signs these fields.
+fn signed(fields: &[&[u8]], algorithm: &[u8], signer: &Signer) -> Result<Certificate, Stop> {
+    let pem = issue::signed("CERTIFICATE", signer, &der::sequence(fields), algorithm)?;
+    Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)
+}
+
+/// The field with the extensions of a fresh TBSCertificate, followed by those of the old one that
+/// the profile does not define.
+fn merged_extensions(old: &[&[u8]], fresh: &[&[u8]], old_names: OldNames) -> Option<Vec<u8>> {
+    let old_extensions = extensions(old).unwrap_or_default();
+    let mut extensions = extensions(fresh)?;
+    let names = match (names(&extensions), names(&old_extensions)) {
+        (Some(fresh), Some(old)) => Some(merged_names(old, fresh, old_names)?),
+        _ => None,
+    };
+    if let Some(names) = &names {
+        extensions.retain(|extension| oid(extension) != Some(&NAMES));
+        extensions.push(names);
+    }
+    for extension in old_extensions {
+        let oid = oid(extension)?;
+        let decided =
+            DECIDED.iter().any(|decided| decided == oid) || names.is_some() && oid == NAMES;
+        if !decided {
+            extensions.push(extension);
+        }
+    }
+    Some(der::tagged(EXTENSIONS, &der::sequence(&extensions)))
+}
+
+/// The extension with the names of the old certificate, followed by additional names of the fresh
+/// one.
+fn merged_names(old: &[u8], fresh: &[u8], old_names: OldNames) -> Option<Vec<u8>> {
+    let old = general_names(old)?;
+    let fresh = general_names(fresh)?;
+    let kept = old.iter().filter(|name| {
+        let is_host = name.first().is_some_and(|tag| HOSTS.contains(tag));
+        old_names == OldNames::Kept || !is_host || fresh.contains(name)
+    });
+    let new = fresh.iter().filter(|name| !old.contains(name));
+    let all: Vec<&[u8]> = kept.chain(new).copied().collect();
+    let identifier = der::tagged(0x06, &NAMES);
+    let value = der::tagged(0x04, &der::sequence(&all));
+    Some(der::sequence(&[&identifier, &value]))
+}
+
+/// The entries of a subject alternative name extension.
+fn general_names(extension: &[u8]) -> Option<Vec<&[u8]>> {
+    let octets = *der::children(extension)?.last()?;
+    der::children(der::content(octets)?)
+}
+
+/// The extension with a certificate's names.
+fn names<'d>(extensions: &[&'d [u8]]) -> Option<&'d [u8]> {
+    extensions
+        .iter()
+        .find(|extension| oid(extension) == Some(&NAMES))
+        .copied()
+}
+
+/// The extensions of a TBSCertificate's fields, each whole.
+fn extensions<'d>(fields: &[&'d [u8]]) -> Option<Vec<&'d [u8]>> {
+    let field = fields
+        .iter()
+        .find(|field| field.first() == Some(&EXTENSIONS))?;
+    let [list] = der::children(field).and_then(der::exactly)?;
+    der::children(list)
+}
+
+/// The content of an extension's object identifier.
+fn oid(extension: &[u8]) -> Option<&[u8]> {
+    // OIDs are short, so their length takes one byte.
+    der::children(extension)?.first()?.get(2..)
+}
+
+#[cfg(test)]
+mod tests;
