@@ -317,7 +317,7 @@ impl Args {
         let mut entries = String::new();
         if self.secrets == SecretsArg::Store {
             for secret in &objects {
-                entries += &render::entry(secret, &network.external_secrets);
+                entries += &render::store_entry(secret, &network.external_secrets);
             }
         }
         // The program ends soon, and freeing a large network takes time. The keys are still

@@ -17,7 +17,7 @@ impl TemplateArgs {
     /// The templates of a command that renders. Reports problems in the user's own templates.
     pub fn load(&self, project: &Project, problems: &mut Problems) -> Result<Templates, Stop> {
         let templates = self.read(project, problems)?;
-        render::preflight(&templates, problems)?;
+        render::check_templates(&templates, problems)?;
         templates.warn_of_outdated(problems);
         Ok(templates)
     }

@@ -272,3 +272,13 @@ fn sealed_keys_open_with_age() {
         .unwrap();
     assert!(output.stdout.ends_with(project.read(&key).as_bytes()));
 }
+
+#[test]
+fn the_key_of_an_application_is_needed_like_that_of_a_node() {
+    let project =
+        sealed().with_values("orgs: {org1.example.com: {users: {shop: {secretNamespace: shop}}}}");
+    project.ok("render");
+    project.remove_private_keys(&format!("{ORG}/users/shop@org1.example.com"));
+    assert_contains!(project.stdout("check"), "FK0375");
+    assert_contains!(project.refusal("render --frozen"), "shop@org1.example.com");
+}

@@ -10,6 +10,7 @@ mod external_secrets;
 mod fabric_ca;
 mod fabric_config;
 mod fabric_versions;
+mod forms;
 mod gateway;
 mod gitops;
 mod growth;

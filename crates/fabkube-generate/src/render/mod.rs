@@ -22,7 +22,7 @@ mod supplied;
 mod templates;
 
 pub use context::{ConfigMapData, Descriptions, Scripts, Shown, View};
-pub use external_secrets::entry;
+pub use external_secrets::store_entry;
 pub use manifest::Manifest;
 pub use object::Object;
 pub use print::{Secrets, print};
@@ -148,7 +148,7 @@ fn duplicate(object: &Manifest, other: &Manifest) -> Problem {
 }
 
 /// Checks the user's templates without a network, to find errors before keys are generated.
-pub fn preflight(templates: &Templates, problems: &mut Problems) -> Result<(), Stop> {
+pub fn check_templates(templates: &Templates, problems: &mut Problems) -> Result<(), Stop> {
     Engine::new(templates, &[])?.check(problems);
     problems.stop_on_errors()
 }

@@ -1,0 +1,94 @@
+//! Every form of output selects from the same objects.
+
+use crate::support::Project;
+use fabkube_generate::pipeline::{self, Mode, Options};
+use fabkube_generate::render::{Secrets, Templates};
+use fabkube_model::diag::Problems;
+
+const REDACT: &str = "render --secrets redact";
+
+/// The sample with one more Secret for each peer, which has these fields.
+fn with_secret(fields: &str) -> Project {
+    let project = Project::sample_with_stores();
+    let head = "apiVersion: v1\nkind: Secret\nmetadata: {name: {{ peer.name ~ '-own' }}}";
+    project.write("templates/peer/own.yaml.j2", &format!("{head}\n{fields}\n"));
+    project
+}
+
+#[test]
+fn redaction_hides_the_values_of_a_users_secret_but_shows_that_they_change() {
+    let own = |fields| with_secret(fields).stdout("render --secrets redact -s peer/own*");
+    // `admin` is also the public name of CouchDB's user.
+    let redacted = own("data: {password: {{ 'admin' | b64encode }}}\nstringData: {token: made-up}");
+    for value in ["admin", "YWRtaW4", "made-up", "stringData"] {
+        assert_lacks!(redacted, value);
+    }
+    assert_ne!(
+        redacted,
+        own("data: {password: {{ 'admin' | b64encode }}}\nstringData: {token: other}")
+    );
+}
+
+#[test]
+fn redaction_shows_that_a_users_file_contains_a_key() {
+    let project = with_secret("stringData: {notes: {{ 'key: ' ~ identity.tls.data['tls.key'] }}}");
+    assert_contains!(project.stdout(REDACT), "which contains redacted:");
+    assert_contains!(project.stdout("render -s peer/own*"), "key: -----BEGIN");
+}
+
+#[test]
+fn a_placeholder_without_a_key_is_never_printed_for_kubectl() {
+    let project = with_secret(&format!("data: {{key: 'redacted:{}'}}", "0".repeat(64)));
+    assert_contains!(project.refusal("render"), "FK0307");
+}
+
+#[test]
+fn redaction_shows_what_a_template_adds_to_the_files_of_a_job() {
+    let project = Project::sample_with_stores();
+    project.ok("templates eject job/configmap.yaml.j2");
+    let added = "  extra.sh: echo unseen\n  current:";
+    project.replace("templates/job/configmap.yaml.j2", "  current:", added);
+    assert_contains!(project.stdout(REDACT), "echo unseen");
+}
+
+#[test]
+fn apply_creates_only_objects_that_reviewers_see() {
+    let project = Project::sample_with_stores();
+    project.write(
+        "templates/org/own.yaml.j2",
+        "{apiVersion: v1, kind: Secret, metadata: {name: {{ org.name ~ org.admin_secrets }}}}",
+    );
+    let reviewed = project.stdout(REDACT);
+
+    let files = fabkube_model::project::Project::in_dir(project.path());
+    let problems = &mut Problems::new();
+    let templates = Templates::of_project(&files, problems).unwrap();
+    let network = pipeline::network(&files, problems).unwrap();
+    let options = Options::new(&files, Mode::Plan);
+    let build = pipeline::build(options, network, &templates, problems).unwrap();
+    for applied in build
+        .manifests_without_jobs(Secrets::Redact, problems)
+        .unwrap()
+    {
+        assert_contains!(reviewed, applied.text());
+    }
+}
+
+#[test]
+fn a_mistake_in_the_last_stage_leaves_no_keys() {
+    let project = Project::sample();
+    project.write("out/other/a.yaml", "---\n# Source: peer/service.yaml.j2\n");
+    let before = project.tree(".");
+    assert_contains!(project.refusal("render --output-dir out"), "FK1024");
+    assert_eq!(project.tree("."), before);
+}
+
+#[test]
+fn a_lock_file_from_before_the_first_release_gets_one_error() {
+    let project = Project::sample_with_stores();
+    let old = "    volumes:\n      org2-peer0: data 10Gi\nimmutable:";
+    project.replace("fabkube.lock", "immutable:", old);
+    let report = project.refusal("render");
+    assert_contains!(report, "delete each `volumes:`");
+    assert_contains!(report, "\n1 error\n");
+}
