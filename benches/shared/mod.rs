@@ -1,7 +1,7 @@
 //! Helpers of all benches: they time commands and format the results.
 
 // Not every bench uses everything.
-#![allow(dead_code)]
+#![allow(dead_code, unreachable_pub)]
 
 use std::process::{Command, Stdio};
 use std::time::Instant;

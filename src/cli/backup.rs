@@ -2,11 +2,10 @@
 
 use super::live;
 use super::project_args::ProjectArgs;
-use fabkube_generate::crypto::Recipient;
-use fabkube_generate::pipeline;
+use fabkube_generate::{Recipient, pipeline};
 
 #[derive(Debug, clap::Subcommand)]
-pub enum Command {
+pub(super) enum Command {
     #[command(flatten)]
     Live(live::Backup),
     /// Confirm the key for backups, after you have replaced an administrator's key by hand
@@ -20,7 +19,7 @@ pub enum Command {
 }
 
 impl Command {
-    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         match self {
             Self::Live(command) => command.run(args),
             Self::Trust { key } => {

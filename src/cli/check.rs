@@ -6,11 +6,10 @@ use super::project_args::ProjectArgs;
 use super::report::Reporter;
 use super::template_args::TemplateArgs;
 use fabkube_generate::pipeline;
-use fabkube_model::diag::{Problem, Problems, Stop};
-use fabkube_model::project::Project;
+use fabkube_model::{Problem, Problems, Project, Stop};
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(super) struct Args {
     /// How to print problems
     #[arg(short, long, value_enum, default_value_t = Format::Text)]
     output: Format,
@@ -19,7 +18,7 @@ pub struct Args {
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let mut problems = project.problems();
         let result = self.check_each(project, &mut problems);
         let result = problems.absorb(result);

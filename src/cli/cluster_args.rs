@@ -1,9 +1,9 @@
 //! The option that selects a cluster.
 
-use fabkube_model::network::Network;
+use fabkube_model::Network;
 
 #[derive(Debug, Default, clap::Args)]
-pub struct ClusterArgs {
+pub(super) struct ClusterArgs {
     /// The context in your kubeconfig (default: `kubeContext` in values.yaml, or the current one)
     #[arg(long, value_name = "NAME")]
     context: Option<String>,
@@ -11,7 +11,7 @@ pub struct ClusterArgs {
 
 impl ClusterArgs {
     /// Selects the context of a network. `None` means the current one.
-    pub fn select(&self, network: &Network) -> Option<String> {
+    pub(super) fn select(&self, network: &Network) -> Option<String> {
         self.context.clone().or(network.kube_context.clone())
     }
 }

@@ -8,12 +8,12 @@ use clap_complete::Shell;
 #[command(after_help = "Examples:\n  \
                         fabkube completions bash > \
                         ~/.local/share/bash-completion/completions/fabkube")]
-pub struct Args {
+pub(super) struct Args {
     shell: Shell,
 }
 
 impl Args {
-    pub fn run(&self) -> anyhow::Result<()> {
+    pub(super) fn run(&self) -> anyhow::Result<()> {
         let mut script = Vec::new();
         clap_complete::generate(self.shell, &mut Cli::command(), "fabkube", &mut script);
         print(&String::from_utf8(script)?)

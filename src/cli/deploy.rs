@@ -1,6 +1,6 @@
 //! The command that deploys a network and its changes, as every hint names it.
 
 /// `again` has the options that select the project.
-pub fn command(again: &str) -> String {
+pub(super) fn command(again: &str) -> String {
     format!("`fabkube apply{again}`")
 }

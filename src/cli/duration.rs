@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 /// Reads a timeout in Go's syntax, as kubectl does: `30s`, `10m` or `1h30m`.
-pub fn timeout(text: &str) -> Result<Duration, &'static str> {
+pub(super) fn timeout(text: &str) -> Result<Duration, &'static str> {
     const EXPECTED: &str = "expected a duration such as `30s`, `10m` or `1h30m`";
     // Fabric would read a number without a unit as nanoseconds.
     if !text.ends_with(['s', 'm', 'h']) {
         return Err(EXPECTED);
     }
-    match fabkube_model::network::duration(text).map(u64::try_from) {
+    match fabkube_model::duration(text).map(u64::try_from) {
         Ok(Ok(nanoseconds @ 1_000_000_000..)) => Ok(Duration::from_nanos(nanoseconds)),
         _ => Err(EXPECTED),
     }

@@ -2,7 +2,7 @@
 
 use super::terminal::{self, Text};
 use super::{print, report};
-use fabkube_model::diag::{Code, Stop, near};
+use fabkube_model::{Code, Stop, near};
 use include_dir::{Dir, include_dir};
 
 /// The guides are in the program, so that messages can name them wherever it is installed.
@@ -13,13 +13,13 @@ const REFERENCE: &[&str] = &["SUMMARY", "README", "cli", "problems", "values"];
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:\n  fabkube explain FK0209\n  fabkube explain backup | less")]
-pub struct Args {
+pub(super) struct Args {
     /// A problem code or the name of a guide; without one, all are listed
     topic: Option<String>,
 }
 
 impl Args {
-    pub fn run(&self) -> anyhow::Result<()> {
+    pub(super) fn run(&self) -> anyhow::Result<()> {
         let Some(topic) = &self.topic else {
             return print(Text::from(list()).wrapped(terminal::width()));
         };

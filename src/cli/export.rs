@@ -2,16 +2,14 @@
 
 use super::project_args::ProjectArgs;
 use super::{given_file, report, terminal};
-use fabkube_generate::party::{ExportOptions, ExternalAccess, Machines, Readers, Services};
-use fabkube_generate::pipeline;
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::names;
+use fabkube_generate::{ExportOptions, ExternalAccess, Machines, Readers, Services, pipeline};
+use fabkube_model::{Problems, Stop, names};
 use std::io::Write;
 use std::net::IpAddr;
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(super) struct Args {
     /// Only this organization, by name, Domain or MSP ID
     #[arg(long, value_name = "ORG")]
     org: Option<String>,
@@ -37,7 +35,7 @@ fn domain(text: &str) -> Result<String, String> {
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let export = project.reported(|problems| {
             let readers = if self.same_cluster {
                 Readers::InThisCluster

@@ -4,15 +4,13 @@ use super::duration;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use clap::Subcommand;
-use fabkube_generate::output;
-use fabkube_generate::pipeline;
-use fabkube_generate::render::Manifest;
-use fabkube_model::network::agent::Flow;
+use fabkube_generate::{Manifest, output, pipeline};
+use fabkube_model::agent::Flow;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub(super) enum Command {
     /// Restart changed nodes, join them to their channels, and update these channels
     #[command(after_help = "Examples:\n  fabkube flow channels | kubectl apply -f -")]
     Channels(Options),
@@ -31,7 +29,7 @@ pub enum Command {
 }
 
 #[derive(Debug, clap::Args)]
-pub struct Options {
+pub(super) struct Options {
     /// A suffix for the names of Workflows (default: the current time)
     #[arg(long, value_name = "NAME", value_parser = mark)]
     run: Option<String>,
@@ -43,7 +41,7 @@ pub struct Options {
 }
 
 impl Command {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let (options, chaincodes) = match self {
             Self::Channels(options) => (options, Some(BTreeSet::new())),
             Self::Chaincodes { chaincode, options } => {
@@ -53,10 +51,7 @@ impl Command {
         };
         let flow = Flow {
             chaincodes,
-            mark: options
-                .run
-                .clone()
-                .unwrap_or_else(fabkube_model::diag::timestamp),
+            mark: options.run.clone().unwrap_or_else(fabkube_model::timestamp),
             timeout: options.timeout.as_secs(),
         };
         let (network, objects) = project.reported(|problems| {
@@ -86,7 +81,7 @@ fn log(object: &Manifest) -> Option<String> {
 
 /// Checks a suffix for the names of Workflows.
 fn mark(text: &str) -> Result<String, String> {
-    fabkube_model::network::names::check_dns_label(text)?;
+    fabkube_model::names::check_dns_label(text)?;
     if text.len() > 32 {
         Err("it has more than 32 characters".to_owned())
     } else {

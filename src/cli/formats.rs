@@ -2,11 +2,11 @@
 
 use super::terminal::Text;
 use clap::ValueEnum;
-use fabkube_model::diag::{Place, Problem, Problems, Severity};
+use fabkube_model::{Place, Problem, Problems, Severity};
 use serde_json::{Value, json};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Format {
+pub(super) enum Format {
     Text,
     /// An object with the list `problems`
     Json,
@@ -16,13 +16,13 @@ pub enum Format {
 
 /// The formats of most commands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum TextOrJson {
+pub(super) enum TextOrJson {
     Text,
     Json,
 }
 
 /// All problems in a format.
-pub fn text(format: Format, problems: &Problems) -> serde_json::Result<Text> {
+pub(super) fn text(format: Format, problems: &Problems) -> serde_json::Result<Text> {
     let value = match format {
         Format::Text => return Ok(super::report::text(problems).wrapped(super::terminal::width())),
         Format::Github => return Ok(problems.iter().map(annotation).collect::<String>().into()),

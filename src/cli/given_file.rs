@@ -1,17 +1,21 @@
 //! Reads a file that is named on the command line; `-` is stdin.
 
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, NamedPath};
+use fabkube_model::{Code, Place, Problem, Problems, Stop};
 use std::io::Read;
 
-pub struct GivenFile {
+pub(super) struct GivenFile {
     pub bytes: Vec<u8>,
     /// For problems.
     pub place: Place,
 }
 
 /// Reads the file. `source` is the command that creates it, for the error.
-pub fn read(file: &NamedPath, source: &str, problems: &mut Problems) -> Result<GivenFile, Stop> {
+pub(super) fn read(
+    file: &NamedPath,
+    source: &str,
+    problems: &mut Problems,
+) -> Result<GivenFile, Stop> {
     if file.as_os_str() == "-" {
         let mut bytes = Vec::new();
         std::io::stdin()

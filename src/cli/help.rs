@@ -24,7 +24,7 @@ const GROUPS: [(&str, &str); 7] = [
 ];
 
 /// Replaces the list of commands in the help.
-pub fn grouped(command: Command) -> Command {
+pub(super) fn grouped(command: Command) -> Command {
     let styles = command.get_styles();
     let header = styles.get_header();
     let literal = styles.get_literal();

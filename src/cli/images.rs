@@ -6,13 +6,13 @@ use super::template_args::TemplateArgs;
 use fabkube_generate::pipeline;
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(super) struct Args {
     #[command(flatten)]
     templates: TemplateArgs,
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let images = project.reported(|problems| {
             let project = project.project(None);
             let templates = self.templates.load(&project, problems)?;

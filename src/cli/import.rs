@@ -3,13 +3,13 @@
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::{deploy, given_file, print, report};
-use fabkube_generate::party::PartyFile;
+use fabkube_generate::PartyFile;
 use fabkube_generate::pipeline::{self, Imported};
-use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::{Problems, Stop};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(super) struct Args {
     /// Files from `fabkube export` (`-`: stdin)
     #[arg(value_name = "FILE", required = true)]
     files: Vec<PathBuf>,
@@ -20,7 +20,7 @@ pub struct Args {
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let Imported { import, generated } = project.reported(|problems| {
             let files = self.given(project, problems)?;
             pipeline::import(

@@ -3,16 +3,16 @@
 use super::project_args::ProjectArgs;
 use super::report;
 use clap::ValueEnum;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::choices::DatabaseKind;
 use fabkube_model::fs::{self, Dir, Mode, NamedPath};
-use fabkube_model::input::choices::DatabaseKind;
-use fabkube_model::input::sources::misplaced;
 use fabkube_model::scaffold::sample::{self, Sample};
 use fabkube_model::scaffold::{self, Chaincode, Channel, Choices, Consensus, NewFile, Origin};
+use fabkube_model::sources::misplaced;
+use fabkube_model::{Code, Place, Problem, Problems, Stop};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(super) struct Args {
     /// The project folder, created if it does not exist; the network and its namespace get its name
     #[arg(value_name = "DIR")]
     folder: Option<PathBuf>,
@@ -100,7 +100,7 @@ impl From<DatabaseArg> for DatabaseKind {
 
 fn channel(text: &str) -> Result<Channel, String> {
     let (name, orgs) = text.split_once('=').unwrap_or((text, ""));
-    fabkube_model::network::check_channel_name(name)?;
+    fabkube_model::check_channel_name(name)?;
     Ok(Channel {
         name: name.to_owned(),
         orgs: listed(orgs),
@@ -150,7 +150,7 @@ fn steps_to_deploy(choices: &Choices, again: &str) -> Vec<String> {
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         anyhow::ensure!(
             project.environment.is_none(),
             "`init` writes the files that all environments share: remove `-e`, and then read \

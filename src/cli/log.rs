@@ -8,7 +8,7 @@ use tracing_subscriber::filter::{FilterExt, LevelFilter, Targets};
 use tracing_subscriber::layer::{Layer, SubscriberExt};
 
 /// Starts logging at this level, unless `FABKUBE_LOG` selects something else.
-pub fn start(level: LevelFilter, reporter: Reporter) {
+pub(super) fn start(level: LevelFilter, reporter: Reporter) {
     let mut wanted = Targets::new().with_default(level);
     if let Some(text) = std::env::var("FABKUBE_LOG")
         .ok()

@@ -1,11 +1,11 @@
 //! The global options for messages.
 
 use clap::ColorChoice;
-use fabkube_model::diag::{Code, WarningPolicy};
+use fabkube_model::{Code, WarningPolicy};
 
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Messages")]
-pub struct MessageArgs {
+pub(super) struct MessageArgs {
     /// Print errors and warnings only
     #[arg(short, long, global = true)]
     quiet: bool,
@@ -25,7 +25,7 @@ pub struct MessageArgs {
 
 impl MessageArgs {
     /// Sets how the whole program prints messages.
-    pub fn apply(&self) {
+    pub(super) fn apply(&self) {
         match self.color {
             ColorChoice::Auto => anstream::ColorChoice::Auto,
             ColorChoice::Always => anstream::ColorChoice::Always,
@@ -37,7 +37,7 @@ impl MessageArgs {
         }
     }
 
-    pub fn warning_policy(&self) -> WarningPolicy {
+    pub(super) fn warning_policy(&self) -> WarningPolicy {
         WarningPolicy {
             allowed: self.allow.clone(),
             is_strict: self.deny_warnings,

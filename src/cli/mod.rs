@@ -37,10 +37,8 @@ mod templates;
 mod terminal;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
-use fabkube_model::diag::{Problem, Problems, Stop};
-use fabkube_model::fs;
-use fabkube_model::input::schema;
-use fabkube_model::input::values::DEFAULTS;
+use fabkube_model::values::DEFAULTS;
+use fabkube_model::{Problem, Problems, Stop, fs, schema};
 use project_args::ProjectArgs;
 use report::Reporter;
 use std::io;
@@ -252,7 +250,7 @@ impl Command {
     fn needs_environment(&self) -> bool {
         match self {
             #[cfg(feature = "live")]
-            Self::Apply(args) => args.scope.proposal.is_empty(),
+            Self::Apply(args) => args.plan_args.proposal.is_empty(),
             Self::Export(args) => args.channel.is_none(),
             Self::Check(_) => true,
             _ => self.is_about_one_network(),

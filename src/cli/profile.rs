@@ -3,14 +3,13 @@
 use super::print;
 use super::project_args::ProjectArgs;
 use clap::ValueEnum;
-use fabkube_generate::pipeline;
-use fabkube_generate::profile::Profile;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
-use fabkube_model::network::{Network, Org, OrgKind};
-use fabkube_model::project::Project;
+use fabkube_generate::{Profile, pipeline};
+use fabkube_model::{
+    Code, Network, Org, OrgKind, Place, Problem, Problems, Project, Stop, names_or,
+};
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(super) struct Args {
     /// The organization, by name, Domain or MSP ID (default: the only one with peers)
     #[arg(long, value_name = "ORG")]
     org: Option<String>,
@@ -32,7 +31,7 @@ enum Format {
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let profile =
             project.reported(|problems| self.profile(&project.project(None), problems))?;
         print(&match self.output {

@@ -1,17 +1,17 @@
 //! Progress bars on stderr.
 
 use super::report;
-use fabkube_model::diag::Progress;
+use fabkube_model::Progress;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::time::Duration;
 
 /// A bar on stderr. Nothing is drawn if stderr is not a terminal.
-pub struct Bar {
+pub(super) struct Bar {
     pub(super) bar: ProgressBar,
 }
 
 impl Bar {
-    pub fn new() -> Self {
+    pub(super) fn new() -> Self {
         let target = if report::is_quiet() {
             ProgressDrawTarget::hidden()
         } else {
@@ -45,7 +45,7 @@ impl Progress for Bar {
 }
 
 /// A line with the elapsed time, for work of unknown length. Only a terminal shows it.
-pub fn spinner() -> ProgressBar {
+pub(super) fn spinner() -> ProgressBar {
     let spinner = if report::is_quiet() || tracing::enabled!(tracing::Level::DEBUG) {
         ProgressBar::hidden()
     } else {

@@ -2,16 +2,16 @@
 
 use super::message_args::MessageArgs;
 use super::report::{self, Reporter};
-use fabkube_model::diag::{Problems, Severity, Stop};
 use fabkube_model::fs::NamedPath;
-use fabkube_model::input::{environments, find};
-use fabkube_model::project::{Assignment, ChannelChoice, Project};
 use fabkube_model::yaml::SetKind;
+use fabkube_model::{
+    Assignment, ChannelChoice, Problems, Project, Severity, Stop, environments, find,
+};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Project")]
-pub struct ProjectArgs {
+pub(super) struct ProjectArgs {
     /// The project folder (default: the current folder, or the project that contains it)
     #[arg(short = 'C', value_name = "DIR", global = true)]
     dir: Option<PathBuf>,
@@ -59,12 +59,12 @@ pub struct ProjectArgs {
 }
 
 /// An option with its value for a shell, after a space.
-pub fn option(name: &str, value: &str) -> String {
+pub(super) fn option(name: &str, value: &str) -> String {
     format!(" {name} {}", quoted(value))
 }
 
 /// A text as one word of a shell.
-pub fn quoted(text: &str) -> String {
+pub(super) fn quoted(text: &str) -> String {
     if text
         .chars()
         .all(|c| c.is_ascii_alphanumeric() || "-_./=,:@".contains(c))
@@ -88,7 +88,7 @@ fn texts(name: &str, texts: &[String]) -> String {
 
 impl ProjectArgs {
     /// Runs a stage of the command, and prints its problems to stderr.
-    pub fn reported<T>(
+    pub(super) fn reported<T>(
         &self,
         stage: impl FnOnce(&mut Problems) -> Result<T, Stop>,
     ) -> anyhow::Result<T> {
@@ -98,7 +98,7 @@ impl ProjectArgs {
     }
 
     /// Runs a stage, and prints only its errors.
-    pub fn quietly<T>(
+    pub(super) fn quietly<T>(
         &self,
         stage: impl FnOnce(&mut Problems) -> Result<T, Stop>,
     ) -> anyhow::Result<T> {
@@ -110,17 +110,17 @@ impl ProjectArgs {
     }
 
     /// An empty list of problems, which treats warnings as the options say.
-    pub fn problems(&self) -> Problems {
+    pub(super) fn problems(&self) -> Problems {
         Problems::with_policy(self.messages.warning_policy())
     }
 
     /// `-C`.
-    pub fn dir(&self) -> &Path {
+    pub(super) fn dir(&self) -> &Path {
         self.dir.as_deref().unwrap_or(Path::new("."))
     }
 
     /// Selects the project that contains the current folder, unless the options name one.
-    pub fn find_project(&mut self) {
+    pub(super) fn find_project(&mut self) {
         if self.dir.is_none() && self.crypto_config.is_empty() && self.configtx.is_none() {
             self.dir = find::enclosing_project();
         }
@@ -131,14 +131,14 @@ impl ProjectArgs {
     }
 
     /// Checks `-e`, or selects the only environment.
-    pub fn select_environment(&mut self) -> Result<(), Stop> {
+    pub(super) fn select_environment(&mut self) -> Result<(), Stop> {
         self.environment = environments::select_one(self.dir(), self.environment.as_deref())?;
         self.reporter = Reporter::new(self.environment.as_deref());
         Ok(())
     }
 
     /// The project for each environment, or for the one of `-e`.
-    pub fn each_project(&self) -> Result<Vec<Project>, Stop> {
+    pub(super) fn each_project(&self) -> Result<Vec<Project>, Stop> {
         let names = environments::select(self.dir(), self.environment.as_deref())?;
         if names.is_empty() {
             return Ok(vec![self.project(None)]);
@@ -150,12 +150,12 @@ impl ProjectArgs {
     }
 
     /// The options with which another command works on the same network.
-    pub fn repeated(&self) -> String {
+    pub(super) fn repeated(&self) -> String {
         self.repeated_in(self.dir())
     }
 
     /// The same for a project in another folder.
-    pub fn repeated_in(&self, dir: &Path) -> String {
+    pub(super) fn repeated_in(&self, dir: &Path) -> String {
         let dir = (dir != Path::new(".")).then(|| dir.to_owned());
         let options = [
             paths("-C", dir.as_slice()),
@@ -176,22 +176,22 @@ impl ProjectArgs {
     }
 
     /// See [`Project::named`].
-    pub fn named(&self, path: impl AsRef<Path>) -> NamedPath {
+    pub(super) fn named(&self, path: impl AsRef<Path>) -> NamedPath {
         NamedPath::new(path, self.dir())
     }
 
     /// `-n`.
-    pub fn namespace(&self) -> Option<&str> {
+    pub(super) fn namespace(&self) -> Option<&str> {
         self.namespace.as_deref()
     }
 
     /// `--fabric-version`.
-    pub fn fabric_version(&self) -> Option<&str> {
+    pub(super) fn fabric_version(&self) -> Option<&str> {
         self.fabric_version.as_deref()
     }
 
     /// The project that the options select.
-    pub fn project(&self, channel: Option<ChannelChoice>) -> Project {
+    pub(super) fn project(&self, channel: Option<ChannelChoice>) -> Project {
         let project = Project {
             channel,
             ..self.running_project()
@@ -206,7 +206,7 @@ impl ProjectArgs {
     }
 
     /// The same without a note, for commands that only use a running network.
-    pub fn running_project(&self) -> Project {
+    pub(super) fn running_project(&self) -> Project {
         self.project_for(self.environment.clone())
     }
 

@@ -5,21 +5,17 @@ use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use super::{deploy, print, report, terminal};
 use clap::ValueEnum;
-use fabkube_generate::crypto::PrivateKeys;
-use fabkube_generate::output;
 use fabkube_generate::pipeline::{self, Generated, Mode, Options, Saved, Stores};
-use fabkube_generate::render::{self, Manifest, Secrets};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_generate::{Manifest, PrivateKeys, Secrets, output};
 use fabkube_model::fs::Dir;
 use fabkube_model::lock::LockPolicy;
-use fabkube_model::network::{Network, Workload};
-use fabkube_model::project::Project;
+use fabkube_model::{Code, Network, Problem, Problems, Project, Stop, Workload};
 use glob::Pattern;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(super) struct Args {
     /// Write one file per object and a kustomization.yaml to this folder, instead of to stdout
     #[arg(long, value_name = "DIR")]
     output_dir: Option<PathBuf>,
@@ -78,7 +74,7 @@ impl From<SecretsArg> for Secrets {
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         anyhow::ensure!(
             self.secrets != SecretsArg::Store || self.output_dir.is_none(),
             "`--secrets store` prints to stdout: remove `--output-dir`"
@@ -317,7 +313,7 @@ impl Args {
         let mut entries = String::new();
         if self.secrets == SecretsArg::Store {
             for secret in &objects {
-                entries += &render::store_entry(secret, &network.external_secrets);
+                entries += &fabkube_generate::store_entry(secret, &network.external_secrets);
             }
         }
         // The program ends soon, and freeing a large network takes time. The keys are still

@@ -6,8 +6,7 @@ use super::terminal::{self, Text, one_line};
 use anstyle::AnsiColor;
 use clap::Parser;
 use fabkube_generate::pipeline::Additions;
-use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop, count};
-use fabkube_model::project::Project;
+use fabkube_model::{Code, Problem, Problems, Project, Severity, Stop, count};
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,7 +18,7 @@ static IS_QUIET: AtomicBool = AtomicBool::new(false);
 /// Prints messages that may suggest commands. Remedies come from all layers, and some delete data,
 /// so none of them may act on another environment or cluster.
 #[derive(Clone, Debug, Default)]
-pub struct Reporter {
+pub(super) struct Reporter {
     environment: Option<String>,
     /// Clones share it, because the log starts before values.yaml has named the context.
     kubectl_option: Arc<Mutex<String>>,
@@ -27,7 +26,7 @@ pub struct Reporter {
 
 impl Reporter {
     /// A reporter for the environment of `-e`, and the current context.
-    pub fn new(environment: Option<&str>) -> Self {
+    pub(super) fn new(environment: Option<&str>) -> Self {
         Self {
             environment: environment.map(str::to_owned),
             ..Self::default()
@@ -35,7 +34,7 @@ impl Reporter {
     }
 
     /// Selects the context of kubectl's commands; `None` means the current one.
-    pub fn set_context(&self, context: Option<&str>) {
+    pub(super) fn set_context(&self, context: Option<&str>) {
         if let Ok(mut known) = self.kubectl_option.lock() {
             *known = context.map_or(String::new(), |name| option("--context", name));
         }
@@ -43,7 +42,7 @@ impl Reporter {
 
     /// Adds `-e` and `--context` to the quoted commands that need them. They come first, because a
     /// command can end with a pipe, or with the arguments of another program.
-    pub fn complete(&self, text: impl Into<Text>) -> Text {
+    pub(super) fn complete(&self, text: impl Into<Text>) -> Text {
         let mut text: Text = text.into();
         for rest in text.to_string().split("`fabkube ").skip(1) {
             if let Some(name) = &self.environment
@@ -65,24 +64,28 @@ impl Reporter {
     }
 
     /// Prints a line of progress or advice.
-    pub fn line(&self, text: impl Into<Text>) {
+    pub(super) fn line(&self, text: impl Into<Text>) {
         line(self.complete(text));
     }
 
     /// Prints a line in any case.
-    pub fn error(&self, text: impl Into<Text>) {
+    pub(super) fn error(&self, text: impl Into<Text>) {
         error(self.complete(text));
     }
 
     /// Prints all problems of a stage, and returns its result.
-    pub fn reported<T>(&self, found: &mut Problems, result: Result<T, Stop>) -> anyhow::Result<T> {
+    pub(super) fn reported<T>(
+        &self,
+        found: &mut Problems,
+        result: Result<T, Stop>,
+    ) -> anyhow::Result<T> {
         let result = found.absorb(result);
         self.problems(found);
         Ok(result?)
     }
 
     /// Prints problems, if there are any.
-    pub fn problems(&self, problems: &Problems) {
+    pub(super) fn problems(&self, problems: &Problems) {
         let text = text(problems);
         if !text.is_empty() {
             self.error(text.trimmed());
@@ -90,7 +93,7 @@ impl Reporter {
     }
 
     /// Prints the next steps.
-    pub fn next(&self, steps: &[String]) {
+    pub(super) fn next(&self, steps: &[String]) {
         for step in steps {
             self.line(format!("next: {step}"));
         }
@@ -107,23 +110,23 @@ fn lacks_environment(arguments: &str) -> bool {
 }
 
 /// Prints only errors and warnings from now on.
-pub fn silence() {
+pub(super) fn silence() {
     IS_QUIET.store(true, Ordering::Relaxed);
 }
 
-pub fn is_quiet() -> bool {
+pub(super) fn is_quiet() -> bool {
     IS_QUIET.load(Ordering::Relaxed)
 }
 
 /// Prints a line of progress or advice. If it may suggest a command, use a [`Reporter`].
-pub fn line(text: impl Into<Text>) {
+pub(super) fn line(text: impl Into<Text>) {
     if !is_quiet() {
         error(text);
     }
 }
 
 /// The same, even with `--quiet`.
-pub fn error(text: impl Into<Text>) {
+pub(super) fn error(text: impl Into<Text>) {
     let mut text = text.into().wrapped(terminal::error_width());
     text.push("\n");
     terminal::eprint(text);
@@ -131,7 +134,7 @@ pub fn error(text: impl Into<Text>) {
 
 /// A problem with its parts in color. Its message and places can quote anything, so each of them
 /// stays on its line.
-pub fn in_color(problem: &Problem) -> Text {
+pub(super) fn in_color(problem: &Problem) -> Text {
     let color = match problem.severity {
         Severity::Error => AnsiColor::Red,
         Severity::Warning => AnsiColor::Yellow,
@@ -158,7 +161,7 @@ pub fn in_color(problem: &Problem) -> Text {
 
 /// All problems, the worst first, after ignored parts of files; and their number. Empty if there
 /// are none.
-pub fn text(problems: &Problems) -> Text {
+pub(super) fn text(problems: &Problems) -> Text {
     let mut text = Text::default();
     let mut shown = vec![Severity::Error, Severity::Warning];
     if !is_quiet() {
@@ -195,10 +198,10 @@ pub fn text(problems: &Problems) -> Text {
 }
 
 /// The most lines about generated files; nobody reads more.
-pub const MOST_LINES: usize = 40;
+pub(super) const MOST_LINES: usize = 40;
 
 /// Prints new files, which are below `dir`, and other generated things.
-pub fn made(dir: &Path, things: &[String]) {
+pub(super) fn made(dir: &Path, things: &[String]) {
     for thing in things.iter().take(MOST_LINES) {
         line(format!("generated {}", dir.join(thing).display()));
     }
@@ -212,7 +215,7 @@ pub fn made(dir: &Path, things: &[String]) {
 }
 
 /// Prints new blocks and node ports, and one line about new keys.
-pub fn additions(project: &Project, additions: &Additions) {
+pub(super) fn additions(project: &Project, additions: &Additions) {
     let dir = project.crypto_store();
     match &additions.keys[..] {
         [] => {}

@@ -4,15 +4,12 @@ use super::project_args::ProjectArgs;
 use super::terminal::{self, Text};
 use super::{print, report};
 use clap::ValueEnum;
+use fabkube_generate::Shown;
 use fabkube_generate::pipeline::{self, Options};
-use fabkube_generate::render::{self, Shown};
-use fabkube_model::diag::{Problems, Stop, count, first};
-use fabkube_model::network::{
+use fabkube_model::{
     Addressing, Channel, Consensus, CreatedBy, ExposedBy, Exposure, HostPort, Kafka, Namespace,
-    Network, Node, Org, OrgKind, Role, Tls,
+    Network, Node, Org, OrgKind, Problems, Project, Role, Stop, Tls, count, first, yaml,
 };
-use fabkube_model::project::Project;
-use fabkube_model::yaml;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 
@@ -20,7 +17,7 @@ use std::fmt::Write as _;
 const NAMED: usize = 5;
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(super) struct Args {
     /// The output format
     #[arg(short, long, value_enum, default_value_t = Format::Tree)]
     output: Format,
@@ -37,7 +34,7 @@ enum Format {
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let text = project.reported(|problems| {
             let project = project.project(None);
             Ok(match self.output {
@@ -70,7 +67,8 @@ fn variables(project: &Project, problems: &mut Problems) -> Result<Value, Stop> 
             first(NAMED, ports.iter())
         ));
     }
-    let view = render::View::new(&generated.network, &generated.material, Shown::Placeholders);
+    let view =
+        fabkube_generate::View::new(&generated.network, &generated.material, Shown::Placeholders);
     let scopes = view.map_scopes(&generated.artifacts, &generated.package_ids, |scope| scope);
     let mut all = json!({});
     for scope in &scopes {

@@ -6,24 +6,24 @@ use super::terminal::one_line;
 const WIDEST: usize = 120;
 
 /// Rows under a heading, each column as wide as its widest cell.
-pub struct Table {
+pub(super) struct Table {
     rows: Vec<Vec<String>>,
 }
 
 impl Table {
-    pub fn new(heading: &[&str]) -> Self {
+    pub(super) fn new(heading: &[&str]) -> Self {
         Self {
             rows: vec![heading.iter().map(|word| (*word).to_owned()).collect()],
         }
     }
 
-    pub fn row(&mut self, cells: &[String]) {
+    pub(super) fn row(&mut self, cells: &[String]) {
         self.rows
             .push(cells.iter().map(|cell| one_line(cell)).collect());
     }
 
     /// Removes the column with this heading.
-    pub fn remove(&mut self, heading: &str) {
+    pub(super) fn remove(&mut self, heading: &str) {
         if let Some(column) = self.rows[0].iter().position(|cell| cell == heading) {
             for row in &mut self.rows {
                 row.remove(column);
@@ -32,12 +32,12 @@ impl Table {
     }
 
     /// Whether it has only its heading.
-    pub fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.rows.len() == 1
     }
 
     /// The text; no line ends in spaces.
-    pub fn text(&self) -> String {
+    pub(super) fn text(&self) -> String {
         let mut widths = vec![0; self.rows[0].len()];
         for row in &self.rows {
             for (width, cell) in widths.iter_mut().zip(row) {

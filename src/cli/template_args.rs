@@ -1,12 +1,11 @@
 //! `--templates`: the user's own templates beside the built-in ones.
 
-use fabkube_generate::render::{self, Templates};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::project::Project;
+use fabkube_generate::Templates;
+use fabkube_model::{Problems, Project, Stop};
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, Default, clap::Args)]
-pub struct TemplateArgs {
+pub(super) struct TemplateArgs {
     /// A folder with your own templates, which replace or extend the built-in ones (default:
     /// `templates` in the project)
     #[arg(long, value_name = "DIR")]
@@ -15,15 +14,23 @@ pub struct TemplateArgs {
 
 impl TemplateArgs {
     /// The templates of a command that renders. Reports problems in the user's own templates.
-    pub fn load(&self, project: &Project, problems: &mut Problems) -> Result<Templates, Stop> {
+    pub(super) fn load(
+        &self,
+        project: &Project,
+        problems: &mut Problems,
+    ) -> Result<Templates, Stop> {
         let templates = self.read(project, problems)?;
-        render::check_templates(&templates, problems)?;
+        fabkube_generate::check_templates(&templates, problems)?;
         templates.warn_of_outdated(problems);
         Ok(templates)
     }
 
     /// The same without compiling them.
-    pub fn read(&self, project: &Project, problems: &mut Problems) -> Result<Templates, Stop> {
+    pub(super) fn read(
+        &self,
+        project: &Project,
+        problems: &mut Problems,
+    ) -> Result<Templates, Stop> {
         match &self.templates {
             Some(dir) => Templates::load(&project.named(dir), problems),
             None => Templates::of_project(project, problems),

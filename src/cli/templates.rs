@@ -4,15 +4,14 @@ use super::project_args::{ProjectArgs, option};
 use super::template_args::TemplateArgs;
 use super::{print, report};
 use clap::Subcommand;
-use fabkube_generate::render::{Origin, Template, Templates};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_generate::{Origin, Template, Templates};
 use fabkube_model::fs::{self, Mode};
-use fabkube_model::project::Project;
+use fabkube_model::{Code, Problem, Problems, Project, Stop};
 use glob::Pattern;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub(super) enum Command {
     /// List all templates and where they come from
     #[command(after_help = "Examples:\n  fabkube templates list")]
     List(TemplateArgs),
@@ -27,7 +26,7 @@ pub enum Command {
 }
 
 #[derive(Debug, clap::Args)]
-pub struct Eject {
+pub(super) struct Eject {
     /// Templates to copy, such as `peer/*` (default: all)
     names: Vec<Pattern>,
     /// The folder to write to (default: `templates` in the project)
@@ -36,7 +35,7 @@ pub struct Eject {
 }
 
 impl Command {
-    pub fn run(&self, selected: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, selected: &ProjectArgs) -> anyhow::Result<()> {
         let project = Project::in_dir(selected.dir());
         let mut problems = Problems::new();
         let result = match self {

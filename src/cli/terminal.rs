@@ -15,38 +15,38 @@ use std::io::{self, IsTerminal, StdoutLock, Write};
 
 /// Text that is safe to print. Its only escape sequences are those of [`Text::paint`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Text(String);
+pub(super) struct Text(String);
 
 impl Text {
     /// Appends any text.
-    pub fn push(&mut self, text: impl Into<Text>) -> &mut Self {
+    pub(super) fn push(&mut self, text: impl Into<Text>) -> &mut Self {
         self.0.push_str(&text.into().0);
         self
     }
 
     /// Appends text in a style, which is dropped where colors are not wanted.
-    pub fn paint(&mut self, style: Style, text: &str) -> &mut Self {
+    pub(super) fn paint(&mut self, style: Style, text: &str) -> &mut Self {
         let _ = write!(self.0, "{style}{}{style:#}", Text::from(text).0);
         self
     }
 
     /// With each occurrence of a text replaced.
-    pub fn replace(&self, old: &str, new: &str) -> Self {
+    pub(super) fn replace(&self, old: &str, new: &str) -> Self {
         Self(self.0.replace(&Self::from(old).0, &Self::from(new).0))
     }
 
     /// Without line breaks at its end.
-    pub fn trimmed(&self) -> Self {
+    pub(super) fn trimmed(&self) -> Self {
         Self(self.0.trim_end().to_owned())
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
     /// With its lines broken between words, except in code, which users copy. Without a width,
     /// nothing changes: programs search logs by line.
-    pub fn wrapped(self, width: Option<usize>) -> Self {
+    pub(super) fn wrapped(self, width: Option<usize>) -> Self {
         let Some(width) = width else { return self };
         let mut is_code = false;
         let lines = self.0.split('\n').map(|line| {
@@ -88,12 +88,12 @@ fn wrap(line: &str, width: usize) -> String {
 }
 
 /// The number of columns of stdout, if it is a terminal.
-pub fn width() -> Option<usize> {
+pub(super) fn width() -> Option<usize> {
     columns(&Term::stdout())
 }
 
 /// The same for stderr.
-pub fn error_width() -> Option<usize> {
+pub(super) fn error_width() -> Option<usize> {
     columns(&Term::stderr())
 }
 
@@ -115,30 +115,30 @@ impl<T: AsRef<str>> From<T> for Text {
 }
 
 /// A text on one line, so that it cannot imitate the other lines of a table or a plan.
-pub fn one_line(text: &str) -> String {
+pub(super) fn one_line(text: &str) -> String {
     Text::from(text).0.replace(['\t', '\n'], " ")
 }
 
 /// Writes a product to stdout.
-pub fn print(text: impl Into<Text>) -> io::Result<()> {
+pub(super) fn print(text: impl Into<Text>) -> io::Result<()> {
     let mut out = anstream::stdout().lock();
     out.write_all(text.into().0.as_bytes())?;
     out.flush()
 }
 
 /// Writes to stderr. A closed stderr is ignored.
-pub fn eprint(text: impl Into<Text>) {
+pub(super) fn eprint(text: impl Into<Text>) {
     let _ = anstream::stderr().write_all(text.into().0.as_bytes());
 }
 
 /// Stdout for exact bytes: Secrets, and products that were checked and escaped when they were
 /// created.
-pub fn exact() -> StdoutLock<'static> {
+pub(super) fn exact() -> StdoutLock<'static> {
     io::stdout().lock()
 }
 
 /// Clears the screen, if stdout is a terminal.
-pub fn clear() -> io::Result<()> {
+pub(super) fn clear() -> io::Result<()> {
     if io::stdout().is_terminal() {
         exact().write_all(b"\x1b[H\x1b[2J")?;
     }
@@ -146,12 +146,12 @@ pub fn clear() -> io::Result<()> {
 }
 
 /// Whether a person can see a question, and answer it.
-pub fn is_interactive() -> bool {
+pub(super) fn is_interactive() -> bool {
     io::stdin().is_terminal() && io::stderr().is_terminal()
 }
 
 /// Asks a question, and returns the next line of stdin without the white space around it.
-pub fn ask(question: &str) -> io::Result<String> {
+pub(super) fn ask(question: &str) -> io::Result<String> {
     eprint(Text::from(question).wrapped(error_width()));
     let mut answer = String::new();
     io::stdin().read_line(&mut answer)?;
@@ -162,7 +162,7 @@ pub fn ask(question: &str) -> io::Result<String> {
 }
 
 /// Asks for a text without showing it; `None` without a terminal.
-pub fn ask_secret(question: &str) -> Option<String> {
+pub(super) fn ask_secret(question: &str) -> Option<String> {
     if !io::stderr().is_terminal() {
         return None;
     }

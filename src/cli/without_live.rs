@@ -3,14 +3,14 @@
 use super::project_args::ProjectArgs;
 use std::ffi::OsString;
 
-pub use self::{
+pub(super) use self::{
     Missing as Apply, Missing as Plan, Missing as Destroy, Missing as Repair, Missing as Ledger,
     Missing as Status, Missing as History, Missing as Ui, Missing as Bench, Missing as Logs,
     Missing as Connect, Missing as Agent, Missing as Call, Missing as Events, Missing as Fetch,
 };
 
 #[derive(Debug, clap::Args)]
-pub struct Missing {
+pub(super) struct Missing {
     #[arg(hide = true, trailing_var_arg = true, allow_hyphen_values = true)]
     arguments: Vec<OsString>,
 }
@@ -20,30 +20,30 @@ impl Missing {
         clippy::unused_self,
         reason = "it has the signature of the real commands"
     )]
-    pub fn run(&self, _: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, _: &ProjectArgs) -> anyhow::Result<()> {
         anyhow::bail!(
             "this fabkube was built without the commands for a running network\n  \
              help: to get them, run `cargo install --locked --path .` in a clone of fabkube"
         )
     }
 
-    pub fn invoke(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn invoke(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         self.run(project)
     }
 
-    pub fn query(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn query(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         self.run(project)
     }
 }
 
 #[derive(Debug, clap::Subcommand)]
-pub enum Backup {
+pub(super) enum Backup {
     #[command(hide = true, aliases = ["list", "verify", "restore", "delete"])]
     Create(Missing),
 }
 
 impl Backup {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let Self::Create(missing) = self;
         missing.run(project)
     }

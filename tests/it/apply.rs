@@ -1,7 +1,7 @@
 //! Commands for a running network when the cluster is unusable.
 
 use crate::support::Project;
-use fabkube_model::network::names;
+use fabkube_model::names;
 use serde_json::{Value, json};
 use std::fmt::Display;
 use std::io::{BufRead, BufReader, Read, Write};

@@ -12,6 +12,7 @@
     clippy::disallowed_methods,
     reason = "tests inspect fabkube's output files directly"
 )]
+#![allow(unreachable_pub, reason = "a test binary exports nothing")]
 
 #[macro_use]
 mod support;

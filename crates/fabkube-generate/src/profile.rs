@@ -7,13 +7,12 @@
 //! peers and a list of orderers in every channel.
 
 use crate::crypto::PublicMaterial;
-use fabkube_model::diag::{Code, Problem, Problems, Stop, first};
+use fabkube_model::addresses::port;
 use fabkube_model::fs::slashed;
-use fabkube_model::network::addresses::port;
-use fabkube_model::network::{
-    Channel, Forward, HostPort, LOCALHOST, Listener, Network, Node, Org, Role, Tls,
+use fabkube_model::{
+    Channel, Code, Forward, HostPort, LOCALHOST, Listener, Network, Node, Org, Problem, Problems,
+    Role, Stop, Tls, first, yaml,
 };
-use fabkube_model::yaml;
 use serde_json::{Map, Value, json};
 
 /// A profile that can be written as YAML or JSON.
@@ -130,7 +129,11 @@ impl Profile {
 }
 
 /// The address of an org's gateway in the cluster, or of its first peer if it has no gateway.
-pub fn gateway_address(network: &Network, org: &Org, public: &PublicMaterial) -> Option<String> {
+pub(crate) fn gateway_address(
+    network: &Network,
+    org: &Org,
+    public: &PublicMaterial,
+) -> Option<String> {
     let view = View {
         network,
         org,

@@ -3,15 +3,42 @@
 //!
 //! Each module uses only those above it. The crate exists only for fabkube, and has no stable API.
 
-pub mod memo;
+mod memo;
 pub mod guard;
-pub mod conflict;
+mod conflict;
 pub mod fs;
-pub mod diag;
+mod diag;
 pub mod yaml;
-pub mod store;
+mod store;
 pub mod lock;
-pub mod project;
-pub mod input;
-pub mod network;
+mod project;
+mod input;
+mod network;
 pub mod scaffold;
+
+pub use conflict::Conflict;
+pub use diag::{
+    Code, Place, Problem, Problems, Progress, Severity, Silent, Stop, WarningPolicy, alike_msp_ids,
+    count, first, minute, more, names_or, near, timestamp,
+};
+pub use input::{
+    Inputs, STRICT, choices, configtx, environments, find, given, kubeconfig, load as load_inputs,
+    load_values, schema, sources, values, watch,
+};
+pub use memo::Memo;
+pub use network::{
+    Acl, Address, Addressing, ApplicationConfig, BftConsenter, BftOptions, Build, Capabilities,
+    CertificateSource, Chaincode, ChaincodeChannel, ChaincodeServer, ChaincodeTls, Channel,
+    ChannelConfig, Cli, Collection, Consensus, Consenter, Consortium, Content, CreatedBy,
+    Endorsement, EnvVar, ExposedBy, Exposure, ExternalNode, ExternalSecrets, FabricCa,
+    FabricVersion, Forward, HostPort, Immutable, ImplicitRule, Install, JoinBy, Kafka,
+    KeyAlgorithm, LOCALHOST, Labels, Language, Lifecycle, Listener, MemberOrg, MspSource,
+    MspVersion, NamedUser, Namespace, Network, Node, NodeId, NodeOus, OrdererConfig, Org, OrgId,
+    OrgKind, OrgRoot, Paths, Period, Policy, Port, Principal, PrincipalRole, RaftOptions, Role,
+    Rule, SYSTEM_BLOCK, ServerTls, ServicePort, Stage, StandaloneOrg, StateDatabase, Storage, Tls,
+    Upstream, User, Workload, addresses, agent, backup, check_channel_name, cluster_domain,
+    duration, gate, is_inner, job, named_version, names, organization as resolve_organization,
+    quantity, resolve, sample, take_definitions,
+};
+pub use project::{AddressForm, Assignment, ChannelChoice, Project};
+pub use store::{Added, Store, dated};

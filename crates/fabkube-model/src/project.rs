@@ -6,7 +6,7 @@ use crate::yaml::SetKind;
 use std::path::{Path, PathBuf};
 
 /// The folder with one subfolder for each environment.
-pub const ENVIRONMENTS: &str = "environments";
+pub(crate) const ENVIRONMENTS: &str = "environments";
 
 /// A project folder, and the options that replace or extend its files.
 #[derive(Clone, Debug, Default)]

@@ -21,7 +21,7 @@ pub(crate) struct Grpc {
 }
 
 impl Grpc {
-    pub fn new(endpoint: Endpoint) -> Self {
+    pub(crate) fn new(endpoint: Endpoint) -> Self {
         Self {
             endpoint,
             channel: Arc::default(),
@@ -29,7 +29,11 @@ impl Grpc {
     }
 
     /// Sends one message, and returns the first answer.
-    pub async fn call<R>(&self, method: &'static str, request: impl Message + 'static) -> Result<R>
+    pub(crate) async fn call<R>(
+        &self,
+        method: &'static str,
+        request: impl Message + 'static,
+    ) -> Result<R>
     where
         R: Message + Default + 'static,
     {
@@ -38,7 +42,7 @@ impl Grpc {
     }
 
     /// Sends one message. This may wait for the first answer, so use it within [`Self::in_time`].
-    pub async fn open<R>(
+    pub(crate) async fn open<R>(
         &self,
         method: &'static str,
         request: impl Message + 'static,
@@ -60,7 +64,7 @@ impl Grpc {
         Ok(answers.await.map_err(Error::from_grpc)?.into_inner())
     }
 
-    pub async fn in_time<T>(&self, call: impl Future<Output = Result<T>>) -> Result<T> {
+    pub(crate) async fn in_time<T>(&self, call: impl Future<Output = Result<T>>) -> Result<T> {
         let result = self.endpoint.in_time(call).await;
         // A tunnel can stay open after the node behind it is gone.
         if let Err(Error::Timeout(_) | Error::Connection(_)) = result {

@@ -24,18 +24,18 @@ pub(crate) struct Answer {
 }
 
 impl Http {
-    pub fn new(endpoint: Endpoint) -> Self {
+    pub(crate) fn new(endpoint: Endpoint) -> Self {
         Self {
             endpoint,
             idle: None,
         }
     }
 
-    pub async fn get(&mut self, path: &str) -> Result<Answer> {
+    pub(crate) async fn get(&mut self, path: &str) -> Result<Answer> {
         self.send(Request::get(path), Vec::new()).await
     }
 
-    pub async fn send(&mut self, request: Builder, body: Vec<u8>) -> Result<Answer> {
+    pub(crate) async fn send(&mut self, request: Builder, body: Vec<u8>) -> Result<Answer> {
         let Self { endpoint, idle } = self;
         let request: Request<Full<Bytes>> = request
             .header("host", &endpoint.host)
@@ -77,7 +77,7 @@ impl Http {
 
 impl Answer {
     /// Turns an error status into an error.
-    pub fn success(self) -> Result<Self> {
+    pub(crate) fn success(self) -> Result<Self> {
         #[derive(Default, Deserialize)]
         struct Failure {
             error: String,
@@ -90,7 +90,7 @@ impl Answer {
         Err(Error::from_status(self.status.as_u16().into(), &error))
     }
 
-    pub fn json<T: DeserializeOwned>(&self) -> Result<T> {
+    pub(crate) fn json<T: DeserializeOwned>(&self) -> Result<T> {
         serde_json::from_slice(&self.body).map_err(|error| Error::Malformed(error.to_string()))
     }
 }

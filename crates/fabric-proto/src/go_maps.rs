@@ -3,6 +3,8 @@
 //! prost omits an empty value, and has no option to keep it. Fabric 1.4 reads an entry without a
 //! value as nil, and its orderers panic. So two functions that the derive calls are replaced here.
 
+#![allow(unreachable_pub, reason = "it mirrors the interface of prost")]
+
 pub use prost::*;
 
 pub mod encoding {

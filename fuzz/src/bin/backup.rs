@@ -3,8 +3,8 @@
 #![no_main]
 
 use fabkube_fuzz::SAMPLE;
-use fabkube_generate::crypto::BackupKey;
-use fabkube_live::reconcile::backup::{self, Index, IndexFile, Volume};
+use fabkube_generate::BackupKey;
+use fabkube_live::{BackupIndex, IndexFile, Volume, restore_targets};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let key = BackupKey::random();
@@ -12,7 +12,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let _ = open(bytes);
     // Whoever has the CronJob's Secret can write any index.
     let file = serde_json::from_slice::<serde_json::Value>(bytes).unwrap_or_default();
-    let Ok(index) = serde_json::from_value::<Index>(file["index"].clone()) else {
+    let Ok(index) = serde_json::from_value::<BackupIndex>(file["index"].clone()) else {
         return;
     };
     assert!(index.to_bytes(&key).is_ok_and(|bytes| open(&bytes).is_ok()));
@@ -20,7 +20,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     SAMPLE.with(|sample| {
         drop((
             index.check_network(&sample.desired),
-            backup::targets(&sample.desired, &index, &[]),
+            restore_targets(&sample.desired, &index, &[]),
         ))
     });
 });

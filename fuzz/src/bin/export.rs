@@ -3,10 +3,9 @@
 #![no_main]
 
 use fabkube_fuzz::{SAMPLE, project};
-use fabkube_generate::party::{self, LocalState, PartyFile};
-use fabkube_model::diag::Problems;
+use fabkube_generate::{LocalState, PartyFile};
 use fabkube_model::lock::Lock;
-use fabkube_model::store::Store;
+use fabkube_model::{Problems, Store};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let file = PartyFile {
@@ -17,13 +16,12 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
         let local = LocalState {
             network: &sample.generated.network,
             lock: &Lock::default(),
-            keys: &Store::open(&project().crypto_store())
-                .expect("a folder without links"),
-            blocks: &Store::open(&project().artifacts_store())
-                .expect("a folder without links"),
+            keys: &Store::open(&project().crypto_store()).expect("a folder without links"),
+            blocks: &Store::open(&project().artifacts_store()).expect("a folder without links"),
             trusted: &[],
         };
-        if let Ok(mut import) = party::read(&[file], local, &mut Problems::new()) {
+        if let Ok(mut import) = fabkube_generate::read_import(&[file], local, &mut Problems::new())
+        {
             import.remember(&mut Lock::default());
             import.for_configtx();
         }

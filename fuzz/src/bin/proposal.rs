@@ -3,8 +3,8 @@
 #![no_main]
 
 use fabkube_fuzz::SAMPLE;
-use fabkube_generate::channel::{Current, Signable, Standing};
-use fabkube_model::diag::{Place, Problems};
+use fabkube_generate::{Current, Signable, Standing};
+use fabkube_model::{Place, Problems};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let problems = &mut Problems::new();
@@ -13,8 +13,11 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     };
     SAMPLE.with(|sample| {
         let payload = &sample.deployment.payload;
-        let current =
-            Current::from_bytes(&payload.genesis_artifacts["mychannel"], Place::default(), problems);
+        let current = Current::from_bytes(
+            &payload.genesis_artifacts["mychannel"],
+            Place::default(),
+            problems,
+        );
         if let Standing::Open(review) = current
             .unwrap()
             .review(&proposal, payload.configs.get("mychannel"))

@@ -3,21 +3,19 @@
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, progress, report, terminal};
-use fabkube_generate::chaincode::image::{Builder, Failure};
+use fabkube_generate::image::{Builder, Failure};
 use fabkube_generate::pipeline;
-use fabkube_model::diag::Stop;
-use fabkube_model::input::kubeconfig;
-use fabkube_model::network::ChaincodeServer;
+use fabkube_model::{ChaincodeServer, Stop, kubeconfig};
 use std::collections::BTreeMap;
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(crate) struct Args {
     #[command(flatten)]
     cluster: ClusterArgs,
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let network =
             project.quietly(|problems| pipeline::network(&project.running_project(), problems))?;
         let selected = self.cluster.select(&network);
@@ -49,7 +47,7 @@ impl Args {
 }
 
 /// Builds the images of these servers for the cluster of a context, and returns their names.
-pub fn images<'a>(
+pub(crate) fn images<'a>(
     servers: impl Iterator<Item = &'a ChaincodeServer>,
     context: &str,
 ) -> Result<Vec<&'a str>, Stop> {

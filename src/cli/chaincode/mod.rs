@@ -8,7 +8,7 @@ use super::project_args::ProjectArgs;
 use clap::Subcommand;
 
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub(super) enum Command {
     /// Send a transaction, wait for its commit, and print the chaincode's answer
     ///
     /// The transaction is sent only once. Exits with 0 only if it is committed and valid.
@@ -40,7 +40,7 @@ pub enum Command {
 }
 
 impl Command {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         match self {
             Self::Invoke(args) => args.invoke(project),
             Self::Query(args) => args.query(project),

@@ -4,13 +4,12 @@ use crate::cli::output::check_output;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use fabkube_generate::pipeline::{self, WantedPackages};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Mode};
-use fabkube_model::project::Project;
+use fabkube_model::{Code, Problem, Problems, Project, Stop};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
-pub struct Package {
+pub(crate) struct Package {
     /// The chaincode in network.yaml, by name (`assets`) or by name and version (`assets_1.0`)
     #[arg(value_name = "NAME")]
     chaincode: String,

@@ -5,12 +5,11 @@ use crate::cli::output::{Output, check_output};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::pipeline;
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::project::Project;
+use fabkube_model::{Problems, Project, Stop};
 use std::path::Path;
 
 #[derive(Debug, clap::Args)]
-pub struct Anchors {
+pub(crate) struct Anchors {
     #[command(flatten)]
     choice: Choice,
     /// The organization, by name or MSP ID

@@ -6,12 +6,11 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::pipeline::{self, Options, Saved};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::project::Project;
+use fabkube_model::{Problems, Project, Stop};
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
-pub struct Genesis {
+pub(crate) struct Genesis {
     #[command(flatten)]
     choice: Choice,
     /// Use the hosts exactly as in configtx.yaml, like configtxgen; needs `-o` (default: the

@@ -2,15 +2,14 @@
 
 use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
-use fabkube_generate::channel::Inspection;
-use fabkube_model::diag::{Place, Problems, Stop};
+use fabkube_generate::Inspection;
 use fabkube_model::fs::NamedPath;
-use fabkube_model::network::{self, FabricVersion};
 use fabkube_model::yaml::Spanned;
+use fabkube_model::{FabricVersion, Place, Problems, Stop};
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
-pub struct Inspect {
+pub(crate) struct Inspect {
     /// A file with a block, a transaction, an update or a configuration
     #[arg(value_name = "FILE")]
     file: PathBuf,
@@ -49,7 +48,7 @@ fn version(project: &ProjectArgs, problems: &mut Problems) -> Result<Option<Fabr
         text.to_owned(),
         Place::option(&format!("--fabric-version {text}")),
     );
-    network::named_version(&wanted, problems)
+    fabkube_model::named_version(&wanted, problems)
         .map(Some)
         .ok_or(Stop::Reported)
 }

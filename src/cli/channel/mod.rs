@@ -12,12 +12,12 @@ mod update;
 use super::live;
 use super::project_args::ProjectArgs;
 use clap::Subcommand;
-use fabkube_generate::channel::AddressForm;
-use fabkube_model::diag::Stop;
+use fabkube_generate::AddressForm;
+use fabkube_model::Stop;
 use fabkube_model::fs::{self, Mode, NamedPath};
 
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub(super) enum Command {
     /// Fetch the configuration or another block of a running channel
     #[command(after_help = "Examples:\n  \
                       fabkube channel fetch config -o fetched.block\n  \
@@ -62,7 +62,7 @@ pub enum Command {
 }
 
 impl Command {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         match self {
             Self::Fetch(args) => args.run(project),
             Self::Genesis(args) => args.run(project),

@@ -5,7 +5,7 @@ use crate::cli::project_args::ProjectArgs;
 use fabkube_generate::pipeline;
 
 #[derive(Debug, clap::Args)]
-pub struct Org {
+pub(crate) struct Org {
     /// The organization, by name, Domain or MSP ID
     #[arg(value_name = "ORG")]
     name: String,

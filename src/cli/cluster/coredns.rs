@@ -2,20 +2,19 @@
 
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
-use fabkube_generate::cluster_config::{self, DnsNames, Outside};
-use fabkube_generate::pipeline;
-use fabkube_model::diag::first;
+use fabkube_generate::{DnsNames, Outside, pipeline};
+use fabkube_model::first;
 use std::collections::BTreeSet;
 
 #[derive(Debug, clap::Args)]
-pub struct Coredns {
+pub(crate) struct Coredns {
     /// Also resolve the hosts in `expose`, for clusters whose pods cannot reach external addresses
     #[arg(long)]
     outside: bool,
 }
 
 impl Coredns {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let network =
             project.reported(|problems| pipeline::network(&project.project(None), problems))?;
         let outside = if self.outside {
@@ -24,7 +23,7 @@ impl Coredns {
             Outside::Left
         };
         let hosts = DnsNames::new(&network, outside);
-        let lines = cluster_config::rewrites(&network, &hosts);
+        let lines = fabkube_generate::dns_rewrites(&network, &hosts);
         if !lines.is_empty() {
             print(format!("{}\n", lines.join("\n")))?;
         }

@@ -3,13 +3,11 @@
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use clap::ValueEnum;
-use fabkube_generate::cluster_config::{self, Proxy};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::input;
-use fabkube_model::network;
+use fabkube_generate::Proxy;
+use fabkube_model::{Code, Place, Problem, Problems, Stop};
 
 #[derive(Debug, clap::Args)]
-pub struct Kind {
+pub(crate) struct Kind {
     /// The number of worker nodes (0: the control plane node runs the pods)
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=100))]
     workers: u8,
@@ -59,7 +57,7 @@ enum Scheduler {
 }
 
 impl Kind {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         print(&project.reported(|problems| self.text(project, problems))?)?;
         if self.proxy_mode == Mode::Ipvs {
             report::line(
@@ -74,8 +72,8 @@ impl Kind {
     }
 
     fn text(&self, project: &ProjectArgs, problems: &mut Problems) -> Result<String, Stop> {
-        let values = input::load_values(&project.project(None), problems)?;
-        let domain = network::cluster_domain(&values, problems);
+        let values = fabkube_model::load_values(&project.project(None), problems)?;
+        let domain = fabkube_model::cluster_domain(&values, problems);
         let scheduler = self.scheduler.map(|scheduler| {
             scheduler
                 .to_possible_value()
@@ -97,7 +95,7 @@ impl Kind {
                     .help("remove `--scheduler`, or use `--proxy-mode ipvs`"),
             );
         }
-        let kind = cluster_config::Kind {
+        let kind = fabkube_generate::Kind {
             workers: usize::from(self.workers),
             proxy,
             domain: &domain,

@@ -7,7 +7,7 @@ use super::project_args::ProjectArgs;
 use clap::Subcommand;
 
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub(super) enum Command {
     /// Print a configuration for `kind create cluster`
     ///
     /// The proxy mode determines which peer a client connects to: `ipvs` uses a scheduler, the
@@ -28,7 +28,7 @@ pub enum Command {
 }
 
 impl Command {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         match self {
             Self::Kind(args) => args.run(project),
             Self::Coredns(args) => args.run(project),

@@ -4,17 +4,15 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::table::Table;
 use crate::cli::{print, report};
 use clap::ValueEnum;
-use fabkube_generate::crypto::{Certificate, Entry};
-use fabkube_generate::pipeline;
-use fabkube_model::diag::Stop;
+use fabkube_generate::{Certificate, CertificateEntry, pipeline};
 use fabkube_model::fs::slashed;
-use fabkube_model::network::Period;
+use fabkube_model::{Period, Stop};
 use serde_json::{Value, json};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(crate) struct Args {
     /// List only certificates that expire within this time, such as `30d`; exit 1 if there are any
     #[arg(long, value_name = "DURATION")]
     expiring: Option<Period>,
@@ -34,7 +32,7 @@ enum Format {
 }
 
 impl Args {
-    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let again = args.repeated();
         let mut problems = args.problems();
         let project = args.project(None);
@@ -84,7 +82,7 @@ impl Args {
 
 /// An entry that has a certificate.
 struct Line<'a> {
-    entry: &'a Entry,
+    entry: &'a CertificateEntry,
     certificate: &'a Certificate,
     not_after: String,
     days_left: i64,
@@ -97,7 +95,7 @@ enum Width {
 }
 
 impl<'a> Line<'a> {
-    fn of(entry: &'a Entry, now: OffsetDateTime) -> Option<Self> {
+    fn of(entry: &'a CertificateEntry, now: OffsetDateTime) -> Option<Self> {
         let certificate = entry.certificate.as_ref()?;
         let not_after = certificate
             .not_after

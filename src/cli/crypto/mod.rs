@@ -11,11 +11,11 @@ use super::project_args::ProjectArgs;
 use super::report;
 use clap::Subcommand;
 use fabkube_generate::pipeline::{self, Mode, Options};
-use fabkube_model::diag::count;
+use fabkube_model::count;
 use fabkube_model::lock::LockPolicy;
 
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub(super) enum Command {
     /// Generate the missing keys and certificates of crypto-config.yaml
     ///
     /// Existing files are never changed. `fabkube apply` and `render` do the same when they need
@@ -60,14 +60,14 @@ pub enum Command {
 }
 
 #[derive(Debug, clap::Args)]
-pub struct GenerateArgs {
+pub(super) struct GenerateArgs {
     /// Start a new network with a new fabkube.lock, and generate missing keys
     #[arg(long)]
     new_network: bool,
 }
 
 impl Command {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         match self {
             Self::Generate(args) => args.run(project),
             Self::List(args) => args.run(project),

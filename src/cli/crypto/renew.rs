@@ -4,15 +4,13 @@ use super::revoke;
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{deploy, report};
-use fabkube_generate::crypto::{
-    Choice, Holder, NewAuthorities, NewAuthority, NewKeys, OldNames, Renewed,
+use fabkube_generate::{
+    Holder, NewAuthorities, NewAuthority, NewKeys, OldNames, RenewalChoice, Renewed, pipeline,
 };
-use fabkube_generate::pipeline;
-use fabkube_model::diag::{Code, Problem, count};
-use fabkube_model::network::Period;
+use fabkube_model::{Code, Period, Problem, count};
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(crate) struct Args {
     #[command(flatten)]
     chosen: Chosen,
     /// Also replace the keys of `--node` and `--org`, and revoke the old ones; or replace a `--ca`,
@@ -50,7 +48,7 @@ struct Chosen {
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let Chosen {
             expiring,
             missing_sans,
@@ -83,7 +81,7 @@ impl Args {
             );
         }
 
-        let choice = Choice {
+        let choice = RenewalChoice {
             expiring: expiring.map(|Period(span)| span),
             missing_sans: *missing_sans,
             missing_roles: *node_ous,

@@ -4,19 +4,18 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::one_line;
 use crate::cli::{deploy, report};
-use fabkube_generate::crypto::Revoked;
-use fabkube_generate::pipeline;
-use fabkube_model::diag::count;
+use fabkube_generate::{Revoked, pipeline};
+use fabkube_model::count;
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(crate) struct Args {
     /// Common names, or files with certificates
     #[arg(value_name = "NAME", required = true)]
     names: Vec<String>,
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let all = project.reported(|problems| {
             pipeline::revoke(&project.project(None), &self.names, problems, &Bar::new())
         })?;

@@ -3,17 +3,16 @@
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{report, terminal};
-use fabkube_generate::crypto::{Audience, Identities, Recipient, Sealed, Unsealed};
-use fabkube_generate::pipeline;
-use fabkube_model::diag::{Code, Place, Problem, Stop, count};
+use fabkube_generate::{Audience, Identities, Recipient, Sealed, Unsealed, pipeline};
 use fabkube_model::fs::{self, SecretBytes};
+use fabkube_model::{Code, Place, Problem, Stop, count};
 use std::path::PathBuf;
 
 /// The variable with the content of an identity file.
 const VARIABLE: &str = "FABKUBE_IDENTITY";
 
 #[derive(Debug, clap::Args)]
-pub struct SealArgs {
+pub(crate) struct SealArgs {
     /// Who can open all keys: a public key of age or SSH, or a file with such keys; repeatable
     #[arg(long, value_name = "RECIPIENT", required = true, num_args = 1..)]
     to: Vec<String>,
@@ -23,14 +22,14 @@ pub struct SealArgs {
 }
 
 #[derive(Debug, clap::Args)]
-pub struct UnsealArgs {
+pub(crate) struct UnsealArgs {
     /// A private key of age or SSH; repeatable (default: the content of `FABKUBE_IDENTITY`)
     #[arg(short, long, value_name = "FILE")]
     identity: Vec<PathBuf>,
 }
 
 impl SealArgs {
-    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let project = &args.project(None);
         let Sealed {
             added,
@@ -117,7 +116,7 @@ fn recipients(args: &ProjectArgs, option: &str, values: &[String]) -> Result<Vec
 }
 
 impl UnsealArgs {
-    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let project = &args.project(None);
         let Unsealed {
             restored,

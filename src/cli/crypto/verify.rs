@@ -2,12 +2,11 @@
 
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use fabkube_generate::crypto::PrivateKeys;
-use fabkube_generate::pipeline;
-use fabkube_model::diag::count;
+use fabkube_generate::{PrivateKeys, pipeline};
+use fabkube_model::count;
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(crate) struct Args {
     /// Ignore missing private keys (default: report them if an organization has only some of its
     /// keys)
     #[arg(long)]
@@ -15,7 +14,7 @@ pub struct Args {
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let keys = if self.without_keys {
             PrivateKeys::Optional
         } else {

@@ -7,15 +7,10 @@ use crate::cli::terminal::one_line;
 use crate::cli::{Exit, duration};
 use fabkube_generate::desired::Key;
 use fabkube_live::cluster::{Backoff, Cluster, EventKind};
-use fabkube_live::deploy;
-use fabkube_live::engine::{self, Agent, Loaded};
-use fabkube_live::reconcile::older;
-use fabkube_live::reconcile::progress::Ending;
-use fabkube_live::reconcile::status::Commands;
-use fabkube_model::diag::Code;
-use fabkube_model::network::agent::PORT;
-use fabkube_model::network::backup::Store;
-use fabkube_model::network::names;
+use fabkube_live::{Agent, Commands, Ending, Loaded, deploy, older};
+use fabkube_model::agent::PORT;
+use fabkube_model::backup::Store;
+use fabkube_model::{Code, names};
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -27,7 +22,7 @@ const TIME_TO_ARRIVE: Duration = Duration::from_secs(45);
 const TRY_AGAIN: u8 = 143;
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(crate) struct Args {
     /// `NAMESPACE/NAME`
     #[arg(long, value_parser = key)]
     bundle: Key,
@@ -65,7 +60,7 @@ fn key(text: &str) -> Result<Key, &'static str> {
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         Access::default().run(project, async |cluster| {
             if let Task::Job = self.task {
                 replace_jobs(&cluster, &self.bundle).await?;
@@ -107,7 +102,7 @@ impl Args {
     async fn load(&self, cluster: &Cluster) -> anyhow::Result<Loaded> {
         let backoff = Backoff::new(TIME_TO_ARRIVE);
         loop {
-            match engine::load(cluster, &self.bundle, &self.checksum).await {
+            match fabkube_live::load_agent(cluster, &self.bundle, &self.checksum).await {
                 Ok(loaded) => return Ok(loaded),
                 Err(_) if backoff.pause().await => {}
                 Err(message) => {
@@ -156,7 +151,7 @@ async fn run_job(loaded: Loaded, project: &ProjectArgs) -> anyhow::Result<()> {
         None => return Err(Exit(TRY_AGAIN).into()),
     };
 
-    let reason = one_line(&engine::summary(&ending).1.unwrap_or_default());
+    let reason = one_line(&fabkube_live::run_summary(&ending).1.unwrap_or_default());
     let remedy = match &ending {
         Ending::Refused(plan)
             if plan

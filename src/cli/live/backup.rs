@@ -9,14 +9,13 @@ use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, print, report};
 use fabkube_generate::desired::Desired;
 use fabkube_live::deploy::{AppliedBy, BackupAccess, Backups, Error};
-use fabkube_live::engine::backup::Store;
-use fabkube_live::reconcile::backup::Index;
-use fabkube_model::diag::{count, timestamp};
+use fabkube_live::{BackupIndex, BackupStore};
+use fabkube_model::{count, timestamp};
 use indicatif::HumanBytes;
 use std::time::Duration;
 
 #[derive(Debug, clap::Subcommand)]
-pub enum Command {
+pub(crate) enum Command {
     /// Save the volumes of all peers, Fabric CAs and one orderer
     ///
     /// One node stops at a time. Backups go to the store in `backup` in values.yaml; by default, to
@@ -63,7 +62,7 @@ pub enum Command {
 }
 
 #[derive(Debug, clap::Args)]
-pub struct Restore {
+pub(crate) struct Restore {
     /// The name of the backup
     #[arg(value_parser = name)]
     name: String,
@@ -80,7 +79,7 @@ pub struct Restore {
 }
 
 #[derive(Debug, clap::Args)]
-pub struct Options {
+pub(crate) struct Options {
     /// Only the peers and the Fabric CA of this organization
     #[arg(long, value_name = "ORG")]
     org: Option<String>,
@@ -102,7 +101,7 @@ fn name(text: &str) -> Result<String, &'static str> {
 }
 
 impl Command {
-    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let mut plan_args = PlanArgs {
             skip_manifests: true,
             frozen: true,
@@ -167,7 +166,7 @@ impl Command {
     }
 }
 
-async fn list(desired: &Desired, store: &Store) -> anyhow::Result<()> {
+async fn list(desired: &Desired, store: &BackupStore) -> anyhow::Result<()> {
     let mut all = Vec::new();
     for (name, file) in store.list().await.map_err(Error::from)? {
         let index = file.and_then(|file| file.open(&name, store.key.as_ref()));
@@ -180,7 +179,7 @@ async fn list(desired: &Desired, store: &Store) -> anyhow::Result<()> {
     all.sort_by_key(|(_, index)| index.as_ref().map(|index| index.created).ok());
     let mut table = Table::new(&["NAME", "CREATED", "CONTENT"]);
     for (name, index) in &all {
-        let created = index.as_ref().map(Index::time).unwrap_or_default();
+        let created = index.as_ref().map(BackupIndex::time).unwrap_or_default();
         let usable = index
             .clone()
             .and_then(|index| index.check_network(desired).map(|()| index));
@@ -196,7 +195,7 @@ async fn list(desired: &Desired, store: &Store) -> anyhow::Result<()> {
 }
 
 /// The size of a backup, and the number of its volumes.
-pub(super) fn content(index: &Index) -> String {
+pub(super) fn content(index: &BackupIndex) -> String {
     let size = index
         .volumes
         .iter()

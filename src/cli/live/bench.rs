@@ -9,9 +9,8 @@ use crate::cli::table::Table;
 use crate::cli::terminal::one_line;
 use crate::cli::{duration, print, report};
 use anyhow::bail;
-use fabkube_live::bench::{Argument, Kind, Latency, Load, Pace, Report};
-use fabkube_live::engine::Bench;
-use fabkube_model::diag::{Code, Problem, Progress, Stop, count};
+use fabkube_live::{Argument, Bench, BenchKind, BenchReport, Latency, Load, Pace};
+use fabkube_model::{Code, Problem, Progress, Stop, count};
 use fabric_client::Error;
 use std::convert::Infallible;
 use std::num::NonZeroU32;
@@ -24,7 +23,7 @@ const BAR_WIDTH: u64 = 40;
 const HEAVIEST_LOAD: u32 = 100_000;
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(crate) struct Args {
     #[command(flatten)]
     call: Call,
     /// Number of concurrent clients; each waits for its previous call
@@ -63,13 +62,13 @@ fn parse_arguments(texts: &[String]) -> Result<Vec<Argument>, Stop> {
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let arguments = parse_arguments(&self.call.arguments)?;
         let load = Load {
             kind: if self.query {
-                Kind::Query
+                BenchKind::Query
             } else {
-                Kind::Transaction
+                BenchKind::Transaction
             },
             pace: self.rate.map_or(Pace::Clients(self.clients), Pace::Rate),
             duration: self.duration,
@@ -84,7 +83,7 @@ impl Args {
                 ),
                 bench => bench?,
             };
-            if load.kind == Kind::Transaction && !self.yes {
+            if load.kind == BenchKind::Transaction && !self.yes {
                 super::user::confirm(&format!(
                     "add transactions to `{}` (context {}) permanently",
                     caller.channel, caller.live.cluster.context
@@ -145,10 +144,10 @@ async fn stop_on_request(bench: &Bench<'_>, bar: &Bar) {
     interrupted().await;
 }
 
-fn text(report: &Report, kind: Kind) -> String {
+fn text(report: &BenchReport, kind: BenchKind) -> String {
     let what = match kind {
-        Kind::Transaction => "valid transaction",
-        Kind::Query => "answer",
+        BenchKind::Transaction => "valid transaction",
+        BenchKind::Query => "answer",
     };
     let mut text = format!(
         "{} in {:.1} s: {:.1} per second, {} failed\n",
@@ -186,7 +185,7 @@ fn text(report: &Report, kind: Kind) -> String {
     }
 }
 
-fn phases(report: &Report) -> Table {
+fn phases(report: &BenchReport) -> Table {
     let mut table = Table::new(&["MILLISECONDS", "MEAN", "P50", "P90", "P99", "MAX"]);
     for (name, latency) in [
         ("endorsement", report.endorsement),
@@ -211,7 +210,7 @@ fn phases(report: &Report) -> Table {
     table
 }
 
-fn histogram(report: &Report) -> Table {
+fn histogram(report: &BenchReport) -> Table {
     let mut table = Table::new(&["UP TO", "CALLS", ""]);
     let most = report.histogram.iter().map(|bar| bar.calls).max();
     for bar in &report.histogram {
@@ -223,7 +222,7 @@ fn histogram(report: &Report) -> Table {
     table
 }
 
-fn failures(report: &Report) -> Table {
+fn failures(report: &BenchReport) -> Table {
     let mut table = Table::new(&["FAILED", "CAUSE", "EXAMPLE"]);
     for (cause, failed) in &report.failures {
         let calls = failed.calls.to_string();

@@ -6,9 +6,9 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::{self, one_line};
 use crate::cli::{duration, report};
 use anyhow::{anyhow, bail};
-use fabkube_live::engine::{Caller, Outcome, Reply};
 use fabkube_live::ledger::Failure;
-use fabkube_model::diag::{Code, Problem, Problems, Stop, count, names_or};
+use fabkube_live::{Caller, Outcome, Reply};
+use fabkube_model::{Code, Problem, Problems, Stop, count, names_or};
 use fabric_client::{Commit, Error, Invocation};
 use fabric_proto::ValidationCode;
 use std::fmt;
@@ -16,7 +16,7 @@ use std::io::{IsTerminal, Write};
 use std::time::Duration;
 
 #[derive(Debug, clap::Args)]
-pub struct Call {
+pub(crate) struct Call {
     /// The chaincode
     name: String,
     /// The function to call
@@ -79,7 +79,7 @@ impl Transient {
 }
 
 impl Call {
-    pub fn query(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn query(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         self.run(project, async |caller, invocation| {
             let Reply { result, writes } = caller.query(invocation, self.timeout).await?;
             if writes > 0 {
@@ -94,7 +94,7 @@ impl Call {
         })
     }
 
-    pub fn invoke(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn invoke(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         self.run(project, async |caller, invocation| {
             let note = |text: &str| report::line(one_line(text));
             let Outcome {

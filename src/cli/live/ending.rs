@@ -7,12 +7,8 @@ use crate::cli::terminal::{Text, one_line};
 use crate::cli::{Exit, report};
 use anyhow::anyhow;
 use fabkube_live::deploy::{Error, Waiting};
-use fabkube_live::engine::{self, backup};
-use fabkube_live::reconcile::Plan;
-use fabkube_live::reconcile::action::{Action, Wait};
-use fabkube_live::reconcile::progress::Ending;
-use fabkube_live::reconcile::status::Commands;
-use fabkube_model::diag::{Problem, Stop, count, first};
+use fabkube_live::{Action, BackupError, Commands, Ending, Plan, Wait};
+use fabkube_model::{Problem, Stop, count, first};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -20,7 +16,7 @@ use std::time::Duration;
 pub(super) fn explain(error: Error, args: &ProjectArgs, commands: &Commands) -> anyhow::Error {
     let message = one_line(&error.to_string());
     match error {
-        Error::Cluster(error) | Error::Backup(backup::Error::Cluster(error)) => error.into(),
+        Error::Cluster(error) | Error::Backup(BackupError::Cluster(error)) => error.into(),
         Error::Step(error) => error.into(),
         Error::Stop(stop) => stop.into(),
         Error::Refused(problems) => refuse(args, &problems),
@@ -36,14 +32,14 @@ pub(super) fn explain(error: Error, args: &ProjectArgs, commands: &Commands) -> 
             }
             live_args::interruption(args.reporter.complete(text))
         }
-        Error::Backup(backup::Error::Refused(problem)) => refuse(args, &[*problem]),
-        Error::Backup(backup::Error::Store(_)) => anyhow!(
+        Error::Backup(BackupError::Refused(problem)) => refuse(args, &[*problem]),
+        Error::Backup(BackupError::Store(_)) => anyhow!(
             "{message}\n  \
              help: check `backup` in values.yaml, its credentials and its free space (`fabkube \
              explain backup`)"
         ),
-        Error::Backup(backup::Error::Interrupted) => live_args::interruption("interrupted"),
-        Error::Backup(backup::Error::Failed(_)) => {
+        Error::Backup(BackupError::Interrupted) => live_args::interruption("interrupted"),
+        Error::Backup(BackupError::Failed(_)) => {
             anyhow!("{message}\n  help: run the command again")
         }
     }
@@ -103,7 +99,7 @@ fn explain_ending(
         Ending::Failed { .. } | Ending::Ineffective(_) => anyhow!(
             "a step keeps failing: {}\n  \
              help: {} shows what works; correct the cause, and apply again",
-            one_line(&engine::summary(&ending).1.unwrap_or_default()),
+            one_line(&fabkube_live::run_summary(&ending).1.unwrap_or_default()),
             commands.status()
         ),
         Ending::Others(plan) => wait_for_others(&plan, &[], args),

@@ -10,7 +10,7 @@ use fabric_proto::common::Block;
 use serde_json::json;
 
 #[derive(Debug, clap::Args)]
-pub struct Events {
+pub(crate) struct Events {
     /// The chaincode
     name: String,
     /// Begin with this block (default: only new events)
@@ -21,7 +21,7 @@ pub struct Events {
 }
 
 impl Events {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         self.caller.run(project, Some(&self.name), async |caller| {
             let first = self.from.unwrap_or(caller.height().await?);
             let mut chaincodes = caller.live.desired.chaincodes();

@@ -4,9 +4,8 @@ use crate::cli::live::{ledger, live_args, logs};
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::one_line;
-use fabkube_live::engine::Caller;
-use fabkube_live::reconcile::status::Commands;
-use fabkube_model::diag::{Code, Problem, Stop, first, near};
+use fabkube_live::{Caller, Commands};
+use fabkube_model::{Code, Problem, Stop, first, near};
 use fabric_client::Invocation;
 use std::time::Duration;
 

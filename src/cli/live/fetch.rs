@@ -4,15 +4,14 @@ use crate::cli::live::live_args::CallerArgs;
 use crate::cli::output::check_output;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
-use fabkube_generate::channel::Inspection;
-use fabkube_model::diag::Place;
+use fabkube_generate::Inspection;
 use fabkube_model::fs::{self, Mode};
-use fabkube_model::guard;
+use fabkube_model::{Place, guard};
 use fabric_client::Position;
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
-pub struct Fetch {
+pub(crate) struct Fetch {
     /// `config` for the current configuration, `newest`, `oldest`, or a block number
     #[arg(default_value = "config", value_parser = position)]
     block: Position,
@@ -35,7 +34,7 @@ fn position(text: &str) -> Result<Position, &'static str> {
 }
 
 impl Fetch {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         if let Some(file) = &self.output {
             project.reported(|problems| check_output(&project.named(file), "a block", problems))?;
         }

@@ -8,12 +8,12 @@ use crate::cli::table::Table;
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{print, report};
 use fabkube_generate::desired::Desired;
+use fabkube_live::HistoryEntry;
 use fabkube_live::cluster::{self, Cluster};
-use fabkube_live::reconcile::history::Entry;
-use fabkube_model::diag::minute;
+use fabkube_model::minute;
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(crate) struct Args {
     /// Show only this many of the newest runs
     #[arg(long, value_name = "RUNS", default_value_t = 10)]
     max: usize,
@@ -25,7 +25,7 @@ pub struct Args {
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let (network, wallets) = live_args::load(project)?;
         let desired = Desired::new(&network, &wallets);
         self.cluster.access(&network).run(project, async |cluster| {
@@ -51,7 +51,7 @@ impl Args {
 pub(super) async fn runs(
     desired: &Desired,
     cluster: &Cluster,
-) -> Result<Vec<Entry>, cluster::Error> {
+) -> Result<Vec<HistoryEntry>, cluster::Error> {
     let mut entries = Vec::new();
     for namespace in desired.namespaces() {
         entries.extend(cluster.history(&desired.name, namespace).await?);
@@ -61,7 +61,7 @@ pub(super) async fn runs(
 }
 
 /// A table, with the changes and the reason of each run below its row.
-fn text(entries: &[Entry]) -> String {
+fn text(entries: &[HistoryEntry]) -> String {
     let word = |value: serde_json::Value| value.as_str().unwrap_or_default().to_owned();
     let mut table = Table::new(&["TIME", "COMMAND", "OUTCOME", "COMMIT", "WHO"]);
     for entry in entries {

@@ -5,19 +5,17 @@ use crate::cli::project_args::{ProjectArgs, option};
 use crate::cli::terminal::{Text, one_line};
 use crate::cli::{Exit, report};
 use anyhow::anyhow;
-use fabkube_generate::crypto::Wallet;
+use fabkube_generate::Wallet;
 use fabkube_generate::desired::Desired;
 use fabkube_generate::pipeline::{self, WantedCaller};
 use fabkube_live::cluster::{self, Cluster};
-use fabkube_live::engine::{Caller, Live};
 use fabkube_live::ledger::Failure;
-use fabkube_live::reconcile::status::Commands;
-use fabkube_model::diag::{Severity, Stop};
-use fabkube_model::network::Network;
+use fabkube_live::{Caller, Commands, Live};
+use fabkube_model::{Network, Severity, Stop};
 use fabric_client::Error;
 
 #[derive(Debug, clap::Args)]
-pub struct CallerArgs {
+pub(super) struct CallerArgs {
     /// The channel, if there are several
     #[arg(long, value_name = "NAME")]
     channel: Option<String>,
@@ -32,12 +30,12 @@ pub struct CallerArgs {
 }
 
 /// Reads the project. Its warnings are left to `check`: they would bury the command's result.
-pub fn load(project: &ProjectArgs) -> anyhow::Result<(Network, Vec<Wallet>)> {
+pub(super) fn load(project: &ProjectArgs) -> anyhow::Result<(Network, Vec<Wallet>)> {
     project.quietly(|problems| pipeline::wallets(&project.running_project(), problems))
 }
 
 /// Ends at Ctrl-C or SIGTERM. From its first poll on, these no longer end the program.
-pub async fn interrupted() {
+pub(super) async fn interrupted() {
     tokio::select! {
         () = terminated() => {}
         _ = tokio::signal::ctrl_c() => {}
@@ -45,7 +43,7 @@ pub async fn interrupted() {
 }
 
 /// The same for SIGTERM and the end of the terminal.
-pub async fn terminated() {
+pub(super) async fn terminated() {
     #[cfg(unix)]
     {
         use tokio::signal::unix::{SignalKind, signal};
@@ -63,14 +61,14 @@ pub async fn terminated() {
 }
 
 /// Prints a text, and returns the error for the exit code after Ctrl-C.
-pub fn interruption(text: impl Into<Text>) -> anyhow::Error {
+pub(super) fn interruption(text: impl Into<Text>) -> anyhow::Error {
     report::error(text);
     Exit(130).into()
 }
 
 impl ClusterArgs {
     /// Selects the cluster of a network.
-    pub fn access(&self, network: &Network) -> Access {
+    pub(crate) fn access(&self, network: &Network) -> Access {
         Access {
             context: self.select(network),
         }
@@ -79,14 +77,14 @@ impl ClusterArgs {
 
 /// The cluster that a command uses. By default, that of the current context or of the pod.
 #[derive(Default)]
-pub struct Access {
+pub(crate) struct Access {
     context: Option<String>,
 }
 
 impl Access {
     /// Runs a command with access to the cluster, and adds remedies to its errors. Warns of a wrong
     /// clock first.
-    pub fn run(
+    pub(crate) fn run(
         &self,
         project: &ProjectArgs,
         command: impl AsyncFnOnce(Cluster) -> anyhow::Result<()>,
@@ -103,7 +101,7 @@ impl Access {
     }
 
     /// The same for a command that may not need a cluster.
-    pub fn run_optional(
+    pub(crate) fn run_optional(
         &self,
         project: &ProjectArgs,
         command: impl AsyncFnOnce(Result<Cluster, cluster::Error>) -> anyhow::Result<()>,
@@ -112,7 +110,7 @@ impl Access {
     }
 
     /// The same for a command that plans changes, which a wrong clock stops.
-    pub async fn for_changes(
+    pub(crate) async fn for_changes(
         &self,
         project: &ProjectArgs,
         command: impl AsyncFnOnce(Cluster) -> anyhow::Result<()>,
@@ -154,7 +152,7 @@ impl Access {
 }
 
 /// Runs the asynchronous part of a command.
-pub fn block_on(command: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
+pub(super) fn block_on(command: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
@@ -165,7 +163,7 @@ pub fn block_on(command: impl Future<Output = anyhow::Result<()>>) -> anyhow::Re
 }
 
 /// Writes commands for the same project and cluster.
-pub fn commands(project: &ProjectArgs, cluster: &Cluster) -> Commands {
+pub(super) fn commands(project: &ProjectArgs, cluster: &Cluster) -> Commands {
     commands_for(project, cluster.selected.as_deref())
 }
 
@@ -179,7 +177,7 @@ fn commands_for(project: &ProjectArgs, context: Option<&str>) -> Commands {
 
 impl CallerArgs {
     /// Runs a command as the selected user. `chaincode` narrows the defaults.
-    pub fn run(
+    pub(super) fn run(
         &self,
         project: &ProjectArgs,
         chaincode: Option<&str>,

@@ -6,13 +6,12 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::{report, terminal};
 use anyhow::bail;
 use fabkube_live::cluster::{Logs, Pods};
-use fabkube_model::diag::{Code, Place, Problem, Stop, names_or};
-use fabkube_model::network::{Content, Network, Org, Workload, names};
+use fabkube_model::{Code, Content, Network, Org, Place, Problem, Stop, Workload, names, names_or};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(crate) struct Args {
     /// A node (`org1-peer0` or `peer0.org1.example.com`), a chaincode, an organization, `job` or
     /// `operator`
     name: String,
@@ -31,7 +30,7 @@ pub struct Args {
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let (network, _) = live_args::load(project)?;
         let pods = project.reported(|problems| {
             select(&network, &self.name).map_err(|problem| {

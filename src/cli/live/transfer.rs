@@ -2,17 +2,17 @@
 
 use crate::cli::progress::Bar;
 use crate::cli::report::Reporter;
-use fabkube_live::engine::backup;
+use fabkube_live::BackupProgress;
 use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
 
 /// A bar for copies. It also prints a line for each, which is all that a log gets.
-pub struct Bytes {
+pub(super) struct Bytes {
     bar: ProgressBar,
     reporter: Reporter,
 }
 
 impl Bytes {
-    pub fn new(reporter: Reporter) -> Self {
+    pub(super) fn new(reporter: Reporter) -> Self {
         let Bar { bar } = Bar::new();
         if let Ok(style) =
             ProgressStyle::with_template("[{bar:30}] {bytes}/{total_bytes}, {bytes_per_sec}")
@@ -23,7 +23,7 @@ impl Bytes {
     }
 }
 
-impl backup::Progress for Bytes {
+impl BackupProgress for Bytes {
     fn begin(&self, what: &str, bytes: u64) {
         self.note(&format!("{what} ({})", HumanBytes(bytes)));
         self.bar.reset();

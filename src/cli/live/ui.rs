@@ -1,25 +1,23 @@
 //! `fabkube ui`: connects the pages of `fabkube_live::ui` to the project and its cluster.
 
 use super::apply::{self, PlanArgs};
-use super::live_args;
-use super::{history, ledger};
+use super::{history, ledger, live_args};
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use anyhow::Context;
-use fabkube_generate::crypto::Wallet;
 use fabkube_generate::desired::Desired;
-use fabkube_generate::graph::Graph;
 use fabkube_generate::pipeline::WantedCaller;
+use fabkube_generate::{Graph, Wallet};
 use fabkube_live::cluster::{self, Cluster};
 use fabkube_live::deploy::{self, Target};
-use fabkube_live::engine::{Caller, Live, Peers};
-use fabkube_live::reconcile::history::Entry;
-use fabkube_live::reconcile::status::{Commands, Status};
-use fabkube_live::ui::{CertificateRow, Monitor, PlanText, Server, Site};
+use fabkube_live::{
+    Caller, CertificateRow, Commands, HistoryEntry, Live, Monitor, Peers, PlanText, Site, Status,
+    UiServer,
+};
+use fabkube_model::Network;
 use fabkube_model::fs::{self, Mode, NamedPath};
-use fabkube_model::input::watch::Watch;
-use fabkube_model::network::Network;
+use fabkube_model::watch::Watch;
 use std::process::{Command, Stdio};
 use std::rc::Rc;
 use std::time::Duration;
@@ -30,7 +28,7 @@ use tokio::sync::OnceCell;
 const POLL_PERIOD: Duration = Duration::from_secs(1);
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(crate) struct Args {
     /// The port on 127.0.0.1 (default: a free one)
     #[arg(long, value_name = "PORT")]
     port: Option<u16>,
@@ -52,7 +50,7 @@ struct Session<'a> {
 }
 
 impl Args {
-    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let project = args.project(None);
         let mut files = Watch::with_templates(project.templates());
         files.restart(&project);
@@ -60,7 +58,7 @@ impl Args {
         self.cluster.access(&network).run(args, async |cluster| {
             let mut session = Self::session(args, &network, wallets, &cluster)?;
             let port = self.port.unwrap_or(0);
-            let server = Server::bind(port).await.with_context(|| {
+            let server = UiServer::bind(port).await.with_context(|| {
                 format!("cannot listen on port {port}; choose another with `--port`")
             })?;
             print(format!("{}\n", server.url()))?;
@@ -179,7 +177,7 @@ impl Monitor for Session<'_> {
         })
     }
 
-    async fn runs(&self) -> Result<Vec<Entry>, String> {
+    async fn runs(&self) -> Result<Vec<HistoryEntry>, String> {
         let runs = history::runs(&self.live.desired, &self.live.cluster);
         runs.await.map_err(with_help)
     }
@@ -192,7 +190,7 @@ fn with_help(error: cluster::Error) -> String {
 
 /// Starts a browser. Other users can see its arguments, so it gets a private file that leads to the
 /// page. The file exists until the result is dropped.
-fn open(server: &Server) -> Option<tempfile::TempDir> {
+fn open(server: &UiServer) -> Option<tempfile::TempDir> {
     let dir = tempfile::tempdir().ok()?;
     let file = NamedPath::without_project(dir.path()).join("fabkube.html");
     fs::named::write_new(&file, server.launcher().as_bytes(), Mode::Secret).ok()?;

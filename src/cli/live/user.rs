@@ -10,19 +10,14 @@ use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{print, report};
 use fabkube_live::cluster::Cluster;
 use fabkube_live::deploy::{Message, Question, Target, User};
-use fabkube_live::engine::{self, Event};
-use fabkube_live::reconcile::Plan;
-use fabkube_live::reconcile::action::Step;
-use fabkube_live::reconcile::progress::Consent;
-use fabkube_live::reconcile::status::Commands;
-use fabkube_model::diag::{Code, Problem, Stop, count};
-use fabkube_model::network::ChaincodeServer;
+use fabkube_live::{Commands, Consent, Event, Plan, Step};
+use fabkube_model::{ChaincodeServer, Code, Problem, Stop, count};
 use std::io::{self, IsTerminal};
 use std::time::Duration;
 use tokio::task::spawn_blocking;
 
 /// The terminal, and the options that answer questions in advance.
-pub struct Terminal<'a> {
+pub(super) struct Terminal<'a> {
     pub args: &'a ProjectArgs,
     pub yes: bool,
     pub allow_destructive: bool,
@@ -60,7 +55,7 @@ const PROPOSAL: Wording = Wording {
 
 impl<'a> Terminal<'a> {
     /// Asks every question, and waits for ten minutes.
-    pub fn new(args: &'a ProjectArgs) -> Self {
+    pub(super) fn new(args: &'a ProjectArgs) -> Self {
         Self {
             args,
             yes: false,
@@ -217,7 +212,7 @@ impl User for Terminal<'_> {
         move |event| printer.show(event)
     }
 
-    fn copy_progress(&self) -> impl engine::backup::Progress {
+    fn copy_progress(&self) -> impl fabkube_live::BackupProgress {
         Bytes::new(self.args.reporter.clone())
     }
 }
@@ -238,7 +233,7 @@ async fn read_answer(question: String) -> Result<String, Stop> {
 }
 
 /// Fails unless the user accepts. `what` begins with a verb.
-pub fn confirm(what: &str) -> Result<(), Stop> {
+pub(super) fn confirm(what: &str) -> Result<(), Stop> {
     if !io::stdin().is_terminal() {
         return Err(no_terminal(what));
     }

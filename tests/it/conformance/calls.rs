@@ -6,11 +6,12 @@ use super::cluster::{Cluster, Peers};
 use super::pod::Pod;
 use super::programs::{ccaas_builder, programs, programs_of, version};
 use super::{docker, lifecycle, system_channel};
-use crate::client::{Nodes, Scenario, USERS, VERSIONS, tape::Tape};
+use crate::client::tape::Tape;
+use crate::client::{Nodes, Scenario, USERS, VERSIONS};
 use crate::crypto::authorities::{ED25519, Key, P384, openssl};
 use crate::support::objects::IntOrString;
 use crate::support::{Project, blessing, root};
-use fabkube_generate::crypto::{Credentials, Wallet};
+use fabkube_generate::{Credentials, Wallet};
 use fabric_client::{Endpoint, Error, Peer, Tls};
 use fabric_proto::Signer;
 use std::net::SocketAddr;
@@ -159,9 +160,9 @@ impl Network {
 
         replace_keys(&project, USERS[1], P384);
         replace_keys(&project, USERS[2], ED25519);
-        let files = fabkube_model::project::Project::in_dir(project.path());
+        let files = fabkube_model::Project::in_dir(project.path());
         let (_, wallets) =
-            fabkube_generate::pipeline::wallets(&files, &mut fabkube_model::diag::Problems::new())
+            fabkube_generate::pipeline::wallets(&files, &mut fabkube_model::Problems::new())
                 .unwrap();
 
         for pod in &mut cluster.pods {

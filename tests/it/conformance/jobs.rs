@@ -7,7 +7,7 @@ use super::net;
 use super::pod::Pod;
 use super::process::{Access, PATIENCE, PAUSE, Process};
 use crate::support::{Project, read, write_program};
-use fabkube_model::network::agent::KEYS;
+use fabkube_model::agent::KEYS;
 use std::path::PathBuf;
 use std::time::Instant;
 

@@ -9,7 +9,7 @@ use crate::generated::Dice;
 use crate::ledger::{Recorded, ledger_of, state};
 use crate::support::forgery::{self, Forgery, Impostor, field, pair, put};
 use fabkube_live::ledger::{Index, Ledger};
-use fabkube_model::diag::Silent;
+use fabkube_model::Silent;
 use fabric_client::{Invocation, Orderer, Peer};
 use fabric_proto::Signer;
 use futures_util::StreamExt;

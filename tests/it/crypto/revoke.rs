@@ -1,7 +1,7 @@
 //! Named users, revocations and new keys, without a cluster. `tests/cluster/keys` asks real nodes.
 
 use crate::support::Project;
-use fabkube_generate::crypto::{Certificate, MspFolder, Revocations};
+use fabkube_generate::{Certificate, MspFolder, Revocations};
 use serde_json::Value;
 use std::path::Path;
 

@@ -3,9 +3,9 @@
 use crate::ledger::{Recorded, history, ledger_of, state};
 use crate::support::Project;
 use crate::support::forgery::{Forgery, Impostor, field, pair, peer, put};
-use fabkube_generate::crypto::SigningIdentity;
+use fabkube_generate::SigningIdentity;
 use fabkube_live::ledger::{Identity, Index, Ledger, Transaction};
-use fabkube_model::diag::Silent;
+use fabkube_model::Silent;
 use fabric_proto::Signer;
 use fabric_proto::common::{Block, Envelope};
 use fabric_proto::configtx::ConfigSignature;

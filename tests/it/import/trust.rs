@@ -1,9 +1,9 @@
 //! What a dishonest or outdated partner can and cannot make a company accept.
 
 use crate::support::{Project, Ran, root};
-use fabkube_generate::channel::{Current, Review, Signable, Standing};
+use fabkube_generate::{Current, Review, Signable, Standing};
 use fabkube_live::deploy::{self, Options};
-use fabkube_model::diag::{Place, Problems, Silent};
+use fabkube_model::{Place, Problems};
 
 const MILL: &str = "crypto-config/peerOrganizations/mill.example.com";
 const HARBOR: &str = "crypto-config/peerOrganizations/harbor.example.com";
@@ -250,7 +250,7 @@ fn a_proposal_counts_the_valid_signatures_of_administrators() {
 
 /// Whether a proposal differs from a company's files in a consenter.
 fn consenter_deviates(project: &Project, block: &[u8], update: &[u8]) -> bool {
-    let options = Options::new(fabkube_model::project::Project::in_dir(project.path()));
+    let options = Options::new(fabkube_model::Project::in_dir(project.path()));
     let prepared = deploy::prepare(options, &mut Problems::new()).unwrap();
     let current = Current::from_bytes(block, Place::default(), &mut Problems::new()).unwrap();
     let files = prepared.deployment.payload.configs.get("trade");

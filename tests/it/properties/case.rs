@@ -3,11 +3,9 @@
 use crate::generated;
 use crate::support::cluster::Cluster;
 use crate::support::{Project, unlines};
-use fabkube_generate::cluster_config::{DnsNames, Outside, rewrites};
 use fabkube_generate::pipeline::{self, Build, Mode, Options};
-use fabkube_generate::render::{Manifest, Secrets, Templates};
-use fabkube_model::diag::{Problems, Silent};
-use fabkube_model::network::Stage;
+use fabkube_generate::{DnsNames, Manifest, Outside, Secrets, Templates, dns_rewrites};
+use fabkube_model::Problems;
 use rayon::prelude::*;
 
 /// The number of random networks.
@@ -113,7 +111,7 @@ pub fn case(
     let made = make(&folder, Mode::Frozen, &context);
     let objects = objects(&made, Secrets::Include);
     // External host names resolve to the same nodes.
-    let rewrites = rewrites(
+    let rewrites = dns_rewrites(
         &made.generated.network,
         &DnsNames::new(&made.generated.network, Outside::Led),
     );
@@ -155,6 +153,6 @@ pub fn objects(made: &Build, secrets: Secrets) -> Vec<Manifest> {
 }
 
 /// The folder as the library's `Project`.
-pub fn in_folder(folder: &Project) -> fabkube_model::project::Project {
-    fabkube_model::project::Project::in_dir(folder.path())
+pub fn in_folder(folder: &Project) -> fabkube_model::Project {
+    fabkube_model::Project::in_dir(folder.path())
 }

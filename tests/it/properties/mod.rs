@@ -12,10 +12,8 @@ mod selectors;
 use crate::generated;
 use crate::support::Project;
 use case::{for_all, in_folder};
-use fabkube_generate::pipeline;
-use fabkube_generate::render::{Secrets, Templates};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::Stage;
+use fabkube_generate::{Templates, pipeline};
+use fabkube_model::{Problems, Stop};
 use rayon::prelude::*;
 
 #[test]

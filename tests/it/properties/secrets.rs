@@ -2,7 +2,7 @@
 
 use super::case::{Case, make, objects};
 use fabkube_generate::pipeline::{Build, Mode};
-use fabkube_generate::render::{Manifest, Secrets};
+use fabkube_generate::{Manifest, Secrets};
 use std::collections::BTreeSet;
 
 /// Text that every PEM private key contains.

@@ -1,8 +1,8 @@
 //! Builds transactions byte by byte, as a dishonest partner can.
 
 use crate::support::Project;
-use fabkube_generate::crypto::SigningIdentity;
-use fabkube_model::diag::Problems;
+use fabkube_generate::SigningIdentity;
+use fabkube_model::Problems;
 use fabkube_model::fs::Dir;
 use fabric_proto::Signer;
 use fabric_proto::common::{Block, BlockData, BlockHeader, BlockMetadata, Envelope};

@@ -2,9 +2,8 @@
 
 use super::{pack, source};
 use crate::crypto::TlsChains;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::lock::{self, Lock, ServerLock};
-use fabkube_model::network::{ChaincodeServer, Content, Network, Org};
+use fabkube_model::{ChaincodeServer, Code, Content, Network, Org, Problem, Problems, Stop};
 use std::collections::BTreeMap;
 
 /// How many hex digits of a package ID become the revision.
@@ -88,7 +87,7 @@ fn has_indexes(network: &Network, server: &ChaincodeServer) -> bool {
 }
 
 /// Packs the chaincodes of all servers, only for their IDs.
-pub fn ids(
+pub(crate) fn ids(
     network: &Network,
     chains: &TlsChains,
     problems: &mut Problems,
@@ -116,7 +115,7 @@ pub fn ids(
 }
 
 /// Checks the indexes of these chaincodes before anything is generated.
-pub fn preflight(network: &Network, problems: &mut Problems) -> Result<(), Stop> {
+pub(crate) fn preflight(network: &Network, problems: &mut Problems) -> Result<(), Stop> {
     for chaincode in &network.chaincodes {
         let place = &chaincode.place;
         for install in &chaincode.installs {

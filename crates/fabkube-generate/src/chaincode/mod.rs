@@ -7,5 +7,5 @@ pub mod image;
 mod package;
 mod source;
 
-pub use ids::{PackageIds, ids, preflight};
-pub use package::{Package, pack};
+pub(crate) use ids::{PackageIds, ids, preflight};
+pub(crate) use package::{Package, pack};

@@ -4,8 +4,7 @@ use super::archive::Archive;
 use super::source;
 use crate::channel;
 use crate::crypto::TlsChains;
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::{Chaincode, Content, Install, Lifecycle, ServerTls};
+use fabkube_model::{Chaincode, Content, Install, Lifecycle, Problems, ServerTls, Stop};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
@@ -41,7 +40,7 @@ impl Package {
 
 /// The package of one org; `None` if it cannot be built, which is reported, or if it needs a CA that
 /// is not in `chains` yet.
-pub fn pack(
+pub(crate) fn pack(
     chaincode: &Chaincode,
     install: &Install,
     chains: &TlsChains,

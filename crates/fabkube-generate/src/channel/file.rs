@@ -1,10 +1,10 @@
 //! Reads files that users name.
 
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, NamedPath};
+use fabkube_model::{Code, Place, Problem, Problems, Stop};
 
 /// The result of reading a file; `None` also if it is a folder.
-pub fn if_file(read: Result<Option<Vec<u8>>, fs::Error>) -> Result<Option<Vec<u8>>, Stop> {
+pub(super) fn if_file(read: Result<Option<Vec<u8>>, fs::Error>) -> Result<Option<Vec<u8>>, Stop> {
     match read {
         Err(error) if error.is_of_folder() => Ok(None),
         read => Ok(read?),
@@ -12,7 +12,7 @@ pub fn if_file(read: Result<Option<Vec<u8>>, fs::Error>) -> Result<Option<Vec<u8
 }
 
 /// Reads a file that the user named on the command line.
-pub fn file_bytes(path: &NamedPath, problems: &mut Problems) -> Result<Vec<u8>, Stop> {
+pub(super) fn file_bytes(path: &NamedPath, problems: &mut Problems) -> Result<Vec<u8>, Stop> {
     if let Some(bytes) = if_file(fs::named::read(path))? {
         return Ok(bytes);
     }

@@ -13,7 +13,6 @@ mod stored;
 mod testing;
 
 pub use config::membership::Membership;
-pub use config::orgs::KnownRoots;
 pub use config::outline::Outline;
 pub use config::policy::{
     commit_policy, endorsement, endorsement_rule, implicit_collection_policies, msp_ids,
@@ -21,25 +20,31 @@ pub use config::policy::{
 };
 pub use config::signatures::{Verdict, certificate_of, verdicts};
 pub use config::update_file::Wrapping;
-pub use encode::creation::{AnchorsOf, ArtifactFile, anchor_peers, channel_creation, without_time};
-pub use encode::definition::{as_base64, definition, definition_digest, instantiation};
-pub use encode::deployment::deployment;
-pub use encode::genesis::genesis_block;
-pub use encode::input::{AddressForm, Encoding};
-pub use encode::organization::organization;
-pub use encode::preflight::preflight;
+pub(crate) use encode::creation::{
+    AnchorsOf, ArtifactFile, anchor_peers, channel_creation, without_time,
+};
+pub(crate) use encode::definition::{as_base64, definition};
+pub use encode::definition::{definition_digest, instantiation};
+pub(crate) use encode::deployment::deployment;
+pub(crate) use encode::genesis::genesis_block;
+pub use encode::input::AddressForm;
+pub(crate) use encode::input::Encoding;
+pub(crate) use encode::organization::organization;
+pub(crate) use encode::preflight::preflight;
 pub use inspect::inspection::Inspection;
-pub use stored::artifacts::{Artifacts, ChannelBlock, blocks, encode};
-pub use stored::founding::{check_founder, check_founders};
-pub use stored::genesis::{FirstBlock, as_created, first_block, sha256};
-pub use stored::history::{History, history, stored_system_channel};
-pub use update::changes::{Change, ChangeKind, Element, between};
+pub(crate) use stored::artifacts::{Artifacts, ChannelBlock, blocks, encode};
+pub(crate) use stored::founding::{check_founder, check_founders};
+pub use stored::genesis::first_block;
+pub(crate) use stored::genesis::{FirstBlock, as_created, sha256};
+pub(crate) use stored::history::{History, history, stored_system_channel};
+pub use update::changes::{Change, between};
 pub use update::compute::{Form, Update};
-pub use update::current::{ConsensusState, Current, Target};
+pub use update::current::{ConsensusState, Current};
 pub use update::edit::Edit;
 pub use update::order::{Operation, UpdateGroup, UpdateOrder};
 pub use update::proposal::{Review, Standing};
 pub use update::settings::{Comparison, Part, Setting, SettingHazard, SettingKey, Settings};
 pub use update::signing::Signable;
-pub use update::start::Start;
-pub use update::wanted::{Faults, LocalParts, Wanted, local_parts, wanted};
+pub(crate) use update::start::Start;
+pub use update::wanted::Wanted;
+pub(crate) use update::wanted::{Faults, LocalParts, local_parts, wanted};

@@ -5,10 +5,10 @@ use super::{
     RetiredCa, RunLimits, Security, Volume, Workload,
 };
 use crate::crypto::{self, Usage, Wallet};
-use fabkube_model::network::job::chaincodes::{Defined, defined};
-use fabkube_model::network::{
-    self, Consensus, Content, CreatedBy, Lifecycle, Listener, Network, OrgId, ServicePort,
-    StateDatabase, Storage, Tls, names,
+use fabkube_model::job::chaincodes::{Defined, defined};
+use fabkube_model::{
+    Consensus, Content, CreatedBy, Lifecycle, Listener, Network, OrgId, ServicePort, StateDatabase,
+    Storage, Tls, names,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -66,7 +66,7 @@ impl Desired {
     }
 }
 
-fn org(org: &network::Org, name: &str, wallet: &Wallet) -> Org {
+fn org(org: &fabkube_model::Org, name: &str, wallet: &Wallet) -> Org {
     Org {
         name: name.to_owned(),
         msp_id: org.msp_id.clone(),
@@ -117,7 +117,7 @@ fn workloads(network: &Network, org_names: &[String], volumes: &[Volume]) -> Vec
     all
 }
 
-fn workload(workload: &network::Workload, org: &str, stateful_pods: usize) -> Workload {
+fn workload(workload: &fabkube_model::Workload, org: &str, stateful_pods: usize) -> Workload {
     let component = workload.labels.get(names::COMPONENT);
     Workload {
         key: workload.into(),
@@ -184,7 +184,7 @@ fn former_ca(former: &crypto::RetiredCa) -> (String, RetiredCa) {
 }
 
 /// See [`Org::users`].
-fn users(org: &network::Org) -> impl Iterator<Item = String> {
+fn users(org: &fabkube_model::Org) -> impl Iterator<Item = String> {
     let generated = org.users.iter().map(|user| user.common_name.clone());
     let authorities = org.fabric_ca.iter();
     generated.chain(authorities.map(|ca| format!("the users of {}", ca.name)))
@@ -223,12 +223,12 @@ fn partner_namespaces(network: &Network) -> BTreeSet<String> {
 }
 
 /// Whether the nodes of an org have a channel's ledger.
-pub fn joins(network: &Network, org: OrgId, channel: &network::Channel) -> bool {
+pub fn joins(network: &Network, org: OrgId, channel: &fabkube_model::Channel) -> bool {
     // A peer org can be listed under `Orderer` too, but that gives its peers no ledger.
-    if network.org(org).kind == network::OrgKind::Peer {
+    if network.org(org).kind == fabkube_model::OrgKind::Peer {
         return channel.members.contains(&org);
     }
-    let orders = |channel: &network::Channel| channel.config.is_ordered_by(org);
+    let orders = |channel: &fabkube_model::Channel| channel.config.is_ordered_by(org);
     let mut system = network
         .channels
         .iter()
@@ -238,7 +238,7 @@ pub fn joins(network: &Network, org: OrgId, channel: &network::Channel) -> bool 
 }
 
 fn volumes(network: &Network) -> Vec<Volume> {
-    let volume = |workload: &network::Workload, name, storage: &Storage| Volume {
+    let volume = |workload: &fabkube_model::Workload, name, storage: &Storage| Volume {
         workload: workload.into(),
         name,
         storage: storage.clone(),
@@ -254,7 +254,7 @@ fn volumes(network: &Network) -> Vec<Volume> {
         .collect()
 }
 
-fn unique_name(network: &Network, org: &network::Org) -> String {
+fn unique_name(network: &Network, org: &fabkube_model::Org) -> String {
     let is_ambiguous = network
         .orgs
         .iter()
@@ -267,7 +267,7 @@ fn unique_name(network: &Network, org: &network::Org) -> String {
 }
 
 /// `None` if fabkube does not call this port.
-fn port(network: &Network, node: &network::Node, port: &network::Port) -> Option<Port> {
+fn port(network: &Network, node: &fabkube_model::Node, port: &fabkube_model::Port) -> Option<Port> {
     let security = match port.name {
         Listener::Operations if node.operations.tls.is_none() => Security::Plain,
         Listener::Operations if node.operations.client_secret().is_some() => Security::Tls,
@@ -284,7 +284,7 @@ fn port(network: &Network, node: &network::Node, port: &network::Port) -> Option
     })
 }
 
-fn node(network: &Network, node: &network::Node, org: &str, wallet: &Wallet) -> Node {
+fn node(network: &Network, node: &fabkube_model::Node, org: &str, wallet: &Wallet) -> Node {
     let channels = network
         .channels
         .iter()

@@ -1,13 +1,10 @@
 //! What a pod that runs fabkube knows about the files. It is kept in ConfigMaps, and contains no
 //! secrets.
 
-use super::Desired;
-use super::Digests;
-use super::Genesis;
+use super::{Desired, Digests, Genesis};
 use crate::channel::{Current, Wanted};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::diag::{Place, Problems, Stop};
-use fabkube_model::network::CreatedBy;
+use fabkube_model::{CreatedBy, Place, Problems, Stop};
 use fabric_proto::common::Block;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -5,7 +5,7 @@
 
 use super::{Channel, Desired, Payload, digest};
 use crate::channel::definition_digest;
-use fabkube_model::network::Role;
+use fabkube_model::Role;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 

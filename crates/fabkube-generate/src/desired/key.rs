@@ -1,6 +1,5 @@
 //! The names by which Kubernetes knows objects.
 
-use fabkube_model::network;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -66,8 +65,8 @@ impl Key {
     }
 }
 
-impl From<&network::Workload> for Key {
-    fn from(workload: &network::Workload) -> Self {
+impl From<&fabkube_model::Workload> for Key {
+    fn from(workload: &fabkube_model::Workload) -> Self {
         Self::new(&workload.namespace, &workload.name)
     }
 }

@@ -15,9 +15,9 @@ pub use key::{Key, ObjectKey};
 
 use crate::channel::Comparison;
 use crate::crypto::EntryRole;
-use fabkube_model::diag::{Place, Problem};
-use fabkube_model::network::{
-    CreatedBy, FabricVersion, JoinBy, Language, Lifecycle, Listener, Role, Storage, names,
+use fabkube_model::{
+    CreatedBy, FabricVersion, JoinBy, Language, Lifecycle, Listener, Place, Problem, Role, Storage,
+    names,
 };
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::{Deserialize, Serialize};

@@ -5,9 +5,8 @@ use super::directory::{
 };
 use super::stream::document;
 use crate::render::{Manifest, REDACTED, Secrets};
-use fabkube_model::conflict::Conflict;
 use fabkube_model::fs::{self, Dir};
-use fabkube_model::guard;
+use fabkube_model::{Conflict, guard};
 use similar::TextDiff;
 use std::path::Path;
 

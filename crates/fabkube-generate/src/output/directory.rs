@@ -3,10 +3,8 @@
 
 use super::stream::{MARK, document};
 use crate::render::{Manifest, Secrets};
-use fabkube_model::conflict::Conflict;
-use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::{self, Dir, Mode, NamedPath};
-use fabkube_model::network::names;
+use fabkube_model::{Code, Conflict, Problem, Stop, names};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -184,7 +182,7 @@ resources:
 
 /// The manifests in a folder that are no longer rendered, with their text. Files without our mark
 /// belong to the user.
-pub fn stale(
+pub(super) fn stale(
     dir: &Dir,
     wanted: &BTreeMap<PathBuf, &Manifest>,
     secrets: Secrets,

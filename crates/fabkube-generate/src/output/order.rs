@@ -31,7 +31,7 @@ const KINDS: &[&str] = &[
 ];
 
 /// Objects by kind; within a kind, in the order of the model. Unknown kinds come last.
-pub fn ordered(objects: &[Manifest]) -> Vec<&Manifest> {
+pub(super) fn ordered(objects: &[Manifest]) -> Vec<&Manifest> {
     let mut ordered: Vec<&Manifest> = objects.iter().collect();
     ordered.sort_by_cached_key(|object| {
         let rank = KINDS.iter().position(|kind| *kind == object.kind);

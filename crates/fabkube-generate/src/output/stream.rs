@@ -17,10 +17,10 @@ pub fn stream(objects: &[Manifest], out: &mut dyn Write) -> io::Result<()> {
 }
 
 /// The first lines of every document, by which fabkube recognizes its own manifests.
-pub const MARK: &str = "---\n# Source: ";
+pub(super) const MARK: &str = "---\n# Source: ";
 
 /// An object as a YAML document.
-pub fn document(object: &Manifest) -> String {
+pub(super) fn document(object: &Manifest) -> String {
     parts(object).concat()
 }
 

@@ -2,10 +2,10 @@
 //! copy.
 
 use super::organization::{Organization, PartyNode};
-use fabkube_model::network::OrgKind;
+use fabkube_model::OrgKind;
 
 /// An entry of `Organizations`, and for an ordering organization also its consenters.
-pub fn entry(organization: &Organization) -> String {
+pub(super) fn entry(organization: &Organization) -> String {
     let Organization { msp_id, nodes, .. } = organization;
     let is_orderer = organization.kind() == Some(OrgKind::Orderer);
     let dir = format!("crypto-config/{}", organization.dir().display());

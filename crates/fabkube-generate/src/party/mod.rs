@@ -11,18 +11,18 @@ mod other_nodes;
 mod trust;
 
 pub use external_access::{ExternalAccess, Machines, Services};
-pub use import::{Import, LocalState, PartyFile, read};
+pub(crate) use import::Import;
+pub use import::{LocalState, PartyFile, read};
 
 use crate::channel::{self, ChannelBlock};
 use crate::crypto::{MspFolder, PublicMaterial};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
-use fabkube_model::guard;
-use fabkube_model::network::{
-    ExternalNode, HostPort, Listener, Network, Node, Org, Role, is_inner,
-};
 use fabkube_model::yaml::{self, Spanned};
+use fabkube_model::{
+    Code, ExternalNode, HostPort, Listener, Network, Node, Org, Place, Problem, Problems, Role,
+    Stop, guard, is_inner, names_or,
+};
 use organization::{Organization, PartyNode, role_name};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -89,7 +89,7 @@ pub struct Export {
 }
 
 /// Describes the project's organizations and channels.
-pub fn export(
+pub(crate) fn export(
     network: &Network,
     public: &PublicMaterial,
     blocks: &[ChannelBlock],

@@ -1,11 +1,9 @@
 //! The description of an organization in a party's file, and its checks.
 
 use crate::crypto::{self, MspFolder};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::lock::ExternalNodeLock;
-use fabkube_model::network::{HostPort, Network, OrgKind, Role};
-use fabkube_model::store::Store;
 use fabkube_model::yaml::Spanned;
+use fabkube_model::{Code, HostPort, Network, OrgKind, Problem, Problems, Role, Stop, Store};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -13,7 +11,7 @@ use std::path::{Path, PathBuf};
 /// The public data of an organization.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Organization {
+pub(super) struct Organization {
     pub name: String,
     pub msp_id: String,
     pub domain: String,
@@ -29,13 +27,13 @@ pub struct Organization {
 
 impl Organization {
     /// Its MSP, from `files`.
-    pub fn msp(&self) -> MspFolder {
+    pub(super) fn msp(&self) -> MspFolder {
         let files = self.files.iter();
         MspFolder::among(files.map(|(path, text)| (Path::new(path), text.as_bytes())))
     }
 
     /// Its nodes by name, as the lock file has them.
-    pub fn addresses(&self) -> BTreeMap<String, ExternalNodeLock> {
+    pub(super) fn addresses(&self) -> BTreeMap<String, ExternalNodeLock> {
         let addresses = self.nodes.iter().map(|node| {
             let address = node.address().to_string();
             let at = node.at.clone();
@@ -44,14 +42,14 @@ impl Organization {
         addresses.collect()
     }
 
-    pub fn kind(&self) -> Option<OrgKind> {
+    pub(super) fn kind(&self) -> Option<OrgKind> {
         [OrgKind::Orderer, OrgKind::Peer]
             .into_iter()
             .find(|kind| role_name(*kind) == self.role)
     }
 
     /// Its folder in cryptogen's layout.
-    pub fn dir(&self) -> PathBuf {
+    pub(super) fn dir(&self) -> PathBuf {
         let kind = self.kind().unwrap_or(OrgKind::Peer);
         kind.dir(&self.domain)
     }
@@ -81,7 +79,7 @@ impl Organization {
 /// A node and its address for others.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct PartyNode {
+pub(super) struct PartyNode {
     /// Its common name.
     pub name: String,
     pub host: String,
@@ -92,7 +90,7 @@ pub struct PartyNode {
 }
 
 impl PartyNode {
-    pub fn address(&self) -> HostPort {
+    pub(super) fn address(&self) -> HostPort {
         HostPort {
             host: self.host.clone(),
             port: self.port,
@@ -101,7 +99,7 @@ impl PartyNode {
 }
 
 /// The value of `role` for a kind of organization.
-pub fn role_name(kind: OrgKind) -> &'static str {
+pub(super) fn role_name(kind: OrgKind) -> &'static str {
     match kind {
         OrgKind::Orderer => Role::Orderer.as_str(),
         OrgKind::Peer => Role::Peer.as_str(),
@@ -109,7 +107,10 @@ pub fn role_name(kind: OrgKind) -> &'static str {
 }
 
 /// Checks a single organization.
-pub fn check(organization: &Spanned<Organization>, network: &Network) -> Result<(), Problem> {
+pub(super) fn check(
+    organization: &Spanned<Organization>,
+    network: &Network,
+) -> Result<(), Problem> {
     const ASK_AGAIN: &str =
         "ask the sender for the file again, and compare its `sha256sum` by phone";
 
@@ -147,7 +148,7 @@ pub fn check(organization: &Spanned<Organization>, network: &Network) -> Result<
 
 /// Reports an MSP that is only invalid together with the files that exist here, because its folder
 /// will contain both.
-pub fn check_together(
+pub(super) fn check_together(
     organization: &Spanned<Organization>,
     network: &Network,
     keys: &Store,

@@ -6,9 +6,7 @@ use crate::channel::{self, AddressForm, Current, Encoding, Faults, Signable, Sta
 use crate::crypto::{Material, OwnCertificates, RetiredCa, Revocations, Wallet};
 use crate::desired::{Bundle, Desired, Digests, Key, Payload, WorkloadSettings, digest};
 use crate::render::{Manifest, Object};
-use fabkube_model::diag::{Problem, Problems, Severity, Stop};
-use fabkube_model::guard;
-use fabkube_model::network::{CreatedBy, Network, OrgId};
+use fabkube_model::{CreatedBy, Network, OrgId, Problem, Problems, Severity, Stop, guard};
 use std::collections::BTreeMap;
 
 /// The channels and chaincodes of a network, in Fabric's formats.
@@ -34,7 +32,7 @@ pub(super) struct Packed {
 }
 
 impl Content {
-    pub fn new(generated: &Generated, problems: &mut Problems) -> Result<Self, Stop> {
+    pub(super) fn new(generated: &Generated, problems: &mut Problems) -> Result<Self, Stop> {
         let mut packing_problems = Problems::new();
         let packages = pack(generated, &mut packing_problems)?;
         let payload = Payload {
@@ -61,7 +59,7 @@ impl Content {
     }
 
     /// See [`super::Build::bundle`].
-    pub fn bundle(
+    pub(super) fn bundle(
         &self,
         generated: &Generated,
         wallets: &[Wallet],
@@ -83,7 +81,7 @@ impl Content {
     }
 
     /// The bundle of agents. It depends only on public files.
-    pub fn bundle_text(
+    pub(super) fn bundle_text(
         &self,
         generated: &Generated,
         objects: &[Object],

@@ -3,9 +3,10 @@
 use super::{lock_file, network};
 use crate::crypto::{self, Credentials, Wallet};
 use crate::desired::joins;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
-use fabkube_model::network::{Channel, CreatedBy, Network, Org, OrgId, OrgKind};
-use fabkube_model::project::Project;
+use fabkube_model::{
+    Channel, Code, CreatedBy, Network, Org, OrgId, OrgKind, Place, Problem, Problems, Project,
+    Stop, names_or,
+};
 use std::sync::Arc;
 
 /// The network of a project, and the wallets of its orgs.

@@ -5,15 +5,15 @@ use super::Generated;
 use super::bundle::{Content, Packed};
 use crate::desired;
 use crate::render::Descriptions;
-use fabkube_model::network::job::chaincodes::{Defined, defined};
-use fabkube_model::network::{Endorsement, Network, names};
+use fabkube_model::job::chaincodes::{Defined, defined};
 use fabkube_model::yaml::{self, Mapping, Value};
+use fabkube_model::{Endorsement, Network, names};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl Content {
     /// A file of YAML for each channel and each chaincode.
-    pub fn descriptions(&self, generated: &Generated) -> Descriptions {
+    pub(super) fn descriptions(&self, generated: &Generated) -> Descriptions {
         let network = &generated.network;
         let channels = self
             .desired

@@ -3,12 +3,12 @@
 
 use super::lock_file;
 use crate::crypto;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir};
-use fabkube_model::input::{self, environments};
 use fabkube_model::lock::Lock;
-use fabkube_model::network::{self, HostPort, Network, Stage, StateDatabase, addresses, backup};
-use fabkube_model::project::Project;
+use fabkube_model::{
+    Code, HostPort, Network, Place, Problem, Problems, Project, Stage, StateDatabase, Stop,
+    addresses, backup, environments,
+};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -65,8 +65,8 @@ impl Footprint {
     fn read(project: &Project) -> Self {
         let lock = lock_file::load(project, &mut Problems::new()).unwrap_or_default();
         let ignored = &mut Problems::new();
-        let network = input::load(project, ignored)
-            .and_then(|inputs| network::resolve(&inputs, &lock, Stage::Keys, ignored));
+        let network = fabkube_model::load_inputs(project, ignored)
+            .and_then(|inputs| fabkube_model::resolve(&inputs, &lock, Stage::Keys, ignored));
         let mut footprint = Self::new(project, network.ok().as_ref(), &lock);
         footprint
             .namespaces

@@ -4,9 +4,7 @@ use super::{Mode, Options, Stores, lock_file, namespace};
 use crate::chaincode::{self, PackageIds};
 use crate::channel::{self, AddressForm, Artifacts, History};
 use crate::crypto::{self, Material, TlsChains};
-use fabkube_model::diag::{Code, Problem, Problems, Silent, Stop};
-use fabkube_model::network::{Network, Stage};
-use fabkube_model::project::Project;
+use fabkube_model::{Code, Network, Problem, Problems, Project, Silent, Stage, Stop};
 
 /// A network with its keys, blocks and package IDs.
 pub struct Generated {

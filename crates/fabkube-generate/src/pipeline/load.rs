@@ -2,16 +2,13 @@
 
 use super::Options;
 use super::environments::check_apart;
-use crate::chaincode;
-use crate::channel;
-use crate::crypto;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use crate::{chaincode, channel, crypto};
 use fabkube_model::fs::Dir;
-use fabkube_model::input::{self, Inputs};
 use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::network::{self, Addressing, Network, Stage};
-use fabkube_model::project::{ChannelChoice, Project};
-use fabkube_model::store::Store;
+use fabkube_model::{
+    Addressing, ChannelChoice, Code, Inputs, Network, Place, Problem, Problems, Project, Stage,
+    Stop, Store,
+};
 
 /// The network that a project describes.
 pub fn network(project: &Project, problems: &mut Problems) -> Result<Network, Stop> {
@@ -48,7 +45,7 @@ pub(super) fn read(
 ) -> Result<Network, Stop> {
     let mut of_lock = Problems::new();
     let (inputs, lock) = rayon::join(
-        || input::load(project, problems),
+        || fabkube_model::load_inputs(project, problems),
         || Lock::load(&project.lock_file(), policy, &mut of_lock),
     );
     let inputs = inputs?;
@@ -81,12 +78,12 @@ pub(super) fn resolve(
     problems: &mut Problems,
 ) -> Result<Network, Stop> {
     if !lock.orgs.is_empty() {
-        return network::resolve(inputs, lock, stage, problems);
+        return fabkube_model::resolve(inputs, lock, stage, problems);
     }
     let blocks = Store::open(&project.artifacts_store())?;
     lock.system_channel = channel::stored_system_channel(&blocks)?.unwrap_or_default();
     let mut found = Problems::new();
-    let network = network::resolve(inputs, lock, stage, &mut found);
+    let network = fabkube_model::resolve(inputs, lock, stage, &mut found);
     let keys = Store::open(&project.crypto_store())?;
     if let Ok(network) = &network
         && network.addressing == Addressing::Service
@@ -94,7 +91,7 @@ pub(super) fn resolve(
     {
         lock.addressing = "domain".into();
         // This finds the same problems again.
-        return network::resolve(inputs, lock, stage, problems);
+        return fabkube_model::resolve(inputs, lock, stage, problems);
     }
     problems.append(found);
     network

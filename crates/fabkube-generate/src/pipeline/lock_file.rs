@@ -4,10 +4,10 @@
 use super::{Mode, Options, Stores};
 use crate::channel::AddressForm;
 use crate::crypto;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::lock::{Lock, LockPolicy, Replacements};
-use fabkube_model::network::{Addressing, CreatedBy, Immutable, Network};
-use fabkube_model::project::Project;
+use fabkube_model::{
+    Addressing, Code, CreatedBy, Immutable, Network, Place, Problem, Problems, Project, Stop,
+};
 
 /// The lock file of a project; empty if it has none.
 pub(super) fn load(project: &Project, problems: &mut Problems) -> Result<Lock, Stop> {

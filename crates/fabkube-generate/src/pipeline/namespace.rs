@@ -1,10 +1,9 @@
 //! Refuses first blocks that lead to the orderers of another namespace.
 
 use crate::channel::first_block;
-use fabkube_model::diag::{Code, Place, Problem, Stop};
-use fabkube_model::network::{Channel, HostPort, Network, Node, Role, addresses};
-use fabkube_model::project::Project;
-use fabkube_model::store::Store;
+use fabkube_model::{
+    Channel, Code, HostPort, Network, Node, Place, Problem, Project, Role, Stop, Store, addresses,
+};
 use std::path::PathBuf;
 
 /// An orderer that a block expects in another namespace.

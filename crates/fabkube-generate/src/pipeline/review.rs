@@ -1,14 +1,9 @@
 //! Commands that build a network only to look at it. They open no private key, and save nothing.
 
 use super::{Generated, Options, build, network};
-use crate::crypto;
-use crate::output;
 use crate::render::{Secrets, Templates};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::fs;
-use fabkube_model::network::Content;
-use fabkube_model::project::Project;
-use fabkube_model::store::Store;
+use crate::{crypto, output};
+use fabkube_model::{Content, Problems, Project, Stop, Store, fs};
 use std::collections::BTreeSet;
 
 /// Reports what `render` would, and whether a clone has the sealed keys to deploy. Returns the

@@ -2,10 +2,9 @@
 
 use super::{Mode, Options};
 use crate::crypto::{self, PrivateKeys};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Silent, Stop};
 use fabkube_model::fs::{self, DirLock, NamedPath};
 use fabkube_model::lock::Lock;
-use fabkube_model::store::Store;
+use fabkube_model::{Code, Place, Problem, Problems, Silent, Stop, Store};
 use std::path::Path;
 
 /// Dropping it discards the changes, and [`Stores::save`] writes them.

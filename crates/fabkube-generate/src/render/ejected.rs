@@ -2,7 +2,7 @@
 //! when that has changed.
 
 use super::{Template, Templates, place};
-use fabkube_model::diag::{Code, Problem, Problems};
+use fabkube_model::{Code, Problem, Problems};
 use sha2::{Digest, Sha256};
 
 /// Comes before `NAME@DIGEST` in the comment.

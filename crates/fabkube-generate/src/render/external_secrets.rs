@@ -3,14 +3,12 @@
 
 use super::Manifest;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::network::ExternalSecrets;
-use fabkube_model::yaml;
+use fabkube_model::{Code, ExternalSecrets, Problem, Problems, Stop, yaml};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
 /// Replaces redacted Secrets by ExternalSecrets.
-pub fn replace(
+pub(super) fn replace(
     objects: &mut [Manifest],
     settings: &ExternalSecrets,
     problems: &mut Problems,

@@ -5,7 +5,7 @@
 //! They stay ordinary templates. A user's copy is parsed like any other, and in every test the
 //! engine checks that both ways give the same text.
 
-use fabkube_model::memo::Memo;
+use fabkube_model::Memo;
 use fabkube_model::yaml::{self, Value};
 
 /// The templates that write their final text, each with the field after its metadata.
@@ -33,7 +33,7 @@ pub(super) struct FinalText {
 
 impl FinalText {
     /// `None` if the output has to be parsed as a whole.
-    pub fn read(&self, template: &str, output: &str) -> Option<Document> {
+    pub(super) fn read(&self, template: &str, output: &str) -> Option<Document> {
         let (_, field) = TEMPLATES.iter().find(|(name, _)| *name == template)?;
         let (head, body) = output.split_at(output.find(field)?);
         let mut fields = yaml::documents(head).ok()?.pop()?;

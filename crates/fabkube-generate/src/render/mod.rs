@@ -21,34 +21,34 @@ mod secret_data;
 mod supplied;
 mod templates;
 
-pub use context::{ConfigMapData, Descriptions, Scripts, Shown, View};
+pub(crate) use context::{ConfigMapData, Descriptions, Scripts};
+pub use context::{Shown, View};
 pub use external_secrets::store_entry;
 pub use manifest::Manifest;
-pub use object::Object;
-pub use print::{Secrets, print};
-pub use scope::{Scope, ScopeKind};
+pub(crate) use object::Object;
+pub use print::Secrets;
+pub(crate) use print::print;
+pub(crate) use scope::{Scope, ScopeKind};
 pub use templates::{Origin, Template, Templates};
 
 use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::Material;
 use engine::Engine;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::guard;
-use fabkube_model::network::Network;
+use fabkube_model::{Code, Network, Place, Problem, Problems, Stop, guard};
 use std::collections::BTreeMap;
 
 /// Begins the digest that replaces a secret value.
-pub const REDACTED: &str = "redacted:";
+pub(crate) const REDACTED: &str = "redacted:";
 
 /// Renders the scopes of one network.
-pub struct Renderer<'a> {
+pub(crate) struct Renderer<'a> {
     pub view: View<'a>,
     engine: Engine<'a>,
 }
 
 impl<'a> Renderer<'a> {
-    pub fn new(
+    pub(crate) fn new(
         network: &'a Network,
         material: &'a Material,
         templates: &'a Templates,
@@ -60,7 +60,7 @@ impl<'a> Renderer<'a> {
     }
 
     /// The objects of namespaces, orgs and nodes, scope by scope in the order of the model.
-    pub fn network(
+    pub(crate) fn network(
         &self,
         artifacts: &Artifacts,
         package_ids: &PackageIds,
@@ -88,7 +88,7 @@ impl<'a> Renderer<'a> {
     }
 
     /// The objects that the templates of one scope render.
-    pub fn scope(&self, scope: &Scope, problems: &mut Problems) -> Vec<Object> {
+    pub(crate) fn scope(&self, scope: &Scope, problems: &mut Problems) -> Vec<Object> {
         let objects = self.engine.render(scope, problems);
         problems.extend(
             objects
@@ -120,7 +120,7 @@ fn misplaced_key(object: &Object, scope: &Scope) -> Option<Problem> {
 }
 
 /// Reports objects that would replace each other.
-pub fn check_unique(objects: &[Object], problems: &mut Problems) {
+pub(crate) fn check_unique(objects: &[Object], problems: &mut Problems) {
     let mut known = BTreeMap::new();
     for object in objects.iter().map(|object| &object.manifest) {
         let key = (&object.name, &object.namespace, &object.kind);

@@ -4,13 +4,13 @@ use super::Manifest;
 use super::final_text::Document;
 use super::secret_data::SecretData;
 use super::supplied::Supplied;
-use fabkube_model::diag::Place;
+use fabkube_model::Place;
 use fabkube_model::yaml::Value;
 use sha2::{Digest, Sha256};
 
 /// A Kubernetes object before it is printed.
 #[derive(Clone)]
-pub struct Object {
+pub(crate) struct Object {
     /// Without its checksum, and without the data of a Secret.
     pub manifest: Manifest,
     /// The digest of `manifest`, with which a plan finds changed objects.

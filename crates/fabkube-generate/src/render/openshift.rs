@@ -6,7 +6,7 @@ use fabkube_model::yaml::Value;
 const IDS: &[&str] = &["runAsUser", "runAsGroup", "fsGroup", "supplementalGroups"];
 
 /// Removes the IDs from every `securityContext`, wherever it is in an object.
-pub fn remove_ids(value: &mut Value) {
+pub(super) fn remove_ids(value: &mut Value) {
     match value {
         Value::Mapping(entries) => {
             for (key, value) in entries.iter_mut() {

@@ -6,7 +6,7 @@ use fabkube_model::yaml::{Mapping, Value};
 /// Merges one map into another, key by key. Other values, including lists, are replaced as a whole.
 /// Keys are compared without case, like in Fabric (viper and mapstructure), which would pick one of
 /// two spellings at random.
-pub fn overlay(base: &mut Value, over: Value) {
+pub(super) fn overlay(base: &mut Value, over: Value) {
     match (base, over) {
         (Value::Mapping(base), Value::Mapping(over)) => {
             for (key, value) in over {

@@ -3,8 +3,7 @@
 use super::redact::Redactor;
 use super::{Manifest, Object, external_secrets};
 use crate::crypto::PrivateKeys;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::network::Network;
+use fabkube_model::{Code, Network, Problem, Problems, Stop};
 use rayon::prelude::*;
 
 /// `kubectl apply` can fail above this size, because it stores a copy in an annotation of at most
@@ -41,7 +40,7 @@ impl Secrets {
 
 /// The manifests of some objects, in their order. Fails if a real Secret lacks a private key, or
 /// if an object is too large for Kubernetes.
-pub fn print(
+pub(crate) fn print(
     mut objects: Vec<Object>,
     secrets: Secrets,
     network: &Network,

@@ -4,9 +4,8 @@
 use super::{Manifest, Object, REDACTED};
 use crate::crypto;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::guard;
-use fabkube_model::memo::Memo;
 use fabkube_model::yaml::{Mapping, Value};
+use fabkube_model::{Memo, guard};
 use sha2::{Digest, Sha256};
 
 /// Redacts the objects of one network, most of whose Secrets have the same CAs.
@@ -16,7 +15,7 @@ pub(super) struct Redactor(Memo<String, String>);
 impl Redactor {
     /// Hides the private values of a Secret. Of what fabkube has supplied, it shows certificates
     /// in words and binary files by their digests. All other output of templates stays.
-    pub fn redact(&self, object: Object) -> Manifest {
+    pub(super) fn redact(&self, object: Object) -> Manifest {
         let mut manifest = object.manifest;
         object.secret_data.redact(&mut manifest, |encoded| {
             self.0.get(encoded, || describe(encoded))

@@ -7,13 +7,13 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 
 /// A variable of templates. Its clones share their data.
-pub type Variable = Value;
+pub(super) type Variable = Value;
 
 /// Variables with their names.
-pub type Variables = Vec<(&'static str, Variable)>;
+pub(super) type Variables = Vec<(&'static str, Variable)>;
 
 /// Turns data into a variable.
-pub fn variable(value: impl Serialize) -> Variable {
+pub(super) fn variable(value: impl Serialize) -> Variable {
     Value::from(Serde(value))
 }
 

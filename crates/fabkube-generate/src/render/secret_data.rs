@@ -3,8 +3,8 @@
 use super::supplied::{Supplied, placeholders};
 use super::{Manifest, REDACTED};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::diag::{Code, Problem};
 use fabkube_model::yaml::{Mapping, Value};
+use fabkube_model::{Code, Problem};
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
@@ -43,7 +43,11 @@ enum SecretValue {
 impl SecretData {
     /// Takes the data out of a rendered Secret, or returns why Kubernetes would refuse it. With
     /// `salt`, a reader of the manifests cannot guess a password from its digest.
-    pub fn take(secret: &mut Mapping, supplied: &Supplied, salt: &[u8]) -> Result<Self, String> {
+    pub(super) fn take(
+        secret: &mut Mapping,
+        supplied: &Supplied,
+        salt: &[u8],
+    ) -> Result<Self, String> {
         let mut entries = Vec::new();
         let mut size = 0;
         for field in [DATA, STRING_DATA] {
@@ -72,7 +76,7 @@ impl SecretData {
     }
 
     /// Adds the real values to the rest of their Secret. Fails if a private key is not here.
-    pub fn reveal(&self, secret: &mut Manifest) -> Result<(), Problem> {
+    pub(super) fn reveal(&self, secret: &mut Manifest) -> Result<(), Problem> {
         for field in [DATA, STRING_DATA] {
             let mut map = Mapping::new();
             for Entry { key, value, .. } in self.entries.iter().filter(|entry| entry.field == field)
@@ -92,7 +96,7 @@ impl SecretData {
 
     /// Adds only public values, as `show` turns their base64. All entries go into `data`, where
     /// Kubernetes refuses a redacted value.
-    pub fn redact(&self, secret: &mut Manifest, show: impl Fn(&str) -> String) {
+    pub(super) fn redact(&self, secret: &mut Manifest, show: impl Fn(&str) -> String) {
         let mut map = Mapping::new();
         for Entry { key, value, .. } in &self.entries {
             let text = match value {

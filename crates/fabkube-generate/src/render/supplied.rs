@@ -25,14 +25,14 @@ pub(super) struct Supplied {
 
 impl Supplied {
     /// Returns the file in base64.
-    pub fn add_file(&mut self, bytes: &[u8]) -> String {
+    pub(super) fn add_file(&mut self, bytes: &[u8]) -> String {
         let encoded = BASE64_STANDARD.encode(bytes);
         self.public_files.insert(encoded.clone());
         encoded
     }
 
     /// `value` is as in the data of a Secret or a ConfigMap.
-    pub fn add_entry(&mut self, key: &str, value: &str) {
+    pub(super) fn add_entry(&mut self, key: &str, value: &str) {
         self.public_entries
             .entry(key.to_owned())
             .or_default()
@@ -40,7 +40,7 @@ impl Supplied {
     }
 
     /// Returns the secret's placeholder. It is not base64, so Kubernetes refuses it.
-    pub fn add_secret(&mut self, secret: &Secret) -> String {
+    pub(super) fn add_secret(&mut self, secret: &Secret) -> String {
         let placeholder = format!("{REDACTED}{}", secret.digest());
         let value = secret.expose().map(|value| value.to_owned().into());
         self.secrets.insert(placeholder.clone(), value);
@@ -48,24 +48,24 @@ impl Supplied {
     }
 
     /// Whether an entry in the data of an object is one of the public values, unchanged.
-    pub fn is_public(&self, key: &str, value: &str) -> bool {
+    pub(super) fn is_public(&self, key: &str, value: &str) -> bool {
         self.public_files.contains(value) || self.has_entry(key, value)
     }
 
     /// Whether it comes from [`Self::add_entry`].
-    pub fn has_entry(&self, key: &str, value: &str) -> bool {
+    pub(super) fn has_entry(&self, key: &str, value: &str) -> bool {
         self.public_entries
             .get(key)
             .is_some_and(|all| all.iter().any(|known| known == value))
     }
 
     /// Whether a text contains the placeholder of one of its secrets.
-    pub fn has_secret_in(&self, text: &str) -> bool {
+    pub(super) fn has_secret_in(&self, text: &str) -> bool {
         placeholders(text).any(|placeholder| self.secrets.contains_key(placeholder))
     }
 
     /// A file with the values of its placeholders; `None` if one of them has none.
-    pub fn fill(&self, file: &str, text: &str) -> Option<String> {
+    pub(super) fn fill(&self, file: &str, text: &str) -> Option<String> {
         // In YAML, a value may need quotes that its placeholder does not.
         if Path::new(file).extension().is_some_and(|end| end == "yaml")
             && let Ok([document @ (Value::Mapping(_) | Value::Sequence(_))]) =

@@ -2,9 +2,8 @@
 //! renders them.
 
 use super::ScopeKind;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, NamedPath};
-use fabkube_model::project::Project;
+use fabkube_model::{Code, Place, Problem, Problems, Project, Stop};
 use include_dir::{Dir, include_dir};
 use std::collections::BTreeMap;
 use std::fmt;

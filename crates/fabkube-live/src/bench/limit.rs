@@ -2,7 +2,7 @@
 //! where calls spend most of their time.
 
 use super::Tally;
-use fabkube_generate::channel::Outline;
+use fabkube_generate::Outline;
 use fabric_client::Metrics;
 use serde::Serialize;
 
@@ -233,8 +233,7 @@ fn times(tally: &Tally, evidence: &Evidence) -> Vec<(Cause, f64)> {
 
 /// The seconds that a mean transaction waits for the timeout of its block.
 fn batch_wait(tally: &Tally, evidence: &Evidence) -> f64 {
-    let timeout =
-        fabkube_model::network::duration(&evidence.config.batch_timeout).unwrap_or(0) as f64 / 1e9;
+    let timeout = fabkube_model::duration(&evidence.config.batch_timeout).unwrap_or(0) as f64 / 1e9;
     let blocks = tally.blocks.len() as f64;
     let full = u64::from(evidence.config.batch_size);
     let in_full_blocks: u64 = tally.blocks.values().filter(|size| **size >= full).sum();

@@ -7,9 +7,9 @@ mod report;
 mod tally;
 
 pub use arguments::Argument;
-pub use limit::{Cause, Evidence, Limit, PeerMetrics};
+pub(crate) use limit::{Evidence, Limit, PeerMetrics};
 pub use report::{Latency, Report};
-pub use tally::{Tally, Times};
+pub(crate) use tally::{Tally, Times};
 
 use std::num::NonZeroU32;
 use std::time::Duration;

@@ -6,7 +6,7 @@ use super::write::Mode;
 use super::{Cluster, Error, objects};
 use crate::reconcile::observed::Claim;
 use fabkube_generate::desired::{Key, Volume};
-use fabkube_model::network::quantity;
+use fabkube_model::quantity;
 use kube::api::ListParams;
 use std::collections::BTreeMap;
 

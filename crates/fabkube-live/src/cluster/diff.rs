@@ -2,7 +2,7 @@
 
 use super::labels::items;
 use super::manifests::LAST_APPLIED;
-use fabkube_model::network::names::MANIFEST_CHECKSUM;
+use fabkube_model::names::MANIFEST_CHECKSUM;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -31,7 +31,7 @@ pub(super) struct Field<'a> {
 
 impl Field<'_> {
     /// Whether it is the other field, or a part of it.
-    pub fn is_within(&self, other: &Field<'_>) -> bool {
+    pub(super) fn is_within(&self, other: &Field<'_>) -> bool {
         let rest = self.path.strip_prefix(&other.path);
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
     }

@@ -1,18 +1,17 @@
 //! Compares the objects in the cluster with their manifests.
 
 use super::admission::{Existence, POD_SECURITY};
-use super::diff::{self};
 use super::labels::{
     MANAGED_BY, MANAGER, NETWORK, NOTE, PART_OF, is_kubectl, label, managers, name_of, selector,
 };
 use super::manifests::{ESSENTIAL, EXTERNAL_SECRET, Manifests, PRUNED, collection};
 use super::tools::{self, Applied, HELM};
 use super::write::Mode;
-use super::{Cluster, Error, concurrently, objects};
+use super::{Cluster, Error, concurrently, diff, objects};
 use crate::reconcile::observed::{Changed, Object};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_generate::desired::ObjectKey;
-use fabkube_model::network::{names, quantity};
+use fabkube_model::{names, quantity};
 use kube::api::{ListParams, PostParams};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

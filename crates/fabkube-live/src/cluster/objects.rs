@@ -2,18 +2,18 @@
 //! compile a deserializer for every field of a pod.
 
 use fabkube_generate::desired::WorkloadSettings;
-use fabkube_model::network::{Labels, names};
+use fabkube_model::{Labels, names};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Deserialize)]
-pub struct List<T> {
+pub(super) struct List<T> {
     pub items: Vec<T>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Metadata {
+pub(super) struct Metadata {
     pub name: String,
     pub uid: String,
     pub generation: u64,
@@ -25,14 +25,14 @@ pub struct Metadata {
 
 impl Metadata {
     /// Empty if the object does not have it.
-    pub fn label(&self, name: &str) -> &str {
+    pub(super) fn label(&self, name: &str) -> &str {
         self.labels.get(name).map_or("", String::as_str)
     }
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct Owner {
+pub(super) struct Owner {
     pub kind: String,
     pub name: String,
 }
@@ -40,21 +40,21 @@ pub struct Owner {
 /// A Secret or a ConfigMap.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Data {
+pub(super) struct Data {
     pub metadata: Metadata,
     pub data: BTreeMap<String, String>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct Job {
+pub(super) struct Job {
     pub metadata: Metadata,
     pub status: WorkloadStatus,
 }
 
 impl Job {
     /// The condition of this type, if it holds.
-    pub fn condition(&self, name: &str) -> Option<&Condition> {
+    pub(super) fn condition(&self, name: &str) -> Option<&Condition> {
         let mut all = self.status.conditions.iter();
         all.find(|condition| condition.r#type == name && condition.status == "True")
     }
@@ -63,7 +63,7 @@ impl Job {
 /// A StatefulSet or a Deployment.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Workload {
+pub(super) struct Workload {
     pub metadata: Metadata,
     pub spec: WorkloadSpec,
     pub status: WorkloadStatus,
@@ -71,7 +71,7 @@ pub struct Workload {
 
 impl Workload {
     /// See [`crate::reconcile::observed::Workload::settings`].
-    pub fn settings(&self) -> BTreeSet<String> {
+    pub(super) fn settings(&self) -> BTreeSet<String> {
         let template = &self.spec.template;
         let main = template.spec.containers.first();
         let variables = main
@@ -96,7 +96,7 @@ impl Workload {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct WorkloadSpec {
+pub(super) struct WorkloadSpec {
     pub replicas: u32,
     pub selector: Selector,
     pub template: Pod,
@@ -104,13 +104,13 @@ pub struct WorkloadSpec {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Selector {
+pub(super) struct Selector {
     pub match_labels: Labels,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct WorkloadStatus {
+pub(super) struct WorkloadStatus {
     pub observed_generation: u64,
     pub replicas: u32,
     pub updated_replicas: u32,
@@ -120,7 +120,7 @@ pub struct WorkloadStatus {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Condition {
+pub(super) struct Condition {
     pub r#type: String,
     pub status: String,
     pub reason: String,
@@ -129,21 +129,21 @@ pub struct Condition {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Pod {
+pub(super) struct Pod {
     pub metadata: Metadata,
     pub spec: PodSpec,
     pub status: PodStatus,
 }
 
 impl Pod {
-    pub fn has_labels(&self, labels: &Labels) -> bool {
+    pub(super) fn has_labels(&self, labels: &Labels) -> bool {
         labels
             .iter()
             .all(|(key, value)| self.metadata.labels.get(key) == Some(value))
     }
 
     /// Of a container's image. Admission webhooks can change the registry, and add a digest.
-    pub fn tag(&self, container: &str) -> Option<&str> {
+    pub(super) fn tag(&self, container: &str) -> Option<&str> {
         let containers = &self.spec.containers;
         let image = &containers.iter().find(|one| one.name == container)?.image;
         let name = image.split('@').next()?;
@@ -151,21 +151,21 @@ impl Pod {
     }
 
     /// Stays true while it is being deleted, until its container has stopped.
-    pub fn is_ready(&self) -> bool {
+    pub(super) fn is_ready(&self) -> bool {
         self.status.condition("Ready", "True").is_some()
     }
 
     /// When a machine stops reporting, Kubernetes marks its pods as not ready, and leaves the rest
     /// of their status unchanged (kubernetes `pkg/controller/util/node`, MarkPodsNotReady). Asking
     /// for the machine itself would need rights for the whole cluster.
-    pub fn has_lost_its_machine(&self) -> bool {
+    pub(super) fn has_lost_its_machine(&self) -> bool {
         let unready = self.status.condition("Ready", "False");
         unready.is_some_and(|condition| condition.reason.is_empty())
             && self.status.condition("ContainersReady", "True").is_some()
     }
 
     /// The names of the claims that it mounts.
-    pub fn claims(&self) -> impl Iterator<Item = &str> {
+    pub(super) fn claims(&self) -> impl Iterator<Item = &str> {
         self.spec
             .volumes
             .iter()
@@ -175,7 +175,7 @@ impl Pod {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct PodSpec {
+pub(super) struct PodSpec {
     pub node_name: String,
     pub containers: Vec<Container>,
     pub volumes: Vec<Volume>,
@@ -183,7 +183,7 @@ pub struct PodSpec {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Container {
+pub(super) struct Container {
     pub name: String,
     pub image: String,
     pub env: Vec<Variable>,
@@ -191,26 +191,26 @@ pub struct Container {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Variable {
+pub(super) struct Variable {
     pub name: String,
     pub value: String,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Volume {
+pub(super) struct Volume {
     pub persistent_volume_claim: Option<ClaimSource>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct ClaimSource {
+pub(super) struct ClaimSource {
     pub claim_name: String,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct PodStatus {
+pub(super) struct PodStatus {
     pub phase: String,
     pub conditions: Vec<Condition>,
     pub init_container_statuses: Vec<ContainerStatus>,
@@ -219,13 +219,13 @@ pub struct PodStatus {
 
 impl PodStatus {
     /// Init containers come first.
-    pub fn containers(&self) -> impl Iterator<Item = &ContainerStatus> {
+    pub(super) fn containers(&self) -> impl Iterator<Item = &ContainerStatus> {
         self.init_container_statuses
             .iter()
             .chain(&self.container_statuses)
     }
 
-    pub fn condition(&self, name: &str, status: &str) -> Option<&Condition> {
+    pub(super) fn condition(&self, name: &str, status: &str) -> Option<&Condition> {
         self.conditions
             .iter()
             .find(|condition| condition.r#type == name && condition.status == status)
@@ -234,7 +234,7 @@ impl PodStatus {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct ContainerStatus {
+pub(super) struct ContainerStatus {
     pub name: String,
     pub image: String,
     pub restart_count: u32,
@@ -244,7 +244,7 @@ pub struct ContainerStatus {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct ContainerState {
+pub(super) struct ContainerState {
     pub running: Option<StateDetails>,
     pub waiting: Option<StateDetails>,
     pub terminated: Option<StateDetails>,
@@ -252,7 +252,7 @@ pub struct ContainerState {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct StateDetails {
+pub(super) struct StateDetails {
     pub reason: String,
     pub message: String,
     pub exit_code: i32,
@@ -261,7 +261,7 @@ pub struct StateDetails {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct PersistentVolumeClaim {
+pub(super) struct PersistentVolumeClaim {
     pub metadata: Metadata,
     pub spec: ClaimSpec,
     pub status: ClaimStatus,
@@ -269,26 +269,26 @@ pub struct PersistentVolumeClaim {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct ClaimSpec {
+pub(super) struct ClaimSpec {
     pub storage_class_name: Option<String>,
     pub resources: Resources,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Resources {
+pub(super) struct Resources {
     pub requests: BTreeMap<String, String>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct ClaimStatus {
+pub(super) struct ClaimStatus {
     pub phase: String,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Event {
+pub(super) struct Event {
     pub reason: String,
     pub message: String,
     pub last_timestamp: Option<String>,

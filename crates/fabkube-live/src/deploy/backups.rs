@@ -6,11 +6,9 @@ use crate::cluster::{self, Cluster};
 use crate::engine::Live;
 use crate::engine::backup::{self, Run, Store};
 use crate::reconcile::backup::Index;
-use fabkube_generate::crypto::{BackupKey, Wallet};
 use fabkube_generate::desired::{Desired, Key, digest};
-use fabkube_generate::pipeline;
-use fabkube_model::diag::{Code, Problem, timestamp};
-use fabkube_model::network::{Network, backup as settings};
+use fabkube_generate::{BackupKey, Wallet, pipeline};
+use fabkube_model::{Code, Network, Problem, backup as settings, timestamp};
 use std::collections::BTreeMap;
 
 /// What a command does with the store, which decides the keys that it needs.

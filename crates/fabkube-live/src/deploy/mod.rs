@@ -28,11 +28,9 @@ use crate::reconcile::backup::Index;
 use crate::reconcile::damage::Damage;
 use crate::reconcile::progress::{Consent, Ending};
 use crate::reconcile::status::Commands;
-use fabkube_generate::channel::{Review, Signable};
 use fabkube_generate::pipeline::Additions;
-use fabkube_model::diag::{Problem, Problems, Severity, Stop};
-use fabkube_model::network::ChaincodeServer;
-use fabkube_model::project::Project;
+use fabkube_generate::{Review, Signable};
+use fabkube_model::{ChaincodeServer, Problem, Problems, Project, Severity, Stop};
 use std::time::Duration;
 
 /// The person who runs a command. A method that fails has already said why.

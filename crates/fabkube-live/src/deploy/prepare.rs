@@ -2,17 +2,12 @@
 
 use crate::cluster::Manifests;
 use crate::engine::Deployment;
-use fabkube_generate::crypto::{self, Credentials, RetiredKeys, Wallet};
-use fabkube_generate::desired::{self, RunLimits};
-use fabkube_generate::desired::{Bundle, Desired};
+use fabkube_generate::desired::{self, Bundle, Desired, RunLimits};
 use fabkube_generate::pipeline::{self, Build, Generated, add_checksums};
-use fabkube_generate::render::{Secrets, Templates};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_generate::{Credentials, RetiredKeys, Secrets, Templates, Wallet};
 use fabkube_model::fs::Mode;
 use fabkube_model::lock::{Lock, Replacements};
-use fabkube_model::network::{CreatedBy, Network, Org};
-use fabkube_model::project::Project;
-use fabkube_model::store::Store;
+use fabkube_model::{Code, CreatedBy, Network, Org, Problem, Problems, Project, Stop, Store};
 use fabric_proto::Signer;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -122,9 +117,9 @@ fn assemble(build: Build, options: Options, problems: &mut Problems) -> Result<P
         network, stores, ..
     } = &build.generated;
     let store = &stores.keys;
-    let keys = crypto::Request::new(network, store, &stores.old_lock);
-    let wallets = crypto::wallets(&keys, problems)?;
-    crypto::warn_of_unsealed(
+    let keys = fabkube_generate::KeyRequest::new(network, store, &stores.old_lock);
+    let wallets = fabkube_generate::wallets(&keys, problems)?;
+    fabkube_generate::warn_of_unsealed(
         &Store::with_keys(&options.project.crypto_store())?,
         problems,
     )?;
@@ -136,7 +131,7 @@ fn assemble(build: Build, options: Options, problems: &mut Problems) -> Result<P
     } = build.bundle(&wallets, problems)?;
     payload.add_blocks(&mut desired, problems)?;
     if desired.backup_key.is_none() {
-        desired.backup_key = crypto::backup_recipient(store)?;
+        desired.backup_key = fabkube_generate::backup_recipient(store)?;
     }
 
     let secrets = options.applied_by.secrets();
@@ -153,10 +148,13 @@ fn assemble(build: Build, options: Options, problems: &mut Problems) -> Result<P
     };
 
     let mut signers = signers(network, &wallets, only);
-    let mut administrators = crypto::administrators(&keys, problems)?;
-    administrators.extend(crypto::former_administrators(network, store.dir())?);
+    let mut administrators = fabkube_generate::administrators(&keys, problems)?;
+    administrators.extend(fabkube_generate::former_administrators(
+        network,
+        store.dir(),
+    )?);
     if only.is_none() {
-        let removed = crypto::removed_administrators(&keys);
+        let removed = fabkube_generate::removed_administrators(&keys);
         signers.extend(removed.iter().map(|admin| admin.msp_id().to_owned()));
         administrators.extend(removed);
     }
@@ -290,8 +288,8 @@ pub(super) fn save_block(project: &Project, channel: &str, block: &[u8]) -> Resu
     Ok(store.keep()?)
 }
 
-/// See [`crypto::former_keys`].
+/// See [`fabkube_generate::former_keys`].
 pub(super) fn former_keys(project: &Project, network: &Network) -> Result<Vec<RetiredKeys>, Stop> {
-    let store = crypto::open_keys(&project.crypto_store())?;
-    crypto::former_keys(network, &store)
+    let store = fabkube_generate::open_keys(&project.crypto_store())?;
+    fabkube_generate::former_keys(network, &store)
 }

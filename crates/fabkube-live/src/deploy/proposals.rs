@@ -6,9 +6,9 @@ use super::{Error, Message, User, quietly};
 use crate::engine::{Journal, Proposals};
 use crate::reconcile::Plan;
 use crate::reconcile::action::Wait;
-use fabkube_generate::channel::{Change, Review, Signable, Standing};
-use fabkube_model::diag::{Code, Problem, Stop, first};
+use fabkube_generate::{Change, Review, Signable, Standing};
 use fabkube_model::fs::{self, Mode};
+use fabkube_model::{Code, Problem, Stop, first};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 

@@ -11,7 +11,7 @@ use crate::reconcile::backup::{self, Index};
 use crate::reconcile::history::Command;
 use crate::reconcile::progress::Ending;
 use fabkube_generate::desired::{CouchDb, Desired};
-use fabkube_model::diag::first;
+use fabkube_model::first;
 use std::collections::BTreeSet;
 
 impl Backups {

@@ -7,9 +7,8 @@ use super::prepare::prepare_despite_faults;
 use super::target::Target;
 use super::{Error, User, quietly};
 use crate::cluster;
-use fabkube_generate::crypto;
 use fabkube_generate::desired::Org;
-use fabkube_model::diag::first;
+use fabkube_model::first;
 use fabkube_model::lock::{self, Replacements, RotationStage};
 
 /// The orgs that this run may change, each with its key in [`Replacements`].
@@ -50,7 +49,11 @@ impl Target {
                 secret => secret?,
             };
             let former = org.former.keys().cloned().collect();
-            match crypto::stage_in_cluster(&secret, &(&org.authorities - &former), &former) {
+            match fabkube_generate::stage_in_cluster(
+                &secret,
+                &(&org.authorities - &former),
+                &former,
+            ) {
                 Some(found) => replacing.insert(key, found),
                 None => replacing.remove(&key),
             };

@@ -7,9 +7,8 @@ use crate::engine::{self, ClusterDriver, Journal, Run};
 use crate::reconcile::Plan;
 use crate::reconcile::history::{Command, Outcome};
 use crate::reconcile::progress::{Consent, Ending, Progress};
-use fabkube_model::diag::{Code, Problem};
 use fabkube_model::fs::Dir;
-use fabkube_model::project::Project;
+use fabkube_model::{Code, Problem, Project};
 use std::collections::BTreeSet;
 use tokio::time::Instant;
 
@@ -21,7 +20,7 @@ pub(super) struct State {
 }
 
 impl State {
-    pub fn new(command: Command, project: &Project) -> Self {
+    pub(super) fn new(command: Command, project: &Project) -> Self {
         Self {
             journal: Journal::new(
                 command,
@@ -35,7 +34,7 @@ impl State {
     }
 
     /// One run of the loop, which begins with a plan that the user has accepted.
-    pub async fn converge(
+    pub(super) async fn converge(
         &mut self,
         target: &Target,
         plan: Plan,
@@ -65,7 +64,11 @@ impl State {
 
     /// A run after a change of volumes. Consent for that change does not extend to any other
     /// destructive step.
-    pub async fn follow_up(&mut self, target: &Target, user: &impl User) -> Result<Ending, Error> {
+    pub(super) async fn follow_up(
+        &mut self,
+        target: &Target,
+        user: &impl User,
+    ) -> Result<Ending, Error> {
         let consent = Consent::Only(BTreeSet::new());
         let ending = self
             .converge(target, Plan::default(), &consent, user)
@@ -85,7 +88,7 @@ impl State {
     }
 
     /// Writes the history. `ended` is `None` after an interruption, which also releases the Lease.
-    pub async fn end<T>(
+    pub(super) async fn end<T>(
         self,
         target: &Target,
         ended: Option<Result<T, Error>>,

@@ -12,7 +12,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 /// Carries out the requests of the loop, and notes them in the history.
-pub struct ClusterDriver<'a> {
+pub(crate) struct ClusterDriver<'a> {
     pub live: &'a Rc<Live>,
     pub deployment: &'a Deployment,
     pub journal: &'a Journal,

@@ -39,7 +39,7 @@ pub enum Event<'a> {
 }
 
 /// One run. An agent continues the same run after an ending that time can change.
-pub struct Run<'a, O> {
+pub(crate) struct Run<'a, O> {
     pub driver: &'a O,
     pub consent: &'a Consent,
     /// From `begun` on.
@@ -70,7 +70,7 @@ impl<O: Driver> Run<'_, O> {
     ///
     /// The Lease is taken when the first step is ready. A person's run then keeps it to the end. An
     /// agent releases it when it cannot continue, because it may wait for other agents.
-    pub async fn converge(&self, progress: &mut Progress) -> Result<Ending, cluster::Error> {
+    pub(crate) async fn converge(&self, progress: &mut Progress) -> Result<Ending, cluster::Error> {
         if let Some(ending) = self.create_namespaces(&progress.plan).await {
             return Ok(ending);
         }

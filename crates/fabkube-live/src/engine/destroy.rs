@@ -4,7 +4,7 @@ use super::Live;
 use crate::cluster::{Error, Found, Searched, concurrently};
 use crate::reconcile::observed::Inventory;
 use fabkube_generate::desired::{Key, ObjectKey};
-use fabkube_model::diag::{Code, Problem};
+use fabkube_model::{Code, Problem};
 use std::collections::BTreeSet;
 use std::time::Duration;
 

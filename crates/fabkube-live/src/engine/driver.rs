@@ -11,11 +11,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// See [`crate::reconcile::observed::Inventory::objects`].
-pub type Objects = BTreeMap<ObjectKey, Object>;
+pub(crate) type Objects = BTreeMap<ObjectKey, Object>;
 
 /// The cluster with its network, or a simulation of them.
-#[expect(async_fn_in_trait, reason = "everything runs on one thread")]
-pub trait Driver {
+pub(crate) trait Driver {
     fn desired(&self) -> &Desired;
 
     /// Everything that a plan needs. It may reuse the `objects` of an earlier observation.

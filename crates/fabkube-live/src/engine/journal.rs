@@ -4,7 +4,7 @@ use super::Live;
 use crate::reconcile::action::{Kind, Step};
 use crate::reconcile::history::{Command, Entry, Outcome};
 use crate::reconcile::progress::Ending;
-use fabkube_model::diag::first;
+use fabkube_model::first;
 use std::cell::RefCell;
 use std::time::Duration;
 use time::OffsetDateTime;
@@ -17,7 +17,7 @@ const WRITE_DEADLINE: Duration = Duration::from_secs(4);
 const MOST_CHANGES: usize = 30;
 
 /// The entry of a run.
-pub struct Journal {
+pub(crate) struct Journal {
     command: Command,
     commit: Option<String>,
     /// The subjects of the steps that have succeeded, by their title, in order.
@@ -27,7 +27,7 @@ pub struct Journal {
 
 impl Journal {
     /// Writes nothing yet.
-    pub fn new(command: Command, commit: Option<String>) -> Self {
+    pub(crate) fn new(command: Command, commit: Option<String>) -> Self {
         Self {
             command,
             commit,
@@ -37,7 +37,7 @@ impl Journal {
     }
 
     /// Notes a change, for the next write.
-    pub fn add(&self, title: &str, subject: &str) {
+    pub(crate) fn add(&self, title: &str, subject: &str) {
         let mut changes = self.changes.borrow_mut();
         match changes.iter_mut().find(|(known, _)| known == title) {
             Some((_, subjects)) if subjects.iter().any(|known| known == subject) => {}
@@ -54,7 +54,7 @@ impl Journal {
     }
 
     /// Whether this run has taken a step.
-    pub fn has(&self, step: &Step) -> bool {
+    pub(crate) fn has(&self, step: &Step) -> bool {
         let changes = self.changes.borrow();
         changes
             .iter()
@@ -62,7 +62,7 @@ impl Journal {
     }
 
     /// The number of the changes so far.
-    pub fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.changes
             .borrow()
             .iter()
@@ -88,7 +88,7 @@ impl Journal {
     }
 
     /// Writes how the run has ended, if it has ever held the Lease.
-    pub async fn end(&self, live: &Live, outcome: Outcome, reason: Option<String>) {
+    pub(crate) async fn end(&self, live: &Live, outcome: Outcome, reason: Option<String>) {
         if self.written.borrow().is_some() {
             self.write(live, outcome, reason).await;
         }

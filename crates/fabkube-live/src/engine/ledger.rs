@@ -2,10 +2,10 @@
 
 use super::Live;
 use crate::ledger::Failure;
-use fabkube_generate::crypto::Credentials;
+use fabkube_generate::Credentials;
 use fabkube_generate::desired::Node;
 use fabkube_generate::pipeline::SelectedCaller;
-use fabkube_model::network::Role;
+use fabkube_model::Role;
 use fabric_client::{Blocks, Error, Peer, Position};
 use fabric_proto::common::Block;
 use futures_util::StreamExt;

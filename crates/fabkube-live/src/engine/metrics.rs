@@ -27,7 +27,7 @@ struct Values {
 
 impl Metrics {
     /// Notes the newest plan.
-    pub fn update(&self, desired: &Desired, observed: &Observed, plan: &Plan) {
+    pub(super) fn update(&self, desired: &Desired, observed: &Observed, plan: &Plan) {
         let mut lags = Vec::new();
         for node in desired.managed_nodes() {
             for (name, channel) in &observed.channels {
@@ -79,7 +79,7 @@ impl Metrics {
     }
 
     /// Answers `/healthz`, `/readyz` and `/metrics`, and never returns.
-    pub async fn serve(self, listener: TcpListener) {
+    pub(super) async fn serve(self, listener: TcpListener) {
         loop {
             let Ok((stream, _)) = listener.accept().await else {
                 tokio::time::sleep(Duration::from_secs(1)).await;

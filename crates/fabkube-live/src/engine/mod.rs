@@ -2,7 +2,7 @@
 //! calls its chaincodes.
 
 mod agent;
-pub mod backup;
+pub(crate) mod backup;
 mod bench;
 mod converge;
 mod destroy;
@@ -21,12 +21,17 @@ mod transactions;
 
 pub use agent::{Agent, Loaded, load};
 pub use bench::Bench;
-pub use cluster_driver::ClusterDriver;
-pub use converge::{Event, Run};
+pub(crate) use cluster_driver::ClusterDriver;
+pub use converge::Event;
+pub(crate) use converge::Run;
 pub use destroy::{Teardown, Volumes};
-pub use driver::{Driver, Objects};
-pub use execute::{Error as StepError, Executor, Proposals};
-pub use journal::{Journal, summary};
+#[cfg(test)]
+pub(crate) use driver::Driver;
+pub(crate) use driver::Objects;
+pub(crate) use execute::Error as StepError;
+pub(crate) use execute::{Executor, Proposals};
+pub(crate) use journal::Journal;
+pub use journal::summary;
 pub use ledger::Caller;
 pub use peers::Peers;
 pub use transactions::{Outcome, Reply};
@@ -35,11 +40,9 @@ use crate::cluster::{self, Cluster, Manifests, REQUEST_DEADLINE};
 use crate::reconcile::Observed;
 use crate::reconcile::action::Step;
 use crate::reconcile::record::Record;
-use fabkube_generate::channel::Wanted;
-use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
 use fabkube_generate::desired::{Desired, Key, Node, Org, Payload, Security};
-use fabkube_model::diag::first;
-use fabkube_model::network::{Listener, Role, addresses};
+use fabkube_generate::{Credentials, SigningIdentity, Wallet, Wanted};
+use fabkube_model::{Listener, Role, addresses, first};
 use fabric_client::{Blocks, Endpoint, Error, Orderer, Peer, Position, Result, Tls};
 use fabric_proto::configtx::Config;
 use futures_util::future::LocalBoxFuture;

@@ -35,7 +35,7 @@ pub(super) struct Running<'a, O> {
 }
 
 impl<'a, O: Driver> Running<'a, O> {
-    pub fn new(driver: &'a O) -> Self {
+    pub(super) fn new(driver: &'a O) -> Self {
         Self {
             driver,
             tasks: FuturesUnordered::new(),
@@ -46,12 +46,16 @@ impl<'a, O: Driver> Running<'a, O> {
         }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.steps.is_empty()
     }
 
     /// Starts the steps that do not run yet, unless they would disturb one of an earlier round.
-    pub fn start<'s>(&mut self, ready: impl Iterator<Item = &'s Step>, observed: &Rc<Observed>) {
+    pub(super) fn start<'s>(
+        &mut self,
+        ready: impl Iterator<Item = &'s Step>,
+        observed: &Rc<Observed>,
+    ) {
         let free: Vec<_> = ready
             .filter(|step| !self.steps.values().any(|other| disturbs(step, other)))
             .cloned()
@@ -86,7 +90,7 @@ impl<'a, O: Driver> Running<'a, O> {
     }
 
     /// Lets the steps continue while `work` runs.
-    pub async fn meanwhile<T>(&mut self, work: impl Future<Output = T>) -> T {
+    pub(super) async fn meanwhile<T>(&mut self, work: impl Future<Output = T>) -> T {
         let mut work = pin!(work);
         loop {
             tokio::select! {
@@ -98,7 +102,7 @@ impl<'a, O: Driver> Running<'a, O> {
     }
 
     /// Waits until only slow steps are left, and returns those that have ended.
-    pub async fn settle(&mut self) -> Vec<Ended> {
+    pub(super) async fn settle(&mut self) -> Vec<Ended> {
         let is_quick = |step: &Step| !step.action.kind().may_overlap();
         let mut quick = self.steps.values().filter(|step| is_quick(step)).count();
         let mut grace = pin!(sleep(TIME_FOR_SLOW_STEPS));

@@ -3,7 +3,7 @@
 use super::ledger::{Caller, POLL_PERIOD, Source, at};
 use crate::ledger::Failure;
 use fabkube_generate::desired::Node;
-use fabkube_model::network::Role;
+use fabkube_model::Role;
 use fabric_client::{Commit, Error, Invocation, Peer, Transaction};
 use std::time::{Duration, Instant};
 

@@ -8,9 +8,8 @@ use super::source::{Error, Source};
 use super::transaction::{Summary, Transaction};
 use super::value::Value;
 use super::{aside, policy};
-use fabkube_generate::channel;
-use fabkube_model::diag::{Progress, first};
 use fabkube_model::fs::Dir;
+use fabkube_model::{Progress, first};
 use fabric_proto::common::Block;
 use fabric_proto::configtx::Config;
 use fabric_proto::{BlockTransaction, Height, ValidationCode};
@@ -171,8 +170,11 @@ impl<S: Source> Ledger<S> {
             && let Some(old) = &config.channel_group
             && let Some(new) = block.config().ok().and_then(|config| config.channel_group)
         {
-            let changes = channel::between(old, &new);
-            described.changes = changes.iter().map(channel::Change::as_in_plan).collect();
+            let changes = fabkube_generate::changes_between(old, &new);
+            described.changes = changes
+                .iter()
+                .map(fabkube_generate::Change::as_in_plan)
+                .collect();
         }
         match transaction.code {
             ValidationCode::MVCC_READ_CONFLICT | ValidationCode::PHANTOM_READ_CONFLICT => {

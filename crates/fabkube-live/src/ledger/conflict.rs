@@ -22,7 +22,7 @@ pub(super) struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    pub fn new(loser: &'a BlockTransaction) -> Self {
+    pub(super) fn new(loser: &'a BlockTransaction) -> Self {
         let mut search = Self {
             loser,
             reads: BTreeMap::new(),
@@ -39,12 +39,12 @@ impl<'a> Search<'a> {
     }
 
     /// Whether older blocks cannot contain the cause.
-    pub fn is_over(&self) -> bool {
+    pub(super) fn is_over(&self) -> bool {
         self.reads.is_empty() && self.ranges.is_empty()
     }
 
     /// Looks at the transactions of the next older block.
-    pub fn look_at(&mut self, block: &[BlockTransaction]) -> Option<Explanation> {
+    pub(super) fn look_at(&mut self, block: &[BlockTransaction]) -> Option<Explanation> {
         for earlier in block.iter().rev() {
             if earlier.code != ValidationCode::VALID || earlier.height >= self.loser.height {
                 continue;
@@ -109,7 +109,7 @@ impl<'a> Search<'a> {
     }
 
     /// The explanation if the search has found nothing in this many blocks.
-    pub fn give_up(&self, blocks: u64) -> Explanation {
+    pub(super) fn give_up(&self, blocks: u64) -> Explanation {
         if self.is_over() {
             return Explanation::new(
                 "it read a version of a key that the ledger does not have: private data has \

@@ -6,11 +6,10 @@ use super::index::Index;
 use super::key::Key;
 use super::source::Error;
 use super::transaction::Transaction;
-use fabkube_generate::channel::{
+use fabkube_generate::{
     Verdict, commit_policy, endorsement_rule, implicit_collection_policies, signature_rule,
 };
-use fabkube_model::diag::first;
-use fabkube_model::network::{PrincipalRole, Rule};
+use fabkube_model::{PrincipalRole, Rule, first};
 use fabric_proto::configtx::Config;
 use fabric_proto::{BlockTransaction, StateKey, key_policy};
 use std::collections::BTreeSet;

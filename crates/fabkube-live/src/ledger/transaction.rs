@@ -4,7 +4,7 @@ use super::conflict;
 use super::explanation::Explanation;
 use super::key::Key;
 use super::value::Value;
-use fabkube_generate::channel::{Verdict, certificate_of, signature_rule, verdicts};
+use fabkube_generate::{Verdict, certificate_of, signature_rule, verdicts};
 use fabkube_model::guard::cut;
 use fabric_proto::common::Block;
 use fabric_proto::configtx::Config;

@@ -1,8 +1,8 @@
 //! The reasons why a step needs consent.
 
-use fabkube_generate::channel::SettingHazard;
+use fabkube_generate::SettingHazard;
 use fabkube_generate::desired::digest;
-use fabkube_model::diag::{count, first};
+use fabkube_model::{count, first};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -11,7 +11,7 @@ use std::fmt;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Harm {
     Setting(SettingHazard),
-    /// See [`fabkube_generate::channel::Comparison::doubts`].
+    /// See [`fabkube_generate::Comparison::doubts`].
     MayBreakChannel {
         reason: String,
     },

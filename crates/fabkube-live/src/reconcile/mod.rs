@@ -1,19 +1,20 @@
 //! Compares the network in the files (`Desired`) with the one that runs ([`Observed`]). Both are
 //! plain data, and nothing here does I/O.
 
-pub mod action;
-pub mod backup;
-pub mod damage;
-pub mod hazard;
-pub mod history;
+pub(crate) mod action;
+pub(crate) mod backup;
+pub(crate) mod damage;
+pub(crate) mod hazard;
+pub(crate) mod history;
 pub mod observed;
 pub mod older;
 pub mod plan;
-pub mod progress;
+pub(crate) mod progress;
 mod quorum;
-pub mod record;
-pub mod retry;
-pub mod status;
+pub(crate) mod record;
+pub(crate) mod retry;
+pub(crate) mod status;
 
 pub use observed::Observed;
-pub use plan::{Plan, other_network, plan};
+pub(crate) use plan::other_network;
+pub use plan::{Plan, plan};

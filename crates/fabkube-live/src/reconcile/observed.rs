@@ -2,11 +2,9 @@
 
 use super::history;
 use super::record::{Record, Signature};
-use fabkube_generate::channel::{Comparison, Current, Membership};
-use fabkube_generate::crypto::Certificate;
 use fabkube_generate::desired::{self, Key, ObjectKey};
-use fabkube_model::diag::Problem;
-use fabkube_model::network::{FabricVersion, names};
+use fabkube_generate::{Certificate, Comparison, Current, Membership};
+use fabkube_model::{FabricVersion, Problem, names};
 use fabric_client::Approvals;
 use fabric_proto::BlockHashes;
 use fabric_proto::rpc::lifecycle;

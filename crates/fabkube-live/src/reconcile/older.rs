@@ -5,10 +5,10 @@ use super::Observed;
 use super::observed::Inventory;
 use super::record::Retirement;
 use super::status::Commands;
-use fabkube_generate::crypto::Revocations;
+use fabkube_generate::Revocations;
 use fabkube_generate::desired::{Desired, Key, Node, Org};
-use fabkube_model::diag::{Code, Problem};
 use fabkube_model::lock::{CaRotation, RotationStage};
+use fabkube_model::{Code, Problem};
 use std::collections::BTreeSet;
 
 /// The remedy for older files. Applying them would complete the harm.

@@ -69,7 +69,7 @@ pub enum Ending {
 }
 
 /// How one attempt at a step has ended.
-pub enum Attempt {
+pub(crate) enum Attempt {
     Succeeded,
     /// Its failure is likely to pass, so only the run's timeout limits it.
     Missed,
@@ -78,7 +78,7 @@ pub enum Attempt {
 
 /// What a run remembers.
 #[derive(Default)]
-pub struct Progress {
+pub(crate) struct Progress {
     /// The newest plan.
     pub plan: Plan,
     /// What the status says about the same observation.
@@ -109,7 +109,7 @@ struct Refusal {
 
 impl Progress {
     /// For a run that begins with this plan.
-    pub fn new(plan: Plan) -> Self {
+    pub(crate) fn new(plan: Plan) -> Self {
         Self {
             plan,
             ..Self::default()
@@ -117,7 +117,7 @@ impl Progress {
     }
 
     /// Notes a new plan. Returns the end of the run if none of its steps may be taken.
-    pub fn note_plan(&mut self, plan: Plan, consent: &Consent) -> Option<Ending> {
+    pub(crate) fn note_plan(&mut self, plan: Plan, consent: &Consent) -> Option<Ending> {
         self.plan = plan;
         let plan = &self.plan;
         if !plan.refusals.is_empty() {
@@ -146,7 +146,7 @@ impl Progress {
 
     /// Notes the problems that the status finds beside the newest plan. Returns those of pods that
     /// cannot run, each only once.
-    pub fn note_pods(
+    pub(crate) fn note_pods(
         &mut self,
         desired: &Desired,
         findings: Vec<Finding>,
@@ -205,7 +205,7 @@ impl Progress {
         new
     }
 
-    pub fn note_attempt(&mut self, step: &Step, attempt: Attempt, now: Duration) {
+    pub(crate) fn note_attempt(&mut self, step: &Step, attempt: Attempt, now: Duration) {
         let id = step.id();
         let known = self.refusals.remove(&id);
         // A restart may have happened, even if its answer was lost.
@@ -226,12 +226,12 @@ impl Progress {
     }
 
     /// For how long no step has succeeded.
-    pub fn idle(&self, now: Duration) -> Duration {
+    pub(crate) fn idle(&self, now: Duration) -> Duration {
         now.saturating_sub(self.last_success)
     }
 
     /// Whether to give up after a round in which no step has succeeded, and none still runs.
-    pub fn gives_up(&self, now: Duration) -> Option<Ending> {
+    pub(crate) fn gives_up(&self, now: Duration) -> Option<Ending> {
         let plan = &self.plan;
         let idle = self.idle(now);
         if !self.broken.is_empty() {
@@ -270,14 +270,14 @@ impl Progress {
     }
 
     /// Whether a node that this run has restarted may not work yet. Other runs cannot see that.
-    pub fn awaits_restart(&self, now: Duration) -> bool {
+    pub(crate) fn awaits_restart(&self, now: Duration) -> bool {
         let is_recent = self
             .last_restart
             .is_some_and(|then| now.saturating_sub(then) < TIME_TO_REJOIN);
         is_recent && self.plan.waits().next().is_some()
     }
 
-    pub fn timed_out(&self) -> Ending {
+    pub(crate) fn timed_out(&self) -> Ending {
         Ending::TimedOut(self.plan.clone(), self.findings.clone())
     }
 }

@@ -2,14 +2,14 @@
 
 use super::Observed;
 use super::observed::{Ledger, PodState};
-use fabkube_generate::channel::Membership;
+use fabkube_generate::Membership;
 use fabkube_generate::desired::{Channel, Desired, Node};
-use fabkube_model::network::Role;
+use fabkube_model::Role;
 use fabric_client::Error;
 
 /// What is known about one consenter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Vote {
+pub(super) enum Vote {
     /// It orders the channel, has all blocks, and others can reach it.
     Reliable,
     /// It orders the channel, but it lags, or its pod is not ready.
@@ -23,7 +23,7 @@ pub enum Vote {
 }
 
 /// The orderers that decide on a channel's blocks.
-pub struct Quorum<'a> {
+pub(super) struct Quorum<'a> {
     /// Those of the project. With Solo and Kafka, all its orderers in the channel.
     pub own: Vec<&'a Node>,
     /// The number of consenters, including those of other companies.
@@ -39,7 +39,11 @@ pub struct Quorum<'a> {
 }
 
 /// Whether a node is a consenter in a configuration. If that is unknown, the files say so.
-pub fn is_consenter(node: &Node, channel: &Channel, membership: Option<&Membership>) -> bool {
+pub(super) fn is_consenter(
+    node: &Node,
+    channel: &Channel,
+    membership: Option<&Membership>,
+) -> bool {
     match (membership, &node.tls_key) {
         (Some(membership), Some(key)) => membership.consenters.contains(key),
         _ => channel.consenters.contains(&node.key),
@@ -48,7 +52,7 @@ pub fn is_consenter(node: &Node, channel: &Channel, membership: Option<&Membersh
 
 impl<'a> Quorum<'a> {
     /// `membership` is that of the running configuration, if it is known.
-    pub fn new(
+    pub(super) fn new(
         desired: &'a Desired,
         observed: &Observed,
         channel: &'a Channel,
@@ -105,24 +109,24 @@ impl<'a> Quorum<'a> {
     }
 
     /// The project's consenters with this vote.
-    pub fn with(&self, wanted: Vote) -> impl Iterator<Item = &'a Node> {
+    pub(super) fn with(&self, wanted: Vote) -> impl Iterator<Item = &'a Node> {
         let all = self.own.iter().zip(&self.votes);
         all.filter(move |(_, vote)| **vote == wanted)
             .map(|(node, _)| *node)
     }
 
     /// Whether a node is one of the consenters.
-    pub fn has(&self, node: &Node) -> bool {
+    pub(super) fn has(&self, node: &Node) -> bool {
         self.own.iter().any(|own| own.key == node.key)
     }
 
     /// Whether a transaction can be expected to get into a block.
-    pub fn can_order(&self) -> bool {
+    pub(super) fn can_order(&self) -> bool {
         self.up >= self.needed && self.has_leader
     }
 
     /// Whether too few are left, even if all that could not be checked work.
-    pub fn is_lost(&self) -> bool {
+    pub(super) fn is_lost(&self) -> bool {
         self.size - self.with(Vote::Missing).count() < self.needed
     }
 }

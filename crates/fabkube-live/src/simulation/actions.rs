@@ -4,13 +4,13 @@
 use super::files::{PARTNER, org};
 use super::world::{Channel, World};
 use crate::reconcile::action::{Action, Call, Source};
-use fabkube_generate::channel::{Edit, Part, SettingKey};
+use fabkube_generate::{Edit, Part, SettingKey};
 use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Whether the user allows destructive actions.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Consent {
+pub(crate) enum Consent {
     Given,
     Withheld,
 }
@@ -24,7 +24,7 @@ impl Consent {
 
 impl World {
     /// Takes an action of fabkube. Returns false for a transaction that does not get into a block.
-    pub fn execute(&mut self, action: &Action, consent: Consent) -> bool {
+    pub(crate) fn execute(&mut self, action: &Action, consent: Consent) -> bool {
         if let Action::Update {
             channel,
             edit: Edit::Settings(keys),
@@ -42,7 +42,7 @@ impl World {
     }
 
     /// The other company signs and submits an update, or approves a definition.
-    pub fn agree(&mut self, action: &Action, consent: Consent) -> bool {
+    pub(crate) fn agree(&mut self, action: &Action, consent: Consent) -> bool {
         let Action::Chaincode {
             channel,
             definition,
@@ -57,7 +57,7 @@ impl World {
     }
 
     /// Writes the next `sequence` for each channel, as FK0925 says.
-    pub fn write_sequences(&mut self) {
+    pub(crate) fn write_sequences(&mut self) {
         for (name, channel) in &self.channels {
             let committed = channel.committed.clone().unwrap_or_default();
             let is_same = Definition {
@@ -71,7 +71,7 @@ impl World {
     }
 
     /// What `kubectl apply` does.
-    pub fn apply_all(&mut self) {
+    pub(crate) fn apply_all(&mut self) {
         for object in self.files.objects() {
             self.take(&Action::Apply(object), Consent::Withheld);
         }
@@ -173,12 +173,12 @@ impl World {
         working
     }
 
-    pub fn apply_secret(&mut self, name: &str) {
+    pub(crate) fn apply_secret(&mut self, name: &str) {
         let orderer = name.trim_end_matches("-tls");
         self.secrets.insert(orderer.into(), self.files.key(orderer));
     }
 
-    pub fn apply(&mut self, name: &str) {
+    pub(crate) fn apply(&mut self, name: &str) {
         let is_new = !self.workloads.contains_key(name);
         let workload = self.workloads.entry(name.into()).or_default();
         workload.template = self.files.setting;
@@ -412,7 +412,7 @@ impl World {
     }
 
     /// The consenters that run get it at once.
-    pub fn add_block(&mut self, name: &str) {
+    pub(crate) fn add_block(&mut self, name: &str) {
         let channel = self.channels.get_mut(name).unwrap();
         channel.height += 1;
         let height = channel.height;

@@ -13,11 +13,11 @@ use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::handshake::server;
 
 /// By their path, such as `/api/v1/namespaces/fabric/pods/a0-0`.
-pub type Objects = BTreeMap<String, Value>;
+pub(super) type Objects = BTreeMap<String, Value>;
 
 /// What happens to one request.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Fault {
+pub(super) enum Fault {
     /// It has no effect, and gets this status.
     Status(u16),
     /// It has no effect, and gets no answer.
@@ -29,13 +29,13 @@ pub enum Fault {
 }
 
 /// Stands for the controllers and the kubelet.
-pub trait Controller: Send + 'static {
+pub(super) trait Controller: Send + 'static {
     /// Comes after each change of an object, and before each list of pods.
     fn sync(&mut self, objects: &mut Objects, changed: Option<&str>);
 }
 
 #[derive(Clone)]
-pub struct Api<C> {
+pub(super) struct Api<C> {
     pub objects: Objects,
     pub controller: C,
     /// The method and the path of each request so far.
@@ -46,7 +46,7 @@ pub struct Api<C> {
 }
 
 impl<C: Controller> Api<C> {
-    pub fn new(controller: C) -> Self {
+    pub(super) fn new(controller: C) -> Self {
         Self {
             objects: Objects::new(),
             controller,
@@ -57,7 +57,7 @@ impl<C: Controller> Api<C> {
     }
 
     /// Stores an object, as if it were applied.
-    pub fn put(&mut self, path: &str, mut object: Value) -> Value {
+    pub(super) fn put(&mut self, path: &str, mut object: Value) -> Value {
         // Null means that a field is not set.
         object = merged(Value::Null, &object);
         self.version += 1;
@@ -139,7 +139,7 @@ impl<C: Controller> Api<C> {
 }
 
 /// A client of this server.
-pub fn client<C: Controller>(api: &Arc<Mutex<Api<C>>>) -> kube::Client {
+pub(super) fn client<C: Controller>(api: &Arc<Mutex<Api<C>>>) -> kube::Client {
     let api = api.clone();
     kube::Client::new(
         tower::service_fn(move |request| serve(api.clone(), request)),

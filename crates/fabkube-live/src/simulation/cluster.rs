@@ -12,9 +12,9 @@ use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Step};
 use crate::reconcile::observed::PodState;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_generate::channel::Wanted;
+use fabkube_generate::Wanted;
 use fabkube_generate::desired::{Key, Mode, ObjectKey, Payload};
-use fabkube_model::network::names;
+use fabkube_model::names;
 use fabric_client::Error;
 use futures_util::future::{LocalBoxFuture, join_all};
 use serde_json::{Value, json};
@@ -23,7 +23,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use tokio::io::AsyncReadExt;
 
 /// The path of an object in the only namespace.
-pub fn path(kind: &str, name: &str) -> String {
+pub(super) fn path(kind: &str, name: &str) -> String {
     let root = match kind {
         "StatefulSet" | "Deployment" => "apis/apps/v1",
         _ => "api/v1",
@@ -31,7 +31,7 @@ pub fn path(kind: &str, name: &str) -> String {
     format!("/{root}/namespaces/fabric/{}s/{name}", kind.to_lowercase())
 }
 
-pub fn manifests(files: &Files) -> BTreeMap<ObjectKey, Value> {
+pub(super) fn manifests(files: &Files) -> BTreeMap<ObjectKey, Value> {
     files
         .objects()
         .into_iter()
@@ -158,19 +158,19 @@ impl World {
 
 /// A cluster with a simulated network. Clones share it.
 #[derive(Clone)]
-pub struct Fake(Arc<Mutex<Api<World>>>);
+pub(super) struct Fake(Arc<Mutex<Api<World>>>);
 
 impl Fake {
-    pub fn new(api: Api<World>) -> Self {
+    pub(super) fn new(api: Api<World>) -> Self {
         Self(Arc::new(Mutex::new(api)))
     }
 
-    pub fn api(&self) -> MutexGuard<'_, Api<World>> {
+    pub(super) fn api(&self) -> MutexGuard<'_, Api<World>> {
         self.0.lock().unwrap()
     }
 
     /// What a new process has. Without a `mode`, it applies the manifests.
-    pub fn process(&self, mode: Option<Mode>) -> (Live, Deployment) {
+    pub(super) fn process(&self, mode: Option<Mode>) -> (Live, Deployment) {
         let mut desired = self.api().controller.desired();
         desired.limits.mode = mode.unwrap_or(desired.limits.mode);
         let cluster = Cluster::with_client("fake".to_owned(), "fake".to_owned(), client(&self.0));

@@ -1,12 +1,11 @@
 //! The files of a simulated network.
 
-use fabkube_generate::channel::{
+use fabkube_generate::desired::{self, Desired, Genesis, Key, Mode, ObjectKey, RunLimits, digest};
+use fabkube_generate::{
     Comparison, ConsensusState, Membership, Part, Setting, SettingKey, Settings,
 };
-use fabkube_generate::desired::{self, Desired, Genesis, Key, Mode, ObjectKey, RunLimits, digest};
-use fabkube_model::diag::Place;
-use fabkube_model::network::{
-    CreatedBy, FabricVersion, JoinBy, Lifecycle, Principal, PrincipalRole, Role, Rule,
+use fabkube_model::{
+    CreatedBy, FabricVersion, JoinBy, Lifecycle, Place, Principal, PrincipalRole, Role, Rule,
 };
 use fabric_proto::msp::MspPrincipal;
 use fabric_proto::policies::SignaturePolicyEnvelope;
@@ -17,12 +16,12 @@ use fabric_proto::rpc::lifecycle::{
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The MSP ID of another company. Its nodes are not simulated, and all decisions need its consent.
-pub const PARTNER: &str = "x";
+pub(crate) const PARTNER: &str = "x";
 
 /// Orderers are called `o0`, `o1` and so on. The peers of the org `a` are `a0` and `a1`, and its
 /// server for version 1 of the chaincode is `a-1`.
 #[derive(Clone, Debug)]
-pub struct Files {
+pub(crate) struct Files {
     pub orderers: usize,
     /// The number of peers, by org.
     pub peers: BTreeMap<&'static str, usize>,
@@ -45,7 +44,7 @@ pub struct Files {
 
 /// A channel's configuration.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Config {
+pub(crate) struct Config {
     pub consensus: &'static str,
     pub batch_size: usize,
     pub members: BTreeSet<String>,
@@ -55,11 +54,11 @@ pub struct Config {
     pub endpoints: BTreeSet<String>,
 }
 
-pub fn key(name: &str) -> Key {
+pub(crate) fn key(name: &str) -> Key {
     Key::new("fabric", name)
 }
 
-pub fn object(name: &str) -> ObjectKey {
+pub(crate) fn object(name: &str) -> ObjectKey {
     let kind = if name.ends_with("-tls") {
         "Secret"
     } else if name.contains('-') {
@@ -70,7 +69,7 @@ pub fn object(name: &str) -> ObjectKey {
     ObjectKey::new(kind, "fabric", name)
 }
 
-pub fn org(name: &str) -> &str {
+pub(crate) fn org(name: &str) -> &str {
     &name[..1]
 }
 
@@ -93,17 +92,17 @@ impl Default for Files {
 }
 
 impl Files {
-    pub fn nodes(&self) -> Vec<String> {
+    pub(crate) fn nodes(&self) -> Vec<String> {
         let orgs = [(&"o", &self.orderers)].into_iter().chain(&self.peers);
         orgs.flat_map(|(org, count)| (0..*count).map(move |index| format!("{org}{index}")))
             .collect()
     }
 
-    pub fn server(&self, org: &str) -> String {
+    pub(crate) fn server(&self, org: &str) -> String {
         format!("{org}-{}", self.version)
     }
 
-    pub fn workloads(&self) -> Vec<String> {
+    pub(crate) fn workloads(&self) -> Vec<String> {
         self.nodes()
             .into_iter()
             .chain(self.peers.keys().map(|org| self.server(org)))
@@ -111,7 +110,7 @@ impl Files {
     }
 
     /// The workloads, and the Secret of each orderer.
-    pub fn objects(&self) -> Vec<ObjectKey> {
+    pub(crate) fn objects(&self) -> Vec<ObjectKey> {
         let secrets = (0..self.orderers).map(|number| format!("o{number}-tls"));
         secrets
             .chain(self.workloads())
@@ -119,7 +118,7 @@ impl Files {
             .collect()
     }
 
-    pub fn component(name: &str) -> &'static str {
+    pub(crate) fn component(name: &str) -> &'static str {
         match org(name) {
             "o" => "orderer",
             _ if name.contains('-') => "chaincode",
@@ -128,14 +127,14 @@ impl Files {
     }
 
     /// The first key of `o1` is called `o1`, and the next one `o1#1`.
-    pub fn key(&self, node: &str) -> String {
+    pub(crate) fn key(&self, node: &str) -> String {
         self.keys
             .get(node)
             .map_or(node.to_owned(), |number| format!("{node}#{number}"))
     }
 
     /// Gives a node a new key, and revokes its old one.
-    pub fn renew(&mut self, node: &str) {
+    pub(crate) fn renew(&mut self, node: &str) {
         *self.keys.entry(node.to_owned()).or_default() += 1;
     }
 
@@ -145,7 +144,7 @@ impl Files {
             .collect()
     }
 
-    pub fn config(&self) -> Config {
+    pub(crate) fn config(&self) -> Config {
         let partner = self.has_partner.then_some(&PARTNER);
         let orderers = self.nodes().into_iter().take(self.orderers);
         Config {
@@ -165,7 +164,7 @@ impl Files {
         }
     }
 
-    pub fn definition(&self) -> Definition {
+    pub(crate) fn definition(&self) -> Definition {
         // An encoded `MSPRole` with only its MSP ID.
         let member = |org: &u8| MspPrincipal {
             principal: vec![10, 1, *org],
@@ -276,7 +275,7 @@ impl Files {
     }
 
     /// `blocks` has the configuration in the genesis block of each channel.
-    pub fn desired(&self, blocks: &BTreeMap<&str, Config>) -> Desired {
+    pub(crate) fn desired(&self, blocks: &BTreeMap<&str, Config>) -> Desired {
         let workloads = self.workloads();
         Desired {
             name: "fabric".into(),
@@ -315,7 +314,7 @@ impl Files {
 }
 
 impl Config {
-    pub fn membership(&self) -> Membership {
+    pub(crate) fn membership(&self) -> Membership {
         Membership {
             consensus: self.consensus.into(),
             consenters: self.keys.values().cloned().collect(),
@@ -324,7 +323,7 @@ impl Config {
     }
 
     /// As the real comparison does, it lists a consenter with a former key under its new one.
-    pub fn compare(&self, files: &Files) -> Comparison {
+    pub(crate) fn compare(&self, files: &Files) -> Comparison {
         let wanted = files.config();
         let newest = |consenter: &String| {
             wanted

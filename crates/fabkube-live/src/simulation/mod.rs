@@ -8,14 +8,14 @@ mod actions;
 mod api;
 mod cluster;
 mod faults;
-pub mod files;
+pub(crate) mod files;
 mod histories;
 mod old_pipeline;
 mod runs;
 mod world;
 
-pub use actions::Consent;
-pub use world::World;
+pub(crate) use actions::Consent;
+pub(crate) use world::World;
 
 /// Runs a future with paused time, so that its waits cost nothing.
 fn block_on<T>(work: impl Future<Output = T>) -> T {

@@ -5,11 +5,11 @@ use super::runs::Runner;
 use super::world::World;
 use crate::reconcile::action::Step;
 use crate::reconcile::progress::Ending;
-use fabkube_model::diag::Code;
+use fabkube_model::Code;
 
 impl World {
     /// Applies the manifests with the first keys. Their Job must fail before it does anything.
-    pub fn run_old_pipeline(&mut self) {
+    pub(crate) fn run_old_pipeline(&mut self) {
         self.log.push("old pipeline".to_owned());
         let keys = std::mem::take(&mut self.files.keys);
         self.revoked = keys.keys().cloned().collect();
@@ -23,7 +23,7 @@ impl World {
     }
 
     /// The node reads its Secret again, but its pod keeps its revision.
-    pub fn restart_container(&mut self, name: &str) {
+    pub(crate) fn restart_container(&mut self, name: &str) {
         let workload = self.workloads.get_mut(name).unwrap();
         let key = self.secrets.get(name).unwrap_or(&workload.template_key);
         workload.key = key.clone();

@@ -20,14 +20,14 @@ const OBSERVATION_TIME: Duration = Duration::from_secs(5);
 
 /// Who runs the loop.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Runner {
+pub(crate) enum Runner {
     Person,
     /// After `kubectl apply`.
     Operator,
 }
 
 /// What goes wrong during a run.
-pub trait Trouble {
+pub(crate) trait Trouble {
     /// Comes before each observation. Returns false to kill the run.
     fn pass_time(&mut self, world: &mut World) -> bool;
 
@@ -111,7 +111,7 @@ impl Driver for Simulation<'_> {
 
 impl World {
     /// One run of the loop; `None` if it was killed.
-    pub fn run(
+    pub(crate) fn run(
         &mut self,
         runner: Runner,
         consent: Consent,
@@ -159,7 +159,7 @@ impl World {
 
     /// A run with consent and without trouble, which must succeed.
     #[track_caller]
-    pub fn converge(&mut self) {
+    pub(crate) fn converge(&mut self) {
         let ending = self.run(Runner::Person, Consent::Given, &mut ());
         assert!(matches!(ending, Some(Ending::Done)), "{ending:?}");
     }

@@ -6,7 +6,7 @@ use crate::reconcile::observed::{
 };
 use crate::reconcile::record::Record;
 use crate::reconcile::{Observed, Plan, plan};
-use fabkube_generate::channel::Current;
+use fabkube_generate::Current;
 use fabkube_generate::desired::{Desired, Key};
 use fabric_client::Error;
 use fabric_proto::configtx;
@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 #[derive(Clone, Debug, Default)]
-pub struct World {
+pub(crate) struct World {
     pub files: Files,
     /// The configurations in the project's genesis blocks.
     pub blocks: BTreeMap<&'static str, Config>,
@@ -40,7 +40,7 @@ pub struct World {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Workload {
+pub(crate) struct Workload {
     /// [`Files::setting`] in its pod template, and in its pod.
     pub template: usize,
     pub setting: usize,
@@ -54,14 +54,14 @@ pub struct Workload {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Volume {
+pub(crate) struct Volume {
     /// By channel.
     pub heights: BTreeMap<String, u64>,
     pub packages: BTreeSet<String>,
 }
 
 #[derive(Clone, Debug)]
-pub struct Channel {
+pub(crate) struct Channel {
     pub config: Config,
     pub sequence: u64,
     pub height: u64,
@@ -77,19 +77,19 @@ pub struct Channel {
 }
 
 impl Channel {
-    pub fn quorum(&self) -> usize {
+    pub(crate) fn quorum(&self) -> usize {
         self.config.membership().quorum().unwrap()
     }
 
     /// The package with which an org runs the committed definition.
-    pub fn package(&self, org: &str) -> Option<&String> {
+    pub(crate) fn package(&self, org: &str) -> Option<&String> {
         let committed = self.committed.as_ref()?;
         let approval = self.approvals.get(&(org.into(), committed.sequence))?;
         let package = &approval.source.as_ref()?.local_package.as_ref()?.package_id;
         self.has_approved(org, committed).then_some(package)
     }
 
-    pub fn has_approved(&self, org: &str, definition: &Definition) -> bool {
+    pub(crate) fn has_approved(&self, org: &str, definition: &Definition) -> bool {
         let approval = self.approvals.get(&(org.into(), definition.sequence));
         approval.is_some_and(|approved| {
             Definition {
@@ -107,35 +107,35 @@ impl Channel {
 }
 
 impl World {
-    pub fn runs(&self, name: &str) -> bool {
+    pub(crate) fn runs(&self, name: &str) -> bool {
         self.workloads
             .get(name)
             .is_some_and(|workload| workload.has_started)
             && !self.down.contains(name)
     }
 
-    pub fn volume(&mut self, node: &str) -> &mut Volume {
+    pub(crate) fn volume(&mut self, node: &str) -> &mut Volume {
         self.volumes.get_mut(node).unwrap()
     }
 
-    pub fn height(&self, node: &str, channel: &str) -> Option<u64> {
+    pub(crate) fn height(&self, node: &str, channel: &str) -> Option<u64> {
         self.volumes.get(node)?.heights.get(channel).copied()
     }
 
     /// Whether a node runs with the ledger of a channel, and with the key of one of its consenters.
-    pub fn can_vote(&self, node: &str, channel: &str) -> bool {
+    pub(crate) fn can_vote(&self, node: &str, channel: &str) -> bool {
         self.runs(node)
             && self.height(node, channel).is_some()
             && self.channels[channel].config.keys.get(node) == Some(&self.workloads[node].key)
     }
 
-    pub fn votes(&self, name: &str) -> usize {
+    pub(crate) fn votes(&self, name: &str) -> usize {
         let consenters = self.channels[name].config.consenters.iter();
         consenters.filter(|node| self.can_vote(node, name)).count()
     }
 
     /// The new pod has the newest template, and reads its Secret.
-    pub fn replace_pod(&mut self, name: &str) {
+    pub(crate) fn replace_pod(&mut self, name: &str) {
         if let Some(workload) = self.workloads.get_mut(name) {
             workload.setting = workload.template;
             workload.has_started = false;
@@ -149,14 +149,14 @@ impl World {
         }
     }
 
-    pub fn has_quorum(&self, name: &str) -> bool {
+    pub(crate) fn has_quorum(&self, name: &str) -> bool {
         self.channels
             .get(name)
             .is_some_and(|channel| self.votes(name) >= channel.quorum())
     }
 
     /// Pods start and nodes fetch blocks, each if `happens` says so.
-    pub fn tick(&mut self, mut happens: impl FnMut() -> bool) {
+    pub(crate) fn tick(&mut self, mut happens: impl FnMut() -> bool) {
         for workload in self.workloads.values_mut() {
             workload.has_started |= happens();
         }
@@ -184,7 +184,7 @@ impl World {
         }
     }
 
-    pub fn assert_equals_files(&self) {
+    pub(crate) fn assert_equals_files(&self) {
         let mut wanted = self.files.workloads();
         wanted.sort();
         assert!(self.workloads.keys().eq(&wanted));
@@ -206,7 +206,7 @@ impl World {
         }
     }
 
-    pub fn desired(&mut self) -> Desired {
+    pub(crate) fn desired(&mut self) -> Desired {
         for channel in &self.files.channels {
             self.blocks
                 .entry(channel)
@@ -215,12 +215,12 @@ impl World {
         self.files.desired(&self.blocks)
     }
 
-    pub fn plan(&mut self) -> Plan {
+    pub(crate) fn plan(&mut self) -> Plan {
         let desired = self.desired();
         plan(&desired, &self.observe(&desired))
     }
 
-    pub fn observe(&self, desired: &Desired) -> Observed {
+    pub(crate) fn observe(&self, desired: &Desired) -> Observed {
         let mut observed = Observed::default();
         for (name, workload) in &self.workloads {
             observed
@@ -287,7 +287,7 @@ impl World {
     }
 
     /// Adds what nodes say, unless the call to them has failed.
-    pub fn add_answers(
+    pub(crate) fn add_answers(
         &self,
         desired: &Desired,
         calls: Vec<(Key, Fact<()>)>,
@@ -313,7 +313,7 @@ impl World {
         }
     }
 
-    pub fn pod_state(&self, name: &str) -> PodState {
+    pub(crate) fn pod_state(&self, name: &str) -> PodState {
         let is_empty = |volume: &Volume| volume.heights.is_empty() || volume.packages.is_empty();
         match self.volumes.get(name) {
             _ if !self.runs(name) => PodState::Starting,

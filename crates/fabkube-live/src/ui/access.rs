@@ -34,7 +34,7 @@ fn random(length: usize) -> String {
 }
 
 impl Guard {
-    pub fn new(port: u16) -> Self {
+    pub(super) fn new(port: u16) -> Self {
         Self {
             token: random(24),
             root: format!("/{}", random(12)),
@@ -42,22 +42,22 @@ impl Guard {
         }
     }
 
-    pub fn root(&self) -> &str {
+    pub(super) fn root(&self) -> &str {
         &self.root
     }
 
     /// The address of the first page, with the token.
-    pub fn url(&self) -> String {
+    pub(super) fn url(&self) -> String {
         format!("http://127.0.0.1:{}/?token={}", self.port, self.token)
     }
 
     /// The value of `Set-Cookie`.
-    pub fn cookie(&self) -> String {
+    pub(super) fn cookie(&self) -> String {
         let Self { token, root, .. } = self;
         format!("fabkube={token}; Path={root}/; HttpOnly; SameSite=Strict")
     }
 
-    pub fn check<B>(&self, request: &Request<B>) -> Access {
+    pub(super) fn check<B>(&self, request: &Request<B>) -> Access {
         let header = |name| {
             let values = request.headers().get_all(name).iter();
             values.map(|value| value.to_str().unwrap_or_default())

@@ -45,7 +45,7 @@ pub(super) struct Html(Environment<'static>);
 
 impl Html {
     /// `root` begins the path of each link.
-    pub fn new(root: &str) -> Self {
+    pub(super) fn new(root: &str) -> Self {
         let mut environment = Environment::new();
         environment.add_global("root", Value::from_safe_string(root.to_owned()));
         environment.set_loader(|name| {
@@ -65,7 +65,7 @@ impl Html {
     }
 
     /// `frame` has the values that all pages share.
-    pub fn render(&self, view: &View, frame: &serde_json::Value) -> Result<String, Error> {
+    pub(super) fn render(&self, view: &View, frame: &serde_json::Value) -> Result<String, Error> {
         let values = context! { frame => Serde(frame), ..Value::from(Serde(&view.values)) };
         self.0.get_template(view.template)?.render(values)
     }

@@ -16,8 +16,7 @@ pub use server::Server;
 use crate::ledger::Ledger;
 use crate::reconcile::history::Entry;
 use crate::reconcile::status::Status;
-use fabkube_generate::crypto::{self, Usage};
-use fabkube_generate::graph::Graph;
+use fabkube_generate::{Graph, Usage};
 use serde::Serialize;
 use time::OffsetDateTime;
 
@@ -69,7 +68,7 @@ pub struct CertificateRow {
 
 impl CertificateRow {
     /// `None` if the certificate does not exist.
-    pub fn new(entry: &crypto::Entry) -> Option<Self> {
+    pub fn new(entry: &fabkube_generate::CertificateEntry) -> Option<Self> {
         Some(Self {
             holder: entry.name.clone(),
             org: entry.org.clone(),

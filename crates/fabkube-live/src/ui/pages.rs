@@ -7,8 +7,8 @@ use crate::ledger::{
     BlockSummary, Error, Index, Key, Ledger, Selection, Source, Summary, Transaction, aside,
     parse_height,
 };
-use fabkube_generate::channel::{Outline, endorsement_rule, signature_rule};
-use fabkube_model::diag::Silent;
+use fabkube_generate::{Outline, endorsement_rule, signature_rule};
+use fabkube_model::Silent;
 use fabric_proto::Height;
 use futures_util::future::join_all;
 use http::{StatusCode, Uri};
@@ -106,7 +106,7 @@ fn shortened(mut transaction: Transaction) -> Value {
 
 impl<S: Source> Pages<'_, S> {
     /// The values for the parts that all pages share.
-    pub fn frame(&self, uri: &Uri) -> Value {
+    pub(super) fn frame(&self, uri: &Uri) -> Value {
         let channels: Vec<_> = self
             .site
             .ledgers
@@ -123,7 +123,7 @@ impl<S: Source> Pages<'_, S> {
         })
     }
 
-    pub async fn page(&self, uri: &Uri) -> Page {
+    pub(super) async fn page(&self, uri: &Uri) -> Page {
         let path: Vec<_> = uri.path().split('/').skip(1).collect();
         let page = self.route(&path, &Query::new(uri)).await;
         page.unwrap_or_else(|error| {

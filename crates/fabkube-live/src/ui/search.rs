@@ -24,7 +24,7 @@ struct Match {
 
 impl<S: Source> Pages<'_, S> {
     /// The only match, or a list.
-    pub async fn search(&self, text: &str) -> Page {
+    pub(super) async fn search(&self, text: &str) -> Page {
         if text.is_empty() {
             return Page::Redirect("/".to_owned());
         }

@@ -2,13 +2,14 @@
 
 use super::{Monitor, Site};
 use crate::ledger::{Error, Index, Ledger, Source};
-use fabkube_model::diag::{Progress, Silent};
+use fabkube_model::{Progress, Silent};
 use futures_util::future::join_all;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 use time::OffsetDateTime;
 use tokio::sync::{Notify, watch};
@@ -70,7 +71,7 @@ impl Progress for Blocks {
 }
 
 impl<'a, S: Source> Watcher<'a, S> {
-    pub fn new(site: &'a Site<S>) -> Self {
+    pub(super) fn new(site: &'a Site<S>) -> Self {
         // Pages of an earlier watcher must see another version.
         let now = OffsetDateTime::now_utc().unix_timestamp_nanos() / 1000;
         let channels = site.ledgers.iter().map(|ledger| &*ledger.channel);
@@ -82,22 +83,22 @@ impl<'a, S: Source> Watcher<'a, S> {
         }
     }
 
-    pub fn version(&self) -> u64 {
+    pub(super) fn version(&self) -> u64 {
         *self.version.borrow()
     }
 
-    pub fn subscribe(&self) -> watch::Receiver<u64> {
+    pub(super) fn subscribe(&self) -> watch::Receiver<u64> {
         self.version.subscribe()
     }
 
     /// `status`, `plan` or `runs`: `{value}`, `{error}`, or `{}` before the first answer.
-    pub fn answer(&self, name: &str) -> Value {
+    pub(super) fn answer(&self, name: &str) -> Value {
         let answers = self.answers.borrow();
         answers.get(name).cloned().unwrap_or_else(|| json!({}))
     }
 
     /// Never returns.
-    pub async fn run(&self, monitor: &impl Monitor) {
+    pub(super) async fn run(&self, monitor: &impl Monitor) {
         let ledgers = &self.site.ledgers;
         tokio::join!(
             self.repeat("status", STATUS_PAUSE, async || monitor.status().await),
@@ -172,7 +173,7 @@ impl<'a, S: Source> Watcher<'a, S> {
 
     /// Reads the index of a ledger. While it is being built, the inner error is `{done, total}` in
     /// blocks, or `{error}`.
-    pub async fn indexed<T>(
+    pub(super) async fn indexed<T>(
         &self,
         ledger: &Ledger<S>,
         read: impl Fn(&Index) -> Result<T, Error>,

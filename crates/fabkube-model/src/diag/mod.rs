@@ -10,7 +10,8 @@ mod refusal;
 
 pub use alike::alike_msp_ids;
 pub use codes::Code;
-pub use near::{distance, near};
+pub(crate) use near::distance;
+pub use near::near;
 pub use numbers::{count, first, minute, more, names_or, timestamp};
 pub use place::Place;
 

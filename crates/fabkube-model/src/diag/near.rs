@@ -13,7 +13,7 @@ pub fn near<'k>(word: &str, known: &[&'k str]) -> Option<&'k str> {
 }
 
 /// The Levenshtein distance.
-pub fn distance(a: &str, b: &str) -> usize {
+pub(crate) fn distance(a: &str, b: &str) -> usize {
     let b: Vec<char> = b.chars().collect();
     if a.len() > 200 {
         return usize::MAX;

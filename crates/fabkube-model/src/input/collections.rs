@@ -11,7 +11,7 @@ use std::path::Path;
 
 /// Replaces the path in the tree of a chaincode with the content of that file. It is relative to
 /// `dir`.
-pub fn bring_in(
+pub(super) fn bring_in(
     chaincode: &mut Node,
     dir: &NamedPath,
     problems: &mut Problems,

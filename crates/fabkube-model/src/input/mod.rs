@@ -4,12 +4,12 @@
 pub mod choices;
 mod collections;
 pub mod configtx;
-pub mod crypto_config;
+pub(crate) mod crypto_config;
 pub mod environments;
 pub mod find;
 pub mod kubeconfig;
 mod load;
-pub mod network_file;
+pub(crate) mod network_file;
 mod org_names;
 mod pivt;
 pub mod schema;
@@ -134,7 +134,7 @@ pub const STRICT: Rules = Rules {
     ..Rules::STRICT
 };
 /// For a part of a file that was already read with [`STRICT`].
-pub const STRICT_BUT_PARTIAL: Rules = Rules {
+pub(crate) const STRICT_BUT_PARTIAL: Rules = Rules {
     unknown: Unknown::Ignore,
     ..STRICT
 };
@@ -145,16 +145,16 @@ pub fn given(value: &Spanned<String>) -> bool {
 }
 
 /// An optional value, if it is set.
-pub fn given_text(value: &Option<Spanned<String>>) -> Option<&Spanned<String>> {
+pub(crate) fn given_text(value: &Option<Spanned<String>>) -> Option<&Spanned<String>> {
     value.as_ref().filter(|value| given(value))
 }
 
 /// A value, or a default if it is not set.
-pub fn given_or<'a>(value: &'a Spanned<String>, default: &'a str) -> &'a str {
+pub(crate) fn given_or<'a>(value: &'a Spanned<String>, default: &'a str) -> &'a str {
     if given(value) { value } else { default }
 }
 
 /// The place of a value, or another one if it is not set.
-pub fn place_or<'a>(value: &'a Spanned<String>, other: &'a Place) -> &'a Place {
+pub(crate) fn place_or<'a>(value: &'a Spanned<String>, other: &'a Place) -> &'a Place {
     if given(value) { &value.place } else { other }
 }

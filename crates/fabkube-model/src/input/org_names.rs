@@ -13,7 +13,11 @@ struct Known<'a> {
 
 /// Replaces names of orgs by Domains, in the maps of values that have orgs as keys. Skips ambiguous
 /// names.
-pub fn to_domains(values: &mut Values, crypto_config: &CryptoConfig, configtx: Option<&ConfigTx>) {
+pub(super) fn to_domains(
+    values: &mut Values,
+    crypto_config: &CryptoConfig,
+    configtx: Option<&ConfigTx>,
+) {
     let specs = crypto_config.orderer_orgs.iter();
     let known: Vec<Known> = specs
         .chain(&crypto_config.peer_orgs)

@@ -199,7 +199,7 @@ const OF_NETWORK: &[&str] = &[
 ];
 
 /// Moves the keys of network.yaml from the values into a separate tree.
-pub fn take_network(values: &mut Node) -> Node {
+pub(super) fn take_network(values: &mut Node) -> Node {
     let mut network = Node::empty_map(values.place.clone());
     for path in OF_NETWORK {
         let steps: Vec<Step> = path
@@ -212,7 +212,7 @@ pub fn take_network(values: &mut Node) -> Node {
 }
 
 /// Warns if a key has different values in values.yaml and in network.yaml, which takes precedence.
-pub fn warn_of_difference(values: &Node, network: &Node, problems: &mut Problems) {
+pub(super) fn warn_of_difference(values: &Node, network: &Node, problems: &mut Problems) {
     for path in OF_NETWORK {
         let at = |tree| path.split('.').try_fold(tree, Node::get);
         let (Some(ours), Some(counting)) = (at(values), at(network)) else {
@@ -230,7 +230,7 @@ pub fn warn_of_difference(values: &Node, network: &Node, problems: &mut Problems
 }
 
 /// Removes PIVT's keys from a tree, with a warning for each.
-pub fn take_out(tree: &mut Node, problems: &mut Problems) {
+pub(super) fn take_out(tree: &mut Node, problems: &mut Problems) {
     for &(path, instead) in KEYS {
         take(tree, path, &mut |key, value| {
             let problem = Problem::new(

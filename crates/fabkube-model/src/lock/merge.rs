@@ -82,7 +82,7 @@ pub(super) struct Merge {
 
 impl Merge {
     /// `None` if a merge does not explain what is wrong with the text, or if a side is damaged.
-    pub fn find(text: &str, lock: &Lock, place: &Place) -> Option<Self> {
+    pub(super) fn find(text: &str, lock: &Lock, place: &Place) -> Option<Self> {
         let Some(conflict) = Conflict::find(text.as_bytes()) else {
             let facts = Facts::parse("", text)?;
             return (facts.repeats_keys || repeats_ports(lock)).then(|| Self {
@@ -104,7 +104,7 @@ impl Merge {
 
     /// Everything that the sides have recorded; `None` if that is not a lock file. What one side has
     /// removed from the network stays, and the run removes it as after any edit.
-    pub fn resolve(&self, problems: &mut Problems) -> Option<Lock> {
+    pub(super) fn resolve(&self, problems: &mut Problems) -> Option<Lock> {
         let paths: BTreeSet<_> = self
             .sides
             .iter()

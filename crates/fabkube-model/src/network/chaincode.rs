@@ -164,7 +164,7 @@ pub enum ServerTls {
 }
 
 /// The folder whose `META-INF` has the indexes for CouchDB, if there is one.
-pub type Indexes = Option<Folder>;
+pub(super) type Indexes = Option<Folder>;
 
 /// The server of a chaincode that an org runs for its peers.
 #[derive(Clone, Debug, Serialize)]

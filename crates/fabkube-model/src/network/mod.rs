@@ -23,7 +23,7 @@ mod immutable;
 pub mod job;
 mod kafka;
 mod kubernetes;
-pub mod monitoring;
+pub(crate) mod monitoring;
 mod network_policy;
 mod node;
 mod node_changes;
@@ -31,7 +31,7 @@ mod operations;
 mod org;
 mod overrides;
 mod period;
-pub mod pod;
+pub(crate) mod pod;
 mod resolve;
 mod roots;
 #[doc(hidden)]
@@ -40,58 +40,66 @@ mod stage;
 mod state_database;
 mod workload;
 
-pub use crate::input::choices::{Addressing, JoinBy, Language, Rollout};
-pub use allotted_port::AllottedPort;
+pub use crate::input::choices::{Addressing, JoinBy, Language};
+pub(crate) use allotted_port::AllottedPort;
 pub use application::take_definitions;
+pub(crate) use chaincode::ChaincodePlugins;
 pub use chaincode::{
-    Build, Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, ChaincodeTls,
-    Collection, Content, Endorsement, Indexes, Install, Lifecycle, ServerTls,
+    Build, Chaincode, ChaincodeChannel, ChaincodeServer, ChaincodeTls, Collection, Content,
+    Endorsement, Install, Lifecycle, ServerTls,
 };
-pub use chaincode_runtime::{ChaincodeRuntime, K8sBuilder};
+pub(crate) use chaincode_runtime::{ChaincodeRuntime, K8sBuilder};
 pub use channel::{
-    Acl, Address, AnchorPeer, ApplicationConfig, BatchSize, Capabilities, Channel, ChannelConfig,
-    Consortium, CreatedBy, MemberOrg, MspSource, OrdererConfig, SYSTEM_BLOCK, StandaloneOrg,
-    check_channel_name,
+    Acl, Address, ApplicationConfig, Capabilities, Channel, ChannelConfig, Consortium, CreatedBy,
+    MemberOrg, MspSource, OrdererConfig, SYSTEM_BLOCK, StandaloneOrg, check_channel_name,
 };
-pub use cli::{Cli, CliPaths};
+pub(crate) use channel::{AnchorPeer, BatchSize};
+pub use cli::Cli;
+pub(crate) use cli::CliPaths;
+pub(crate) use consensus::LeaderRotation;
 pub use consensus::{
-    BftConsenter, BftOptions, CertificateSource, Consensus, Consenter, LeaderRotation, RaftOptions,
+    BftConsenter, BftOptions, CertificateSource, Consensus, Consenter, RaftOptions,
 };
-pub use docker::{Dind, Docker, DockerHost, DockerServer, MachineDocker};
-pub use exposure::{Backend, ExposedBy, ExposedPort, Exposure, RouteParent, SelectedPods};
-pub use external_node::{ExternalNode, ExternalService, Redirect, ServiceTarget, is_inner};
+pub(crate) use docker::{Dind, Docker, DockerHost, DockerServer, MachineDocker};
+pub(crate) use exposure::{Backend, ExposedPort, RouteParent, SelectedPods};
+pub use exposure::{ExposedBy, Exposure};
+pub use external_node::{ExternalNode, is_inner};
+pub(crate) use external_node::{ExternalService, Redirect};
 pub use external_secrets::ExternalSecrets;
-pub use fabric::features::Features;
+pub(crate) use fabric::features::Features;
 pub use fabric::node_ous::{MspVersion, NodeOus};
 pub use fabric::policy::{ImplicitRule, Policy, Principal, PrincipalRole, Rule, gate};
 pub use fabric::units::duration;
 pub use fabric::versions::FabricVersion;
-pub use fabric_ca::{FabricCa, FabricCaPaths, FabricCaSecrets};
+pub use fabric_ca::FabricCa;
+pub(crate) use fabric_ca::{FabricCaPaths, FabricCaSecrets};
 pub use forward::{Forward, LOCALHOST, Upstream};
 pub use host_port::HostPort;
 pub use immutable::Immutable;
-pub use kafka::{BrokerService, DataPaths, Kafka, PodSet, ZooKeeper, ZooKeeperPorts};
+pub use kafka::Kafka;
+pub(crate) use kafka::{BrokerService, DataPaths, PodSet, ZooKeeper, ZooKeeperPorts};
+pub(crate) use kubernetes::pod_security;
 pub use kubernetes::quantity::quantity;
-pub use kubernetes::{addresses, names, pod_security};
-pub use monitoring::{Monitoring, OrgMonitoring};
-pub use network_policy::{Ingress, NetworkPolicy, PodSource, Sources};
-pub use node::{
-    EnvVar, Image, Listener, Node, NodeId, NodeSecrets, Paths, Port, Probe, Probes, Resources,
-    Role, ServicePort, Storage, Toleration, VolumeClaim,
+pub use kubernetes::{addresses, names};
+pub(crate) use monitoring::{Monitoring, OrgMonitoring};
+pub(crate) use network_policy::{Ingress, NetworkPolicy, PodSource, Sources};
+pub use node::{EnvVar, Listener, Node, NodeId, Paths, Port, Role, ServicePort, Storage};
+pub(crate) use node::{Image, NodeSecrets, Probe, Probes, Resources, Toleration, VolumeClaim};
+pub(crate) use operations::{Metrics, Operations, OperationsTls};
+pub(crate) use org::{
+    AdminSecrets, Budget, CertificateAuthority, OrgSecrets, Service, SessionAffinity, Subject,
 };
-pub use operations::{Metrics, Operations, OperationsTls};
-pub use org::{
-    AdminSecrets, Budget, CertificateAuthority, KeyAlgorithm, NamedUser, Org, OrgId, OrgKind,
-    OrgSecrets, Service, SessionAffinity, Subject, User,
-};
-pub use overrides::Overrides;
+pub use org::{KeyAlgorithm, NamedUser, Org, OrgId, OrgKind, User};
+pub(crate) use overrides::Overrides;
 pub use period::Period;
-pub use pod::{AffinityMode, AffinityNamespaces, AntiAffinity, HostAlias, Pod, PodSecurity};
+pub(crate) use pod::{AffinityMode, AffinityNamespaces, AntiAffinity, HostAlias, Pod, PodSecurity};
 pub use resolve::{cluster_domain, named_version, organization, resolve};
 pub use roots::OrgRoot;
 pub use stage::Stage;
-pub use state_database::{CouchDb, ExternalCouchDb, StateDatabase};
-pub use workload::{PodTemplate, Workload};
+pub use state_database::StateDatabase;
+pub(crate) use state_database::{CouchDb, ExternalCouchDb};
+pub(crate) use workload::PodTemplate;
+pub use workload::Workload;
 
 use crate::diag::{Code, Place, Problem, Problems, Stop, names_or};
 use serde::Serialize;

@@ -8,11 +8,12 @@ use std::collections::BTreeMap;
 
 /// Names of containers in templates. They are reserved in every pod, even if it does not have the
 /// container.
-pub const CONTAINERS: &[&str] = &["couchdb", "dind", "hosts", "k8s-builder", "orderer", "peer"];
+pub(crate) const CONTAINERS: &[&str] =
+    &["couchdb", "dind", "hosts", "k8s-builder", "orderer", "peer"];
 /// Names of volumes that every pod has.
-pub const VOLUMES: &[&str] = &["config", "data", "msp", "tls", "tmp"];
+pub(crate) const VOLUMES: &[&str] = &["config", "data", "msp", "tls", "tmp"];
 /// Names of volumes that only some pods have.
-pub const SOME_VOLUMES: &[&str] = &[
+pub(crate) const SOME_VOLUMES: &[&str] = &[
     "couchdb",
     "couchdb-local",
     "dind",
@@ -25,7 +26,7 @@ pub const SOME_VOLUMES: &[&str] = &[
     "operations",
 ];
 /// Annotations of pods in templates.
-pub const ANNOTATIONS: &[&str] = &[
+pub(crate) const ANNOTATIONS: &[&str] = &[
     "checksum/config",
     "checksum/material",
     "config/orderer.yaml",

@@ -63,7 +63,7 @@ impl Change {
 
 impl Staged {
     /// Whether a file or folder exists; `None` if only the disk can tell.
-    pub fn has(&self, path: &Path) -> Option<bool> {
+    pub(super) fn has(&self, path: &Path) -> Option<bool> {
         if let Some(file) = self.files.get(path) {
             return Some(file.is_some());
         }
@@ -71,7 +71,7 @@ impl Staged {
     }
 
     /// Applies the changes to the sorted names in a folder.
-    pub fn update_list(&self, dir: &Path, names: &mut Vec<String>) {
+    pub(super) fn update_list(&self, dir: &Path, names: &mut Vec<String>) {
         let added = self.below(dir).filter_map(|path| path.iter().next());
         names.extend(added.map(|name| name.to_string_lossy().into_owned()));
         names.sort();
@@ -85,7 +85,7 @@ impl Staged {
         rest.map_while(move |(path, _)| path.strip_prefix(dir).ok())
     }
 
-    pub fn add_folder(&mut self, dir: &Path, files: &[NewFile<'_>]) {
+    pub(super) fn add_folder(&mut self, dir: &Path, files: &[NewFile<'_>]) {
         let files: Vec<_> = files.iter().copied().map(File::copy_of).collect();
         for file in &files {
             self.files.insert(dir.join(&file.path), Some(file.clone()));

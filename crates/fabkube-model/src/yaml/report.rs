@@ -17,7 +17,7 @@ pub(super) struct Context {
 }
 
 impl Context {
-    pub fn new(rules: Rules) -> Self {
+    pub(super) fn new(rules: Rules) -> Self {
         Self {
             rules,
             problems: RefCell::default(),
@@ -36,7 +36,7 @@ impl Context {
     }
 
     /// Reports a wrong value.
-    pub fn wrong(&self, node: &Node, path: Path<'_>, expected: &str) {
+    pub(super) fn wrong(&self, node: &Node, path: Path<'_>, expected: &str) {
         let found = match &node.content {
             Content::Scalar(_) if node.is_null() => "empty".to_string(),
             // A file that is not YAML at all can be a key or a password.
@@ -95,7 +95,7 @@ impl Context {
     }
 
     /// Reports a key that the struct does not have.
-    pub fn unknown(&self, key: &Node, path: Path<'_>, known: &[&str], unknown: Unknown) {
+    pub(super) fn unknown(&self, key: &Node, path: Path<'_>, known: &[&str], unknown: Unknown) {
         let code = match unknown {
             Unknown::Ignore => return,
             Unknown::Warn => Code::IgnoredKey,
@@ -133,7 +133,7 @@ impl Context {
     }
 
     /// Reports a key that Go's YAML library does not read as a string.
-    pub fn no_string(&self, key: &Node, path: Path<'_>) {
+    pub(super) fn no_string(&self, key: &Node, path: Path<'_>) {
         let text = key.text().unwrap_or_default();
         self.push(path, |path| {
             let message = format!(

@@ -3,21 +3,19 @@
 use super::progress;
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::live::ending::refuse;
-use crate::cli::live::ledger;
-use crate::cli::live::live_args;
 use crate::cli::live::user::confirm;
+use crate::cli::live::{ledger, live_args};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::ask;
 use crate::cli::{duration, report};
 use fabkube_generate::desired::Desired;
-use fabkube_live::engine::{Live, Teardown, Volumes};
-use fabkube_live::reconcile::status::Commands;
-use fabkube_model::diag::{Code, Problem, count, first};
+use fabkube_live::{Commands, Live, Teardown, Volumes};
+use fabkube_model::{Code, Problem, count, first};
 use std::path::Path;
 use std::time::Duration;
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(crate) struct Args {
     /// Also delete the volumes with all ledgers; asks for the network's name, even with `--yes`
     #[arg(long)]
     delete_volumes: bool,
@@ -35,7 +33,7 @@ pub struct Args {
 }
 
 impl Args {
-    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let (network, wallets) = live_args::load(args)?;
         let desired = Desired::new(&network, &wallets);
         self.cluster.access(&network).run(args, async |cluster| {

@@ -1,10 +1,10 @@
 //! `fabkube plan`, `apply` and `destroy`: make the running network equal to the files.
 
-pub mod destroy;
-pub mod plan;
+pub(super) mod destroy;
+pub(super) mod plan;
 pub(super) mod progress;
 pub(super) mod proposals;
-pub mod repair;
+pub(super) mod repair;
 pub(super) mod text;
 mod watch;
 
@@ -16,15 +16,14 @@ use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, report};
 use fabkube_generate::pipeline;
 use fabkube_live::deploy::{self, AppliedBy, Options, Prepared, Target};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::input::watch::Watch;
-use fabkube_model::project::Project;
+use fabkube_model::watch::Watch;
+use fabkube_model::{Problems, Project, Stop};
 use std::path::PathBuf;
 use std::time::Duration;
 
 /// The options that `plan` and `apply` share.
 #[derive(Debug, Default, clap::Args)]
-pub struct PlanArgs {
+pub(crate) struct PlanArgs {
     /// Change only the objects and nodes of this organization, and sign only as its administrator
     #[arg(long, value_name = "ORG")]
     pub org: Option<String>,
@@ -49,7 +48,7 @@ pub struct PlanArgs {
 }
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(crate) struct Args {
     /// Do not ask before applying the plan
     #[arg(short, long)]
     yes: bool,
@@ -88,7 +87,7 @@ impl PlanArgs {
     }
 
     /// The same for backups and repairs.
-    pub fn prepare_despite_faults(
+    pub(crate) fn prepare_despite_faults(
         &self,
         project: Project,
         problems: &mut Problems,
@@ -100,7 +99,7 @@ impl PlanArgs {
 }
 
 impl Args {
-    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let project = &args.project(None);
         if self.watch {
             return watch::run(self, project, args);

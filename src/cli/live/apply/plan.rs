@@ -8,13 +8,12 @@ use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
 use clap::ValueEnum;
 use fabkube_live::deploy::{self, Target};
-use fabkube_live::reconcile::Plan;
-use fabkube_live::reconcile::action::Effect;
-use fabkube_model::diag::Stop;
+use fabkube_live::{Effect, Plan};
+use fabkube_model::Stop;
 use serde_json::json;
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(crate) struct Args {
     /// Exit with 1 if the network differs from the files
     #[arg(long)]
     check: bool,
@@ -34,7 +33,7 @@ enum Format {
 }
 
 impl Args {
-    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let prepared =
             args.reported(|problems| self.plan_args.prepare(&args.project(None), problems))?;
         let given = proposals::read(&self.plan_args.proposal, args)?;

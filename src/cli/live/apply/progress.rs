@@ -5,9 +5,8 @@ use crate::cli::live::status;
 use crate::cli::progress::spinner;
 use crate::cli::report::Reporter;
 use crate::cli::terminal::one_line;
-use fabkube_live::engine::Event;
-use fabkube_live::reconcile::action::Step;
-use fabkube_model::diag::{first, more};
+use fabkube_live::{Event, Step};
+use fabkube_model::{first, more};
 use indicatif::ProgressBar;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,14 +15,14 @@ use std::time::{Duration, Instant};
 /// Without a terminal, a wait is printed when it has lasted this long. Most are brief.
 const NOTABLE_WAIT: Duration = Duration::from_secs(3);
 
-pub fn locked(holder: &str) -> String {
+pub(crate) fn locked(holder: &str) -> String {
     format!(
         "waiting for another run of fabkube ({}); a killed one takes 15 seconds",
         one_line(holder)
     )
 }
 
-pub struct Printer {
+pub(crate) struct Printer {
     reporter: Reporter,
     begun: Instant,
     /// The last line in a terminal.
@@ -34,7 +33,7 @@ pub struct Printer {
 }
 
 impl Printer {
-    pub fn new(reporter: Reporter) -> Self {
+    pub(crate) fn new(reporter: Reporter) -> Self {
         Self {
             reporter,
             begun: Instant::now(),
@@ -44,7 +43,7 @@ impl Printer {
         }
     }
 
-    pub fn show(&self, event: Event<'_>) {
+    pub(crate) fn show(&self, event: Event<'_>) {
         match event {
             Event::Locked(holder) => self.line(&locked(holder)),
             Event::Planned(..) => {}

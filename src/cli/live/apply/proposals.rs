@@ -3,13 +3,13 @@
 use super::text::signer;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::one_line;
-use fabkube_generate::channel::{Change, Review, Signable};
+use fabkube_generate::{Change, Review, Signable};
 use fabkube_live::deploy::Waiting;
-use fabkube_model::diag::first;
+use fabkube_model::first;
 use std::path::PathBuf;
 
 /// Reads the files, and joins the signatures of those with the same update.
-pub fn read(files: &[PathBuf], args: &ProjectArgs) -> anyhow::Result<Vec<Signable>> {
+pub(crate) fn read(files: &[PathBuf], args: &ProjectArgs) -> anyhow::Result<Vec<Signable>> {
     args.reported(|problems| {
         let mut all = Vec::<Signable>::new();
         for file in files {
@@ -23,7 +23,7 @@ pub fn read(files: &[PathBuf], args: &ProjectArgs) -> anyhow::Result<Vec<Signabl
 }
 
 /// A review in the form of a plan.
-pub fn text(proposal: &Signable, review: &Review) -> String {
+pub(crate) fn text(proposal: &Signable, review: &Review) -> String {
     let line = |change: &Change| format!("    {}", change.as_in_plan());
     let mut lines = vec![format!(
         "proposal `{}` for the channel `{}`:",
@@ -68,7 +68,7 @@ pub fn text(proposal: &Signable, review: &Review) -> String {
 }
 
 /// What to do with the files.
-pub fn help(waiting: &[Waiting]) -> String {
+pub(crate) fn help(waiting: &[Waiting]) -> String {
     let mut lines = Vec::new();
     for proposal in waiting {
         let name = proposal.file.file_name().unwrap_or_default().display();

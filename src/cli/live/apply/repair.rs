@@ -8,11 +8,11 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::template_args::TemplateArgs;
 use fabkube_generate::desired::{Desired, Key};
 use fabkube_live::deploy::{self, Target};
-use fabkube_model::diag::{Code, Place, Problem, Stop, names_or};
+use fabkube_model::{Code, Place, Problem, Stop, names_or};
 use std::time::Duration;
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(crate) struct Args {
     /// Repair only this peer or orderer; if it shows no damage, rebuild its databases
     #[arg(value_name = "NODE")]
     node: Option<String>,
@@ -38,7 +38,7 @@ pub struct Args {
 }
 
 impl Args {
-    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let plan_args = PlanArgs {
             org: self.org.clone(),
             skip_manifests: self.skip_manifests,

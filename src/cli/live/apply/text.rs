@@ -3,9 +3,8 @@
 use crate::cli::report;
 use crate::cli::terminal::{self, Text, one_line};
 use anstyle::{AnsiColor, Style};
-use fabkube_live::reconcile::Plan;
-use fabkube_live::reconcile::action::{Action, Effect, Step};
-use fabkube_model::diag::{count, first};
+use fabkube_live::{Action, Effect, Plan, Step};
+use fabkube_model::{count, first};
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
@@ -13,7 +12,7 @@ use std::fmt::Write;
 const MOST_ADDED: usize = 6;
 
 /// The steps that users see, with those of Fabric first. A refused plan has none.
-pub fn visible(plan: &Plan) -> Vec<&Step> {
+pub(crate) fn visible(plan: &Plan) -> Vec<&Step> {
     if !plan.refusals.is_empty() {
         return Vec::new();
     }
@@ -33,7 +32,7 @@ pub fn visible(plan: &Plan) -> Vec<&Step> {
 }
 
 /// With colors.
-pub fn text(plan: &Plan, heading: &str) -> Text {
+pub(crate) fn text(plan: &Plan, heading: &str) -> Text {
     let lines = steps(&visible(plan));
     let gap = if lines.is_empty() { "" } else { "\n" };
     let mut text = Text::from(format!("{heading}\n{gap}"));
@@ -42,7 +41,7 @@ pub fn text(plan: &Plan, heading: &str) -> Text {
 }
 
 /// The steps and the problems without colors. The first character of a line shows its kind.
-pub fn lines(plan: &Plan) -> String {
+pub(crate) fn lines(plan: &Plan) -> String {
     let mut lines = steps(&visible(plan)).to_string();
     for problem in plan.refusals.iter().chain(&plan.obstacles) {
         let _ = writeln!(lines, "! {}", report::in_color(problem));
@@ -51,7 +50,7 @@ pub fn lines(plan: &Plan) -> String {
 }
 
 /// GitHub and GitLab color the lines of a `diff` block by their first character.
-pub fn markdown(plan: &Plan, heading: &str) -> String {
+pub(crate) fn markdown(plan: &Plan, heading: &str) -> String {
     let mut text = format!("### fabkube plan: {}\n\n{heading}\n", summary(plan));
     let lines = lines(plan);
     if !lines.is_empty() {
@@ -62,7 +61,7 @@ pub fn markdown(plan: &Plan, heading: &str) -> String {
 }
 
 /// Steps in groups, each at the place of its first step.
-pub fn groups<'a>(
+pub(crate) fn groups<'a>(
     steps: &[&'a Step],
     is_alike: impl Fn(&Step, &Step) -> bool,
 ) -> Vec<Vec<&'a Step>> {
@@ -77,7 +76,7 @@ pub fn groups<'a>(
 }
 
 /// One line for all steps that differ only in their subject, and lines with their details.
-pub fn steps(steps: &[&Step]) -> Text {
+pub(crate) fn steps(steps: &[&Step]) -> Text {
     let mut text = Text::default();
     let is_alike =
         |one: &Step, other: &Step| one.title == other.title && notes(one) == notes(other);
@@ -134,7 +133,7 @@ fn notes(step: &Step) -> Vec<String> {
 }
 
 /// An org for which some administrators sign.
-pub fn signer(msp_id: &str, admins: usize) -> String {
+pub(crate) fn signer(msp_id: &str, admins: usize) -> String {
     match admins {
         1 => msp_id.to_owned(),
         _ => format!("{admins} administrators of {msp_id}"),
@@ -142,7 +141,7 @@ pub fn signer(msp_id: &str, admins: usize) -> String {
 }
 
 /// Why a step needs consent.
-pub fn harms(step: &Step) -> Option<String> {
+pub(crate) fn harms(step: &Step) -> Option<String> {
     let harms: BTreeSet<_> = step
         .hazards
         .iter()
@@ -154,7 +153,7 @@ pub fn harms(step: &Step) -> Option<String> {
 }
 
 /// `2 to add, 0 to change, 0 to remove`, or the like.
-pub fn summary(plan: &Plan) -> String {
+pub(crate) fn summary(plan: &Plan) -> String {
     let steps = visible(plan);
     let number = |effect| steps.iter().filter(|step| step.effect == effect).count();
     let [add, change, remove] = [Effect::Add, Effect::Change, Effect::Remove].map(number);

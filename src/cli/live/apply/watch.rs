@@ -4,8 +4,8 @@ use super::Args;
 use crate::cli::live::live_args::{block_on, interrupted};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{exit_code, report};
-use fabkube_model::input::watch::Watch;
-use fabkube_model::project::Project;
+use fabkube_model::Project;
+use fabkube_model::watch::Watch;
 use futures_util::FutureExt;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -14,7 +14,7 @@ const POLL_PERIOD: Duration = Duration::from_millis(250);
 
 /// Applies until Ctrl-C. A change also ends the run before it, which may be waiting for a
 /// chaincode that crashes.
-pub fn run(apply: &Args, project: &Project, args: &ProjectArgs) -> anyhow::Result<()> {
+pub(super) fn run(apply: &Args, project: &Project, args: &ProjectArgs) -> anyhow::Result<()> {
     block_on(async {
         let mut watch = apply.new_watch(project);
         let interrupted = interrupted().shared();

@@ -7,20 +7,21 @@ use crate::cli::report;
 use fabkube_generate::desired::Key;
 use fabkube_generate::pipeline::LocalUser;
 use fabkube_live::cluster::{Cluster, Relay, RelayEvent};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
-use fabkube_model::network::addresses::port;
-use fabkube_model::network::{ChaincodeServer, LOCALHOST, names};
+use fabkube_model::addresses::port;
+use fabkube_model::{
+    ChaincodeServer, Code, LOCALHOST, Place, Problem, Problems, Stop, names, names_or,
+};
 use futures_util::FutureExt;
 use futures_util::future::join_all;
 
 /// The value of `--debug`.
 #[derive(Clone, Debug)]
-pub struct Wanted {
+pub(super) struct Wanted {
     chaincode: String,
     port: u16,
 }
 
-pub fn parse(text: &str) -> Result<Wanted, String> {
+pub(super) fn parse(text: &str) -> Result<Wanted, String> {
     let (chaincode, port) = match text.split_once('=') {
         Some((name, port)) => (
             name,
@@ -34,7 +35,7 @@ pub fn parse(text: &str) -> Result<Wanted, String> {
 
 /// The servers of one chaincode in one org. Those of other orgs have other package IDs, and a
 /// process answers for only one.
-pub struct Debugged<'a> {
+pub(super) struct Debugged<'a> {
     local: &'a LocalUser,
     first: &'a ChaincodeServer,
     relays: Vec<Relay<'a>>,
@@ -42,7 +43,7 @@ pub struct Debugged<'a> {
 }
 
 impl<'a> Debugged<'a> {
-    pub fn new(
+    pub(super) fn new(
         local: &'a LocalUser,
         wanted: &Wanted,
         problems: &mut Problems,
@@ -97,12 +98,12 @@ impl<'a> Debugged<'a> {
         Err(Stop::Reported)
     }
 
-    pub fn servers(&self) -> impl Iterator<Item = &Key> {
+    pub(super) fn servers(&self) -> impl Iterator<Item = &Key> {
         self.relays.iter().map(|relay| &relay.server)
     }
 
     /// Those that the chaincode has in its pod, except for values from Secrets.
-    pub fn variables(&self) -> Variables {
+    pub(super) fn variables(&self) -> Variables {
         let mut all = Variables::default();
         all.begin("the chaincode");
         for name in ChaincodeServer::ID_VARIABLES {
@@ -122,7 +123,7 @@ impl<'a> Debugged<'a> {
     }
 
     /// Relays the calls while `session` runs, and then gives them back to the pods.
-    pub async fn around(
+    pub(super) async fn around(
         &self,
         cluster: &Cluster,
         messages: &Messages,

@@ -6,14 +6,14 @@ mod variables;
 use super::live_args::{self, interrupted};
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::report::Reporter;
+use crate::cli::report::{self, Reporter};
 use crate::cli::terminal::one_line;
-use crate::cli::{Exit, print, report};
+use crate::cli::{Exit, print};
 use anyhow::{Context, bail};
 use debug::{Debugged, Wanted};
 use fabkube_generate::pipeline::WantedUser;
 use fabkube_live::cluster::{Cluster, Tunnel};
-use fabkube_model::network::{Forward, LOCALHOST, Network};
+use fabkube_model::{Forward, LOCALHOST, Network};
 use futures_util::future::join_all;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -28,7 +28,7 @@ use variables::Variables;
 const SILENCE: Duration = Duration::from_secs(30);
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(crate) struct Args {
     /// Print the variables of this organization, by name, Domain or MSP ID (default: the first
     /// with peers)
     #[arg(long, value_name = "ORG")]
@@ -49,7 +49,7 @@ pub struct Args {
 }
 
 impl Args {
-    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let project = &args.running_project();
         let wanted = WantedUser {
             org: self.org.as_deref(),
@@ -169,7 +169,7 @@ async fn listen(forwards: &mut [Forward]) -> anyhow::Result<Vec<TcpListener>> {
         listeners.push(listener);
     }
     if !taken.is_empty() {
-        let taken = fabkube_model::diag::first(5, taken.iter());
+        let taken = fabkube_model::first(5, taken.iter());
         report::line(format!(
             "note: using other ports, because another program listens at {taken}"
         ));

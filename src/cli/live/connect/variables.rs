@@ -2,12 +2,12 @@
 
 use crate::cli::project_args::quoted;
 use fabkube_generate::pipeline::LocalUser;
-use fabkube_model::network::{Forward, LOCALHOST, Role, Tls};
+use fabkube_model::{Forward, LOCALHOST, Role, Tls};
 use std::path::Path;
 
 /// Groups of variables, each with the programs that read it.
 #[derive(Default)]
-pub struct Variables(Vec<Group>);
+pub(super) struct Variables(Vec<Group>);
 
 struct Group {
     readers: &'static str,
@@ -16,7 +16,7 @@ struct Group {
 
 impl Variables {
     /// Paths are absolute, because applications run in their own folders.
-    pub fn new(local: &LocalUser, forwards: &[Forward]) -> Self {
+    pub(super) fn new(local: &LocalUser, forwards: &[Forward]) -> Self {
         let network = &local.network;
         let org = local.network.org(local.org);
         let own = |role| {
@@ -71,7 +71,7 @@ impl Variables {
     }
 
     /// Starts a group.
-    pub fn begin(&mut self, readers: &'static str) {
+    pub(super) fn begin(&mut self, readers: &'static str) {
         self.0.push(Group {
             readers,
             variables: Vec::new(),
@@ -79,19 +79,19 @@ impl Variables {
     }
 
     /// Adds a variable to the last group.
-    pub fn set(&mut self, name: &str, value: &str) {
+    pub(super) fn set(&mut self, name: &str, value: &str) {
         if let Some(group) = self.0.last_mut() {
             group.variables.push((name.to_owned(), value.to_owned()));
         }
     }
 
-    pub fn all(&self) -> impl Iterator<Item = (&String, &String)> {
+    pub(super) fn all(&self) -> impl Iterator<Item = (&String, &String)> {
         let all = self.0.iter().flat_map(|group| &group.variables);
         all.map(|(name, value)| (name, value))
     }
 
     /// As `export` commands.
-    pub fn for_shell(&self) -> String {
+    pub(super) fn for_shell(&self) -> String {
         let mut text = String::new();
         for Group { readers, variables } in &self.0 {
             text += &format!("# For {readers}\n");

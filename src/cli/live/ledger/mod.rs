@@ -10,17 +10,17 @@ use crate::cli::terminal::one_line;
 use crate::cli::{print, report};
 use anyhow::{anyhow, bail};
 use clap::Subcommand;
-use fabkube_live::engine::{Caller, Live, Peers};
 use fabkube_live::ledger::{self, Index, Ledger, Selection, Summary};
-use fabkube_model::diag::{Code, Problem, Stop, names_or};
+use fabkube_live::{Caller, Live, Peers};
 use fabkube_model::fs::Dir;
+use fabkube_model::{Code, Problem, Stop, names_or};
 use fabric_proto::common::Block;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub(crate) enum Command {
     /// List the transactions in the newest blocks
     #[command(after_help = "Examples:\n  \
                             fabkube ledger blocks --follow\n  \
@@ -72,7 +72,7 @@ pub enum Command {
 }
 
 #[derive(Debug, clap::Args)]
-pub struct Common {
+pub(crate) struct Common {
     /// The output format
     #[arg(short, long, value_enum, default_value_t = TextOrJson::Text)]
     output: TextOrJson,
@@ -81,7 +81,7 @@ pub struct Common {
 }
 
 #[derive(Debug, clap::Args)]
-pub struct Keys {
+pub(crate) struct Keys {
     /// The chaincode
     chaincode: String,
     /// Look in this collection of private data, for a whole key or the start of its hash
@@ -92,7 +92,7 @@ pub struct Keys {
 }
 
 impl Command {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         match self {
             Self::Blocks {
                 invalid: true,

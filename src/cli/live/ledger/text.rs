@@ -4,7 +4,7 @@
 use crate::cli::table::Table;
 use crate::cli::terminal::{self, one_line};
 use fabkube_live::ledger::{Change, Entry, Explanation, Summary, Transaction, Value};
-use fabkube_model::diag::first;
+use fabkube_model::first;
 use fabkube_model::guard::cut;
 use fabric_proto::Height;
 
@@ -12,7 +12,7 @@ use fabric_proto::Height;
 const IN_TABLE: usize = 200;
 const IN_TRANSACTION: usize = 1000;
 
-pub fn blocks_heading() -> String {
+pub(crate) fn blocks_heading() -> String {
     blocks_line([
         "BLOCK",
         "TIME",
@@ -24,7 +24,7 @@ pub fn blocks_heading() -> String {
     ])
 }
 
-pub fn blocks_row(summary: &Summary) -> String {
+pub(crate) fn blocks_row(summary: &Summary) -> String {
     blocks_line([
         &summary.height.block.to_string(),
         &summary.time,
@@ -66,7 +66,7 @@ fn blocks_line(cells: [&str; 7]) -> String {
     )
 }
 
-pub fn state(entries: &[Entry]) -> String {
+pub(crate) fn state(entries: &[Entry]) -> String {
     let mut table = Table::new(&["KEY", "BLOCK", "VALUE"]);
     for entry in entries {
         table.row(&[
@@ -78,7 +78,7 @@ pub fn state(entries: &[Entry]) -> String {
     table.text()
 }
 
-pub fn history(changes: &[Change]) -> String {
+pub(crate) fn history(changes: &[Change]) -> String {
     let mut table = Table::new(&[
         "BLOCK",
         "TIME",
@@ -106,7 +106,7 @@ pub fn history(changes: &[Change]) -> String {
 }
 
 /// Indented lines: the reason, its facts, and the remedy.
-pub fn explanation(explanation: &Explanation) -> String {
+pub(crate) fn explanation(explanation: &Explanation) -> String {
     let mut lines = vec![explanation.message.clone()];
     if let Some(winner) = &explanation.winner {
         lines.push(format!("the other transaction: {}", winner.id));
@@ -125,7 +125,7 @@ pub fn explanation(explanation: &Explanation) -> String {
     indented(&lines)
 }
 
-pub fn transaction(transaction: &Transaction) -> String {
+pub(crate) fn transaction(transaction: &Transaction) -> String {
     let summary = &transaction.summary;
     let name = match summary.id.as_str() {
         "" => summary.label(),

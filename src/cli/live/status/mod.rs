@@ -2,22 +2,20 @@
 
 mod text;
 
-pub use text::{headline, problem};
+pub(super) use text::{headline, problem};
 
 use super::live_args;
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::formats::TextOrJson;
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::report::Reporter;
+use crate::cli::report::{self, Reporter};
 use crate::cli::terminal::{self, Text, one_line};
-use crate::cli::{duration, print, report};
+use crate::cli::{duration, print};
 use anyhow::anyhow;
 use fabkube_generate::desired::Desired;
-use fabkube_live::cluster;
-use fabkube_live::engine::Live;
-use fabkube_live::reconcile::status::{Commands, Health, Status};
-use fabkube_model::diag::Stop;
-use fabkube_model::input::watch::Watch;
+use fabkube_live::{Commands, Health, Live, Status, cluster};
+use fabkube_model::Stop;
+use fabkube_model::watch::Watch;
 use serde::Serialize;
 use std::time::Duration;
 use time::OffsetDateTime;
@@ -27,7 +25,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 const POLL_PERIOD: Duration = Duration::from_secs(2);
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
+pub(crate) struct Args {
     /// Keep running, and show the status again whenever it or your files change
     #[arg(short, long, conflicts_with = "wait")]
     watch: bool,
@@ -53,7 +51,7 @@ struct Monitor {
 }
 
 impl Args {
-    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+    pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let mut files = Watch::default();
         if self.watch {
             files.restart(&project.project(None));

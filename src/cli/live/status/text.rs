@@ -3,11 +3,9 @@
 use crate::cli::table::Table;
 use crate::cli::terminal::{self, Text, one_line};
 use anstyle::AnsiColor;
-use fabkube_live::reconcile::observed::Definition;
-use fabkube_live::reconcile::status::{
-    Finding, Health, LedgerStatus, NodeStatus, Quorum, Severity, Status,
-};
-use fabkube_model::diag::{count, first};
+use fabkube_live::observed::Definition;
+use fabkube_live::{Finding, Health, LedgerStatus, NodeStatus, Quorum, Severity, Status};
+use fabkube_model::{count, first};
 use std::collections::BTreeMap;
 
 /// With more nodes, those in the same state share a row.
@@ -16,7 +14,7 @@ const MOST_NODES: usize = 16;
 /// With more channels, a node's row only names those in which it is behind.
 const MOST_CHANNELS: usize = 4;
 
-pub fn text(status: &Status, context: &str) -> Text {
+pub(super) fn text(status: &Status, context: &str) -> Text {
     let health = match status.health {
         Health::Healthy => paint(AnsiColor::Green, "healthy"),
         Health::Unhealthy => paint(AnsiColor::Red, "not healthy"),
@@ -39,7 +37,7 @@ pub fn text(status: &Status, context: &str) -> Text {
 }
 
 /// Who has the problem, and what it is.
-pub fn headline(finding: &Finding) -> String {
+pub(crate) fn headline(finding: &Finding) -> String {
     one_line(&format!(
         "{}: {}",
         first(4, finding.subjects.iter()),
@@ -48,7 +46,7 @@ pub fn headline(finding: &Finding) -> String {
 }
 
 /// A finding with its details and its remedy.
-pub fn problem(finding: &Finding) -> Text {
+pub(crate) fn problem(finding: &Finding) -> Text {
     let mut text = match finding.severity {
         Severity::Error => paint(AnsiColor::Red, "error"),
         Severity::Unknown => paint(AnsiColor::Yellow, "unknown"),
@@ -202,7 +200,7 @@ fn paint(color: AnsiColor, word: &str) -> Text {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabkube_model::network::Role;
+    use fabkube_model::Role;
 
     #[test]
     fn a_large_network_shows_only_unusual_nodes_separately() {

@@ -1,19 +1,19 @@
 //! Finds the Go module of a chaincode.
 
-use fabkube_model::diag::Stop;
+use fabkube_model::Stop;
 use fabkube_model::fs::{Dir, slashed};
-use fabkube_model::input::sources::Folder;
+use fabkube_model::sources::Folder;
 use std::path::Path;
 
 /// A Go module, or a folder that counts as one.
-pub struct Module {
+pub(super) struct Module {
     pub root: Dir,
     pub name: String,
 }
 
 impl Module {
     /// The import path of a folder in it.
-    pub fn import_path(&self, dir: &Dir) -> String {
+    pub(super) fn import_path(&self, dir: &Dir) -> String {
         let below = dir.real().strip_prefix(self.root.real());
         match below.map(slashed).unwrap_or_default().as_str() {
             "" => self.name.clone(),
@@ -23,7 +23,7 @@ impl Module {
 }
 
 /// Treats a folder without a module as a module with the folder's name.
-pub fn unnamed(dir: &Dir) -> Option<Module> {
+pub(super) fn unnamed(dir: &Dir) -> Option<Module> {
     Some(Module {
         root: dir.clone(),
         name: dir.real().file_name()?.to_string_lossy().into_owned(),
@@ -32,7 +32,7 @@ pub fn unnamed(dir: &Dir) -> Option<Module> {
 
 /// The Go module that contains `dir`, which is the opened `folder`. Like `go`, it looks above the
 /// real folder, but only where a chaincode can be.
-pub fn module(dir: &Dir, folder: &Folder) -> Result<Option<Module>, Stop> {
+pub(super) fn module(dir: &Dir, folder: &Folder) -> Result<Option<Module>, Stop> {
     let project = folder.project()?;
     let above = dir.real().ancestors().skip(1);
     let above = above.map_while(|path| project.nearby(path).ok());

@@ -1,11 +1,11 @@
 //! Checks a CouchDB index. Peers only log that they could not create one, and queries stay slow.
 
-use fabkube_model::diag::{Code, Place, Problem, Problems};
+use fabkube_model::{Code, Place, Problem, Problems};
 use serde_json::Value;
 use std::path::Path;
 
 /// Warns of a file that CouchDB refuses (fabric `internal/ccmetadata/validators.go`).
-pub fn check(file: &Path, content: &[u8], problems: &mut Problems) {
+pub(super) fn check(file: &Path, content: &[u8], problems: &mut Problems) {
     let (message, line) = match serde_json::from_slice::<Value>(content) {
         Ok(index) if index["index"]["fields"].is_array() => return,
         Ok(_) => ("the CouchDB index has no list `index.fields`".to_owned(), 1),

@@ -3,21 +3,20 @@
 mod go_module;
 mod index;
 
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{Dir, is_in_key_tree, slashed};
-use fabkube_model::input::sources::Folder;
-use fabkube_model::network::{Language, Lifecycle};
+use fabkube_model::sources::Folder;
+use fabkube_model::{Code, Language, Lifecycle, Place, Problem, Problems, Stop};
 use go_module::{module, unnamed};
 use std::path::{Path, PathBuf};
 
 /// A file by its path in the package.
-pub type File = (String, Vec<u8>);
+pub(super) type File = (String, Vec<u8>);
 
 const METADATA: &str = "META-INF";
 
 /// The files to pack from a folder of sources.
 #[derive(Debug)]
-pub struct Source {
+pub(super) struct Source {
     /// The `path` in the package: the import path of a Go module. Empty for other languages:
     /// Fabric ignores it there, and the ID would depend on where the files are.
     pub path: String,
@@ -25,12 +24,12 @@ pub struct Source {
 }
 
 /// Whether a folder contains `META-INF`.
-pub fn has_indexes(folder: &Folder) -> Result<bool, Stop> {
+pub(super) fn has_indexes(folder: &Folder) -> Result<bool, Stop> {
     Ok(folder.open()?.is_dir(Path::new(METADATA))?)
 }
 
 /// The CouchDB indexes in a folder; none if it has no `META-INF`.
-pub fn indexes(folder: &Folder, problems: &mut Problems) -> Result<Vec<File>, Stop> {
+pub(super) fn indexes(folder: &Folder, problems: &mut Problems) -> Result<Vec<File>, Stop> {
     let dir = &folder.open()?;
     let root = Path::new(METADATA);
     if contains_project(dir, folder)? {
@@ -63,7 +62,7 @@ fn contains_project(dir: &Dir, folder: &Folder) -> Result<bool, Stop> {
 }
 
 /// Reads the files to pack; `None` if the chaincode cannot be packed, which is reported.
-pub fn read(
+pub(super) fn read(
     language: Language,
     lifecycle: Lifecycle,
     folder: &Folder,

@@ -2,13 +2,13 @@
 //! means.
 
 use super::consensus::consenters;
-use fabkube_model::network::HostPort;
+use fabkube_model::HostPort;
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::configuration::OrdererAddresses;
 use fabric_proto::peer::AnchorPeers;
 
 /// All addresses. Skips entries that are not `host:port`.
-pub fn addresses(group: &ConfigGroup) -> Vec<HostPort> {
+pub(crate) fn addresses(group: &ConfigGroup) -> Vec<HostPort> {
     let mut found = of_consenters(group);
     collect(group, &mut found);
     found
@@ -17,7 +17,7 @@ pub fn addresses(group: &ConfigGroup) -> Vec<HostPort> {
 /// Addresses at which nodes look for orderers: consenters use the consenters' hosts, peers the
 /// endpoints of orgs, or those of the whole channel if no org has any (fabric
 /// `internal/pkg/peer/orderers`).
-pub fn of_orderers(group: &ConfigGroup) -> Vec<HostPort> {
+pub(crate) fn of_orderers(group: &ConfigGroup) -> Vec<HostPort> {
     let mut found: Vec<HostPort> = group
         .groups_at(&["Orderer"])
         .values()

@@ -1,8 +1,7 @@
 //! Creates and reads genesis blocks: envelope, hashes, nonce and time (fabric `common/genesis`).
 //! `encode` creates the configuration inside.
 
-use fabkube_model::diag::Stop;
-use fabkube_model::network::FabricVersion;
+use fabkube_model::{FabricVersion, Stop};
 use fabric_proto::common::{
     Block, BlockData, BlockHeader, BlockMetadata, ChannelHeader, Envelope, HEADER_TYPE_CONFIG,
     HEADER_TYPE_CONFIG_UPDATE, Header, LastConfig, Metadata, OrdererBlockMetadata, Payload,
@@ -20,14 +19,14 @@ const METADATA_ENTRIES: usize = 5;
 
 /// What makes every block unique.
 #[derive(Clone, Debug)]
-pub struct Stamp {
+pub(crate) struct Stamp {
     pub seconds: i64,
     pub nonce: [u8; 24],
 }
 
 impl Stamp {
     /// The current time and a random nonce.
-    pub fn now() -> Result<Self, Stop> {
+    pub(crate) fn now() -> Result<Self, Stop> {
         let Timestamp { seconds, nanos: _ } = now();
         let mut nonce = [0; 24];
         OsRng
@@ -38,7 +37,7 @@ impl Stamp {
 }
 
 /// The current time in whole seconds, as in Fabric's headers.
-pub fn now() -> Timestamp {
+pub(crate) fn now() -> Timestamp {
     let seconds = SystemTime::now()
         .duration_since(UNIX_EPOCH)
         .map_or(0, |since| since.as_secs());
@@ -50,7 +49,7 @@ pub fn now() -> Timestamp {
 
 /// An unsigned config update transaction (fabric `protoutil/txutils.go`, `CreateSignedEnvelope`
 /// without a signer). configtxgen 1.4 omits the time in transactions for anchor peers.
-pub fn transaction(
+pub(crate) fn transaction(
     channel_id: &str,
     update: &ConfigUpdateEnvelope,
     time: Option<Timestamp>,
@@ -63,7 +62,7 @@ pub fn transaction(
 }
 
 /// The part of a config update transaction that is signed.
-pub fn payload(
+pub(crate) fn payload(
     channel_id: &str,
     signature_header: &SignatureHeader,
     update: &ConfigUpdateEnvelope,
@@ -88,7 +87,7 @@ pub fn payload(
 
 /// The block file. Its first metadata entry is empty up to Fabric 1.4; from 2.0 on it has the
 /// number of the last config block.
-pub fn genesis(
+pub(crate) fn genesis(
     channel_id: &str,
     channel_group: ConfigGroup,
     version: FabricVersion,
@@ -158,14 +157,14 @@ pub fn genesis(
 
 /// The content of a config block: the genesis block, or a block that an update created.
 #[derive(Clone, Debug)]
-pub struct ConfigBlock {
+pub(crate) struct ConfigBlock {
     pub number: u64,
     pub channel_id: String,
     pub group: ConfigGroup,
 }
 
 /// Reads a genesis block, or returns why the bytes are not one.
-pub fn read(bytes: &[u8]) -> Result<ConfigBlock, String> {
+pub(crate) fn read(bytes: &[u8]) -> Result<ConfigBlock, String> {
     match read_config(bytes)? {
         first if first.number == 0 => Ok(first),
         ConfigBlock { number, .. } => Err(format!("it is block {number} of its channel")),
@@ -173,7 +172,7 @@ pub fn read(bytes: &[u8]) -> Result<ConfigBlock, String> {
 }
 
 /// Reads a config block, or returns why the bytes are not one.
-pub fn read_config(bytes: &[u8]) -> Result<ConfigBlock, String> {
+pub(crate) fn read_config(bytes: &[u8]) -> Result<ConfigBlock, String> {
     let block: Block = decoded(bytes, "content")?;
     let header = block.header.unwrap_or_default();
     let envelopes = block.data.unwrap_or_default().data;

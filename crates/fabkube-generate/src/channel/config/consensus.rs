@@ -7,16 +7,16 @@ use fabric_proto::smartbft::{self, Orderers};
 use prost::Message;
 
 /// `OrdererType` of Raft.
-pub const ETCDRAFT: &str = "etcdraft";
+pub(crate) const ETCDRAFT: &str = "etcdraft";
 
 /// `OrdererType` of Kafka.
-pub const KAFKA: &str = "kafka";
+pub(crate) const KAFKA: &str = "kafka";
 
 /// `OrdererType` of BFT.
-pub const BFT: &str = "BFT";
+pub(crate) const BFT: &str = "BFT";
 
 /// A Raft consenter in the form of BFT, which also has an ID, an MSP ID and an identity.
-pub fn as_in_bft(raft: RaftConsenter) -> smartbft::Consenter {
+pub(crate) fn as_in_bft(raft: RaftConsenter) -> smartbft::Consenter {
     smartbft::Consenter {
         host: raft.host,
         port: raft.port,
@@ -36,29 +36,29 @@ fn as_in_raft(bft: smartbft::Consenter) -> RaftConsenter {
 }
 
 /// The consensus type in a channel's configuration.
-pub fn of_channel(group: &ConfigGroup) -> Option<ConsensusType> {
+pub(crate) fn of_channel(group: &ConfigGroup) -> Option<ConsensusType> {
     group.at(&["Orderer"])?.value("ConsensusType")
 }
 
 /// The `OrdererType` of a channel.
-pub fn orderer_type(group: &ConfigGroup) -> Option<String> {
+pub(crate) fn orderer_type(group: &ConfigGroup) -> Option<String> {
     of_channel(group).map(|consensus| consensus.r#type)
 }
 
 /// Whether a channel is ordered with BFT.
-pub fn is_bft(group: &ConfigGroup) -> bool {
+pub(crate) fn is_bft(group: &ConfigGroup) -> bool {
     orderer_type(group).as_deref() == Some(BFT)
 }
 
 /// The options of BFT; empty for other consensus types.
-pub fn bft_options(root: &ConfigGroup) -> smartbft::Options {
+pub(crate) fn bft_options(root: &ConfigGroup) -> smartbft::Options {
     let bft = of_channel(root).filter(|consensus| consensus.r#type == BFT);
     bft.and_then(|bft| smartbft::Options::decode(&*bft.metadata).ok())
         .unwrap_or_default()
 }
 
 /// The consenters of a channel in BFT's form. Those of Raft have no ID, no MSP ID and no identity.
-pub fn consenters(group: &ConfigGroup) -> Vec<smartbft::Consenter> {
+pub(crate) fn consenters(group: &ConfigGroup) -> Vec<smartbft::Consenter> {
     if let Some(metadata) = raft_metadata(group) {
         return metadata.consenters.into_iter().map(as_in_bft).collect();
     }
@@ -69,7 +69,7 @@ pub fn consenters(group: &ConfigGroup) -> Vec<smartbft::Consenter> {
 }
 
 /// Replaces a channel's consenters. They have the form of [`consenters`].
-pub fn replace_consenters(group: &mut ConfigGroup, consenters: Vec<smartbft::Consenter>) {
+pub(crate) fn replace_consenters(group: &mut ConfigGroup, consenters: Vec<smartbft::Consenter>) {
     let consensus = of_channel(group);
     let metadata = raft_metadata(group);
     let Some(orderer) = group.groups.get_mut("Orderer") else {
@@ -89,14 +89,14 @@ pub fn replace_consenters(group: &mut ConfigGroup, consenters: Vec<smartbft::Con
 }
 
 /// The consenters and options of Raft; `None` for other consensus types.
-pub fn raft_metadata(group: &ConfigGroup) -> Option<RaftMetadata> {
+pub(crate) fn raft_metadata(group: &ConfigGroup) -> Option<RaftMetadata> {
     let raft = of_channel(group).filter(|consensus| consensus.r#type == ETCDRAFT)?;
     RaftMetadata::decode(raft.metadata.as_slice()).ok()
 }
 
 /// Sets BFT's policy for blocks: the signatures of a quorum of consenters. Orderers accept only
 /// this policy, byte for byte (fabric 3 `orderer/consensus/smartbft/configverifier.go`).
-pub fn validate_by_consenters(orderer: &mut ConfigGroup) {
+pub(crate) fn validate_by_consenters(orderer: &mut ConfigGroup) {
     if let Some(orderers) = orderer.value::<Orderers>("Orderers")
         && let Some(validation) = orderer.policies.get_mut("BlockValidation")
     {

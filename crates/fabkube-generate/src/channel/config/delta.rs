@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 /// The update of `channel_id` from `original` to `updated`, or `None` if nothing differs. Versions
 /// come from `original`: changed elements get the next version, new ones start at 0.
-pub fn config_update(
+pub(crate) fn config_update(
     channel_id: &str,
     original: &ConfigGroup,
     updated: &ConfigGroup,
@@ -22,7 +22,7 @@ pub fn config_update(
 
 /// The configuration of a channel after the update from `original` to `updated`: the content of
 /// `updated` with the versions that orderers assign. The next update starts from it.
-pub fn after(original: &ConfigGroup, updated: &ConfigGroup) -> ConfigGroup {
+pub(crate) fn after(original: &ConfigGroup, updated: &ConfigGroup) -> ConfigGroup {
     let is_changed = original.needs_new_version(updated);
     let mut groups = BTreeMap::new();
     for (key, new) in &updated.groups {

@@ -1,13 +1,13 @@
 //! Reads and edits configuration trees, and the blocks and updates that contain them.
 
-pub mod addresses;
-pub mod block;
-pub mod consensus;
-pub mod delta;
-pub mod membership;
-pub mod orgs;
-pub mod outline;
-pub mod policy;
-pub mod signatures;
-pub mod trial;
-pub mod update_file;
+pub(super) mod addresses;
+pub(super) mod block;
+pub(super) mod consensus;
+pub(super) mod delta;
+pub(super) mod membership;
+pub(super) mod orgs;
+pub(super) mod outline;
+pub(super) mod policy;
+pub(super) mod signatures;
+pub(super) mod trial;
+pub(super) mod update_file;

@@ -1,7 +1,7 @@
 //! Finds the orgs in a configuration, with their MSPs and CAs.
 
 use crate::crypto::{MspFolder, key_fingerprint};
-use fabkube_model::network::{MemberOrg, MspVersion};
+use fabkube_model::{MemberOrg, MspVersion};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::configuration::Capabilities;
 use fabric_proto::msp::{FabricMspConfig, IdemixMspConfig, MSP_IDEMIX, MspConfig};
@@ -9,7 +9,7 @@ use prost::Message;
 use std::collections::BTreeSet;
 
 /// Finds an org by its MSP ID, because its group can have any name.
-pub fn stored_msp(
+pub(crate) fn stored_msp(
     group: &ConfigGroup,
     section: &[&str],
     org: &MemberOrg,
@@ -61,7 +61,7 @@ impl KnownRoots {
 }
 
 /// The CAs of all orgs in a block.
-pub fn known_roots(group: &ConfigGroup) -> Vec<KnownRoots> {
+pub(crate) fn known_roots(group: &ConfigGroup) -> Vec<KnownRoots> {
     all_orgs(group)
         .filter_map(msp_of)
         .map(KnownRoots::of)
@@ -69,18 +69,18 @@ pub fn known_roots(group: &ConfigGroup) -> Vec<KnownRoots> {
 }
 
 /// How the nodes of a channel read its MSPs.
-pub fn msp_version(root: &ConfigGroup) -> MspVersion {
+pub(crate) fn msp_version(root: &ConfigGroup) -> MspVersion {
     let found: Capabilities = root.value("Capabilities").unwrap_or_default();
     MspVersion::of(found.capabilities.keys().map(String::as_str))
 }
 
 /// The MSP in an org's group.
-pub fn msp_of(group: &ConfigGroup) -> Option<FabricMspConfig> {
+pub(crate) fn msp_of(group: &ConfigGroup) -> Option<FabricMspConfig> {
     group.value::<MspConfig>("MSP")?.fabric()
 }
 
 /// The MSP ID of an org's group, for every type of MSP.
-pub fn msp_id_of(group: &ConfigGroup) -> Option<String> {
+pub(crate) fn msp_id_of(group: &ConfigGroup) -> Option<String> {
     let config: MspConfig = group.value("MSP")?;
     match config.r#type {
         MSP_IDEMIX => Some(IdemixMspConfig::decode(config.config.as_slice()).ok()?.name),
@@ -89,7 +89,7 @@ pub fn msp_id_of(group: &ConfigGroup) -> Option<String> {
 }
 
 /// The paths below `/Channel` of the groups that contain orgs.
-pub fn sections(group: &ConfigGroup) -> Vec<Vec<String>> {
+pub(crate) fn sections(group: &ConfigGroup) -> Vec<Vec<String>> {
     let mut paths = Vec::new();
     for name in ["Orderer", "Application"] {
         if group.groups.contains_key(name) {
@@ -103,19 +103,22 @@ pub fn sections(group: &ConfigGroup) -> Vec<Vec<String>> {
 }
 
 /// The groups of the orgs in `Orderer` or `Application`.
-pub fn orgs_in<'a>(root: &'a ConfigGroup, section: &str) -> impl Iterator<Item = &'a ConfigGroup> {
+pub(crate) fn orgs_in<'a>(
+    root: &'a ConfigGroup,
+    section: &str,
+) -> impl Iterator<Item = &'a ConfigGroup> {
     root.groups_at(&[section]).values()
 }
 
 /// The groups of the orgs in all sections.
-pub fn all_orgs(root: &ConfigGroup) -> impl Iterator<Item = &ConfigGroup> {
+pub(crate) fn all_orgs(root: &ConfigGroup) -> impl Iterator<Item = &ConfigGroup> {
     sections(root)
         .into_iter()
         .flat_map(|section| root.groups_at(&section).values())
 }
 
 /// Like [`all_orgs`], with the path of each org below `/Channel`.
-pub fn orgs_with_paths(root: &ConfigGroup) -> Vec<(Vec<String>, &ConfigGroup)> {
+pub(crate) fn orgs_with_paths(root: &ConfigGroup) -> Vec<(Vec<String>, &ConfigGroup)> {
     let mut orgs = Vec::new();
     for section in sections(root) {
         for (name, org) in root.groups_at(&section) {
@@ -128,6 +131,6 @@ pub fn orgs_with_paths(root: &ConfigGroup) -> Vec<(Vec<String>, &ConfigGroup)> {
 }
 
 /// A certificate's public key. Returns the bytes themselves if they are not a certificate.
-pub fn key_of(certificate: &[u8]) -> Vec<u8> {
+pub(crate) fn key_of(certificate: &[u8]) -> Vec<u8> {
     key_fingerprint(certificate).map_or_else(|| certificate.to_vec(), String::into_bytes)
 }

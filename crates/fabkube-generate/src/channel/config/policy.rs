@@ -2,7 +2,7 @@
 //! and prints the policies of configtx.yaml.
 
 use super::orgs::msp_id_of;
-use fabkube_model::network::{self, Endorsement, ImplicitRule, Principal, PrincipalRole, Rule};
+use fabkube_model::{Endorsement, ImplicitRule, Principal, PrincipalRole, Rule};
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::msp::{
     MspPrincipal, MspRole, PRINCIPAL_IDENTITY, PRINCIPAL_ROLE, SerializedIdentity,
@@ -17,9 +17,9 @@ use prost::Message;
 use std::collections::BTreeMap;
 
 /// Encodes a policy of configtx.yaml.
-pub fn new_policy(policy: &network::Policy) -> Policy {
+pub(crate) fn new_policy(policy: &fabkube_model::Policy) -> Policy {
     match policy {
-        network::Policy::ImplicitMeta { rule, sub_policy } => {
+        fabkube_model::Policy::ImplicitMeta { rule, sub_policy } => {
             let value = ImplicitMetaPolicy {
                 sub_policy: sub_policy.clone(),
                 rule: *rule as i32,
@@ -29,7 +29,7 @@ pub fn new_policy(policy: &network::Policy) -> Policy {
                 value: value.encode_to_vec(),
             }
         }
-        network::Policy::Signature(rule) => of_signatures(&signature_policy(rule)),
+        fabkube_model::Policy::Signature(rule) => of_signatures(&signature_policy(rule)),
     }
 }
 
@@ -47,16 +47,16 @@ pub fn endorsement(endorsement: Option<&Endorsement>) -> Vec<u8> {
 }
 
 /// Like [`endorsement`], but not yet encoded.
-pub fn application_policy(endorsement: Option<&Endorsement>) -> ApplicationPolicy {
+pub(crate) fn application_policy(endorsement: Option<&Endorsement>) -> ApplicationPolicy {
     let mut policy = ApplicationPolicy::default();
     match endorsement {
-        Some(Endorsement::Signature(network::Policy::Signature(rule))) => {
+        Some(Endorsement::Signature(fabkube_model::Policy::Signature(rule))) => {
             policy.signature_policy = Some(signature_policy(rule));
         }
         Some(Endorsement::Channel(path)) => {
             policy.channel_config_policy_reference = Some(path.clone());
         }
-        Some(Endorsement::Signature(network::Policy::ImplicitMeta { .. })) | None => {
+        Some(Endorsement::Signature(fabkube_model::Policy::ImplicitMeta { .. })) | None => {
             policy.channel_config_policy_reference =
                 Some("/Channel/Application/Endorsement".to_owned());
         }
@@ -65,7 +65,7 @@ pub fn application_policy(endorsement: Option<&Endorsement>) -> ApplicationPolic
 }
 
 /// A signature policy that needs no signature (fabric `common/policydsl`, `AcceptAllPolicy`).
-pub fn accept_all() -> Policy {
+pub(crate) fn accept_all() -> Policy {
     of_signatures(&SignaturePolicyEnvelope {
         version: 0,
         rule: Some(n_out_of(0, Vec::new())),
@@ -75,7 +75,7 @@ pub fn accept_all() -> Policy {
 
 /// The signatures of a quorum of BFT's consenters, by their identities (fabric
 /// `common/policies/bft.go`).
-pub fn bft_block_validation(consenters: &[Consenter]) -> Policy {
+pub(crate) fn bft_block_validation(consenters: &[Consenter]) -> Policy {
     let total = consenters.len();
     let faulty = total.saturating_sub(1) / 3;
     let quorum = (total + faulty + 1).div_ceil(2);
@@ -112,7 +112,7 @@ fn signed_by(index: usize) -> SignaturePolicy {
     }
 }
 
-pub fn signature_policy(rule: &Rule) -> SignaturePolicyEnvelope {
+pub(crate) fn signature_policy(rule: &Rule) -> SignaturePolicyEnvelope {
     let mut identities = Vec::new();
     SignaturePolicyEnvelope {
         version: 0,
@@ -152,19 +152,19 @@ fn new_rule(rule: &Rule, identities: &mut Vec<MspPrincipal>) -> SignaturePolicy 
 
 /// Decodes a policy. `None` if configtx.yaml has no notation for its type or for one of its
 /// principals.
-pub fn read_policy(policy: &Policy) -> Option<network::Policy> {
+pub(crate) fn read_policy(policy: &Policy) -> Option<fabkube_model::Policy> {
     match policy.r#type {
         POLICY_IMPLICIT_META => {
             let ImplicitMetaPolicy { sub_policy, rule } =
                 ImplicitMetaPolicy::decode(policy.value.as_slice()).ok()?;
             let rules = [ImplicitRule::Any, ImplicitRule::All, ImplicitRule::Majority];
             let rule = rules.into_iter().find(|known| *known as i32 == rule)?;
-            Some(network::Policy::ImplicitMeta { rule, sub_policy })
+            Some(fabkube_model::Policy::ImplicitMeta { rule, sub_policy })
         }
         POLICY_SIGNATURE => {
             let envelope = SignaturePolicyEnvelope::decode(policy.value.as_slice()).ok()?;
             read_rule(&envelope.rule?, &|i| read_role(envelope.identities.get(i)?))
-                .map(network::Policy::Signature)
+                .map(fabkube_model::Policy::Signature)
         }
         _ => None,
     }
@@ -172,7 +172,7 @@ pub fn read_policy(policy: &Policy) -> Option<network::Policy> {
 
 /// A policy of a configuration, with the path of its group. `name` is absolute, or relative to the
 /// group at `path`.
-pub fn find<'a>(
+pub(crate) fn find<'a>(
     root: &'a ConfigGroup,
     path: &[&'a str],
     name: &'a str,
@@ -188,15 +188,15 @@ pub fn find<'a>(
 
 /// The signatures that satisfy a policy; see [`find`]. Nothing satisfies a missing one. One that
 /// cannot be read needs no signature, so that orderers decide.
-pub fn required(root: &ConfigGroup, path: &[&str], name: &str) -> Rule {
+pub(crate) fn required(root: &ConfigGroup, path: &[&str], name: &str) -> Rule {
     resolve(root, path, name, &|policy| match read_policy(policy) {
-        Some(network::Policy::Signature(rule)) => rule,
+        Some(fabkube_model::Policy::Signature(rule)) => rule,
         _ => Rule::of_policies(0, Vec::new()),
     })
 }
 
 /// Follows `ImplicitMeta` policies down to the others, which `read` turns into rules.
-pub fn resolve<P>(
+pub(crate) fn resolve<P>(
     root: &ConfigGroup,
     path: &[&str],
     name: &str,
@@ -206,7 +206,8 @@ pub fn resolve<P>(
         return Rule::never();
     };
     let implicit = (policy.r#type == POLICY_IMPLICIT_META).then_some(policy);
-    let Some(network::Policy::ImplicitMeta { rule, sub_policy }) = implicit.and_then(read_policy)
+    let Some(fabkube_model::Policy::ImplicitMeta { rule, sub_policy }) =
+        implicit.and_then(read_policy)
     else {
         return read(policy);
     };
@@ -306,7 +307,7 @@ fn read_role(principal: &MspPrincipal) -> Option<Principal> {
 }
 
 /// Decodes a rule, with the `principal` for each index.
-pub fn read_rule<P>(
+pub(crate) fn read_rule<P>(
     rule: &SignaturePolicy,
     principal: &impl Fn(usize) -> Option<P>,
 ) -> Option<Rule<P>> {
@@ -342,7 +343,7 @@ mod tests {
 
     /// The rule with the indices of its identities, and the MSPs of the identities in order.
     fn encoded(rule: &str) -> (String, String) {
-        let policy = new_policy(&network::Policy::parse("Signature", rule).unwrap());
+        let policy = new_policy(&fabkube_model::Policy::parse("Signature", rule).unwrap());
         assert_eq!(policy.r#type, 1);
         let envelope = SignaturePolicyEnvelope::decode(policy.value.as_slice()).unwrap();
 
@@ -385,7 +386,7 @@ mod tests {
             ("Signature", signature),
             ("Signature", "OR('A.admin')"),
         ] {
-            let policy = network::Policy::parse(kind, rule).unwrap();
+            let policy = fabkube_model::Policy::parse(kind, rule).unwrap();
             assert_eq!(read_policy(&new_policy(&policy)), Some(policy));
         }
         let empty = SignaturePolicyEnvelope {
@@ -419,7 +420,8 @@ mod tests {
 
     #[test]
     fn identity_index_zero_is_still_encoded() {
-        let policy = new_policy(&network::Policy::parse("Signature", "OR('A.member')").unwrap());
+        let policy =
+            new_policy(&fabkube_model::Policy::parse("Signature", "OR('A.member')").unwrap());
         assert_eq!(
             hex::encode(policy.value),
             "120812060801120208001a0512030a0141"
@@ -428,13 +430,13 @@ mod tests {
 
     #[test]
     fn implicit_meta_policy_omits_the_default_rule() {
-        let any = new_policy(&network::Policy::parse("ImplicitMeta", "ANY Readers").unwrap());
+        let any = new_policy(&fabkube_model::Policy::parse("ImplicitMeta", "ANY Readers").unwrap());
         assert_eq!(
             (any.r#type, hex::encode(any.value)),
             (3, "0a0752656164657273".into())
         );
         let majority =
-            new_policy(&network::Policy::parse("ImplicitMeta", "MAJORITY Admins").unwrap());
+            new_policy(&fabkube_model::Policy::parse("ImplicitMeta", "MAJORITY Admins").unwrap());
         assert_eq!(hex::encode(majority.value), "0a0641646d696e731002");
     }
 

@@ -52,7 +52,7 @@ pub fn verdicts(transaction: &BlockTransaction, config: &Config) -> Vec<Verdict>
 
 /// The certificate of `signer`, if it has signed the message with a key that the channel supports.
 /// The caller asks the MSP for its roles.
-pub fn verify(
+pub(crate) fn verify(
     signer: &SerializedIdentity,
     message: &[u8],
     signature: &[u8],

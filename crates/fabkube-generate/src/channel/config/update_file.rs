@@ -15,14 +15,14 @@ pub enum Wrapping {
 }
 
 /// An update that was found in a file.
-pub struct FoundUpdate {
+pub(crate) struct FoundUpdate {
     pub channel: String,
     pub update: ConfigUpdateEnvelope,
     pub wrapping: Wrapping,
 }
 
 /// These messages look alike on the wire; only their content shows the type.
-pub fn read(bytes: &[u8]) -> Option<FoundUpdate> {
+pub(crate) fn read(bytes: &[u8]) -> Option<FoundUpdate> {
     in_envelope(bytes)
         .or_else(|| with_signatures(ConfigUpdateEnvelope::decode(bytes).ok()?))
         .or_else(|| {
@@ -34,7 +34,7 @@ pub fn read(bytes: &[u8]) -> Option<FoundUpdate> {
 }
 
 /// `sha256:` and the SHA-256 of the bytes that signatures cover.
-pub fn fingerprint(update: &ConfigUpdateEnvelope) -> String {
+pub(crate) fn fingerprint(update: &ConfigUpdateEnvelope) -> String {
     format!(
         "sha256:{}",
         hex::encode(Sha256::digest(&update.config_update))

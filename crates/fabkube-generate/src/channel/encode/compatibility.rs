@@ -2,12 +2,10 @@
 //! MSPs, and whether external consenters can be reached. `network` checks policies and numbers.
 
 use crate::crypto::{Certificate, MspFolder, OuConfig};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::network::{
-    Channel, Consenter, MemberOrg, MspVersion, Network, NodeOus, Org, OrgKind, Policy,
-    PrincipalRole, Rule, take_definitions,
+use fabkube_model::{
+    Channel, Code, Consenter, MemberOrg, MspVersion, Network, NodeOus, Org, OrgKind, Policy,
+    PrincipalRole, Problem, Problems, Rule, Stop, Store, take_definitions,
 };
-use fabkube_model::store::Store;
 use fabric_proto::msp::MspConfig;
 use std::path::Path;
 

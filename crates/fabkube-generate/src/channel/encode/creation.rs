@@ -5,8 +5,7 @@ use super::groups;
 use super::input::AddressForm;
 use crate::channel::config::block::{now, transaction};
 use crate::channel::config::delta::config_update;
-use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop};
-use fabkube_model::network::{Channel, MemberOrg, Network};
+use fabkube_model::{Channel, Code, MemberOrg, Network, Problem, Problems, Severity, Stop};
 use fabric_proto::common::{ChannelHeader, Envelope, Payload, Timestamp};
 use fabric_proto::configtx::{
     ConfigGroup, ConfigPolicy, ConfigUpdate, ConfigUpdateEnvelope, ConfigValue,
@@ -21,7 +20,7 @@ const APPLICATION: &str = "Application";
 /// The transaction that creates a channel through a system channel (fabric
 /// `internal/configtxgen/encoder`, `MakeChannelCreationTransaction`). It contains the time, so
 /// every call returns other bytes.
-pub fn channel_creation(channel: &Channel) -> Result<Vec<u8>, Stop> {
+pub(crate) fn channel_creation(channel: &Channel) -> Result<Vec<u8>, Stop> {
     let channel_id = &channel.name;
     let config = &channel.config;
     let (Some(consortium), Some(application)) = (&config.consortium, &config.application) else {
@@ -59,7 +58,7 @@ pub fn channel_creation(channel: &Channel) -> Result<Vec<u8>, Stop> {
 /// An unsigned transaction without its time, for manifests, which must be the same in every run.
 /// `peer` replaces the header when it signs (fabric `internal/peer/channel/create.go`,
 /// `sanityCheckAndSignConfigTx`). Fails if the bytes are not a transaction.
-pub fn without_time(transaction: &[u8]) -> Result<Vec<u8>, Stop> {
+pub(crate) fn without_time(transaction: &[u8]) -> Result<Vec<u8>, Stop> {
     let damaged = |error: prost::DecodeError| Stop::Internal(error.to_string());
     let mut envelope = Envelope::decode(transaction).map_err(damaged)?;
     let mut payload = Payload::decode(&*envelope.payload).map_err(damaged)?;
@@ -81,7 +80,7 @@ pub struct ArtifactFile {
 
 /// Selects the org whose anchor peers a transaction sets.
 #[derive(Clone, Copy)]
-pub struct AnchorsOf<'a> {
+pub(crate) struct AnchorsOf<'a> {
     pub network: &'a Network,
     /// Its name in crypto-config.yaml or configtx.yaml, or its MSP ID.
     pub org: &'a str,
@@ -93,7 +92,7 @@ pub struct AnchorsOf<'a> {
 /// The transaction that sets the anchor peers of an org, in the format of the version's
 /// configtxgen. The channel must have been created by a transaction and not changed since.
 /// Problems: FK0279, FK0281, FK0601, and an org without anchor peers.
-pub fn anchor_peers(
+pub(crate) fn anchor_peers(
     channel: &Channel,
     of: &AnchorsOf<'_>,
     problems: &mut Problems,

@@ -3,7 +3,7 @@
 use super::deployment::spec;
 use crate::channel::config::policy::{application_policy, endorsement};
 use crate::channel::inspect::summary::digest;
-use fabkube_model::network::{Chaincode, ChaincodeChannel, Collection, Endorsement, Language};
+use fabkube_model::{Chaincode, ChaincodeChannel, Collection, Endorsement, Language};
 use fabric_proto::Instantiation;
 use fabric_proto::peer::{ApplicationPolicy, ChaincodeId};
 use fabric_proto::rpc::lifecycle::{
@@ -13,7 +13,7 @@ use fabric_proto::rpc::lifecycle::{
 use prost::Message;
 
 /// The definition with the defaults that peers fill in. Its sequence is 0 unless the files set one.
-pub fn definition(chaincode: &Chaincode, channel: &ChaincodeChannel) -> Definition {
+pub(crate) fn definition(chaincode: &Chaincode, channel: &ChaincodeChannel) -> Definition {
     let plugins = &chaincode.plugins;
     Definition {
         sequence: i64::try_from(chaincode.sequence.unwrap_or(0)).unwrap_or(i64::MAX),
@@ -91,18 +91,21 @@ fn collection(collection: &Collection) -> CollectionConfig {
 }
 
 /// Lets serde write a definition as its protobuf message in base64: `#[serde(with = "…")]`.
-pub mod as_base64 {
+pub(crate) mod as_base64 {
     use base64::prelude::{BASE64_STANDARD, Engine as _};
     use fabric_proto::rpc::lifecycle::Definition;
     use prost::Message;
     use serde::de::Error;
     use serde::{Deserialize, Deserializer, Serializer};
 
-    pub fn serialize<S: Serializer>(definition: &Definition, to: S) -> Result<S::Ok, S::Error> {
+    pub(crate) fn serialize<S: Serializer>(
+        definition: &Definition,
+        to: S,
+    ) -> Result<S::Ok, S::Error> {
         to.serialize_str(&BASE64_STANDARD.encode(definition.encode_to_vec()))
     }
 
-    pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Definition, D::Error> {
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Definition, D::Error> {
         let bytes = BASE64_STANDARD.decode(String::deserialize(from)?);
         Definition::decode(&*bytes.map_err(Error::custom)?).map_err(Error::custom)
     }

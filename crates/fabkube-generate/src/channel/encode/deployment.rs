@@ -1,12 +1,12 @@
 //! The install package of Fabric 1.4: the sources of a chaincode and their description in one
 //! message (fabric `protos/peer/chaincode.proto`). `chaincode` collects the sources.
 
-use fabkube_model::network::{Chaincode, Language};
+use fabkube_model::{Chaincode, Language};
 use fabric_proto::peer::{ChaincodeDeploymentSpec, ChaincodeId, ChaincodeInput, ChaincodeSpec};
 use prost::Message;
 
 /// Encodes the message. `code` is a gzipped tar file; Go sources also need their import path.
-pub fn deployment(
+pub(crate) fn deployment(
     chaincode: &Chaincode,
     language: Language,
     import_path: String,

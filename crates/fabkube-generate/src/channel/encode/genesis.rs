@@ -3,11 +3,10 @@
 use super::groups;
 use super::input::Encoding;
 use crate::channel::config::block;
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::Channel;
+use fabkube_model::{Channel, Problems, Stop};
 
 /// Creates a new genesis block for one channel without storing it. Every call returns another one.
-pub fn genesis_block(
+pub(crate) fn genesis_block(
     channel: &Channel,
     encoding: Encoding<'_>,
     problems: &mut Problems,

@@ -6,11 +6,9 @@ use super::input::{AddressForm, Encoding};
 use super::{consensus, msp};
 use crate::channel::config::consensus::validate_by_consenters;
 use crate::channel::config::policy;
-use fabkube_model::diag::{Problem, Problems, Stop};
-use fabkube_model::guard;
-use fabkube_model::network::{
-    self, Address, ApplicationConfig, Channel, ChannelConfig, Consensus, ImplicitRule, MemberOrg,
-    OrdererConfig, Policy,
+use fabkube_model::{
+    Address, ApplicationConfig, Channel, ChannelConfig, Consensus, ImplicitRule, MemberOrg,
+    OrdererConfig, Policy, Problem, Problems, Stop, guard,
 };
 use fabric_proto::configtx::{ConfigGroup, ConfigPolicy};
 use fabric_proto::configuration::{
@@ -35,7 +33,7 @@ pub(super) const ANCHOR_PEERS: &str = "AnchorPeers";
 const ORDERER_ADMINS: &str = "/Channel/Orderer/Admins";
 
 /// The root: `/Channel`.
-pub fn new_channel_group(
+pub(crate) fn new_channel_group(
     channel: &Channel,
     encoding: Encoding<'_>,
     problems: &mut Problems,
@@ -219,7 +217,7 @@ pub(super) fn new_application_org_with(
 /// `/Channel/Consortiums`. Its Admins policy only counts within the channel's Admins policy, and
 /// always agrees.
 pub(super) fn new_consortiums_group(
-    consortiums: &[network::Consortium],
+    consortiums: &[fabkube_model::Consortium],
     encoding: Encoding<'_>,
     problems: &mut Problems,
 ) -> Result<ConfigGroup, Stop> {
@@ -242,7 +240,7 @@ pub(super) fn new_consortiums_group(
 
 /// `/Channel/Consortiums/<consortium>`.
 pub(super) fn new_consortium_group(
-    consortium: &network::Consortium,
+    consortium: &fabkube_model::Consortium,
     encoding: Encoding<'_>,
     problems: &mut Problems,
 ) -> Result<ConfigGroup, Stop> {
@@ -291,7 +289,7 @@ fn new_group(policies: &[(String, Policy)]) -> ConfigGroup {
 }
 
 /// Adds nothing if the file has no map of capabilities, and an empty value if all of them are off.
-fn add_capabilities(group: &mut ConfigGroup, capabilities: &network::Capabilities) {
+fn add_capabilities(group: &mut ConfigGroup, capabilities: &fabkube_model::Capabilities) {
     if let Some(names) = capabilities {
         let capabilities = names
             .iter()

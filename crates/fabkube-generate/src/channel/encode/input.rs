@@ -1,13 +1,13 @@
 //! The input of the encoder.
 
 use crate::crypto::PublicMaterial;
-use fabkube_model::network::Network;
+use fabkube_model::Network;
 
-pub use fabkube_model::project::AddressForm;
+pub use fabkube_model::AddressForm;
 
 /// The input for encoding a configuration.
 #[derive(Clone, Copy)]
-pub struct Encoding<'a> {
+pub(crate) struct Encoding<'a> {
     pub network: &'a Network,
     pub public: &'a PublicMaterial,
     pub hosts: AddressForm,

@@ -4,15 +4,15 @@ use super::input::Encoding;
 use crate::channel::config::policy::endorsement;
 use crate::channel::config::trial::{Identity, Kind, Known};
 use crate::crypto::IdentityPublic;
-use fabkube_model::network::job::chaincodes::defined;
-use fabkube_model::network::{Channel, Lifecycle, OrgKind, Role};
+use fabkube_model::job::chaincodes::defined;
+use fabkube_model::{Channel, Lifecycle, OrgKind, Role};
 use std::collections::BTreeMap;
 
 /// Policies seldom tell clients apart, and an organization can have thousands.
 const MOST_CLIENTS: usize = 2;
 
 /// Collects the project's identities and endorsement policies for a channel.
-pub fn known(channel: &Channel, encoding: Encoding<'_>) -> Known {
+pub(crate) fn known(channel: &Channel, encoding: Encoding<'_>) -> Known {
     let network = encoding.network;
     let mut identities = Vec::new();
     for org in &network.orgs {

@@ -1,15 +1,15 @@
 //! Fabric's configtx encoder: turns the network's channels into configurations, genesis blocks and
 //! transactions.
 
-pub mod creation;
-pub mod definition;
-pub mod deployment;
-pub mod genesis;
-pub mod groups;
-pub mod input;
-pub mod known;
-pub mod organization;
-pub mod preflight;
+pub(super) mod creation;
+pub(super) mod definition;
+pub(super) mod deployment;
+pub(super) mod genesis;
+pub(super) mod groups;
+pub(super) mod input;
+pub(super) mod known;
+pub(super) mod organization;
+pub(super) mod preflight;
 mod compatibility;
 mod consensus;
 mod msp;

@@ -6,9 +6,8 @@ use super::input::{AddressForm, Encoding};
 use super::msp::no_msp_folder;
 use crate::channel::inspect::json;
 use crate::crypto::PublicMaterial;
-use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs::{Dir, NamedPath};
-use fabkube_model::network::{MemberOrg, MspSource, Network, StandaloneOrg};
+use fabkube_model::{MemberOrg, MspSource, Network, Problems, StandaloneOrg, Stop};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::schema::Major;
 use prost::Message;
@@ -16,7 +15,7 @@ use std::path::Path;
 
 /// The group as JSON, in the form of the network's Fabric version. Reads only the MSP folder of the
 /// org; for an org of the network, this is below `keys`. Generates nothing.
-pub fn organization(
+pub(crate) fn organization(
     network: &Network,
     keys: &NamedPath,
     org: StandaloneOrg,

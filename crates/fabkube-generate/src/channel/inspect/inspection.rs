@@ -5,9 +5,8 @@ use super::json::{self, Decoded, Remark, RemarkKind};
 use super::summary;
 use crate::channel::config::update_file;
 use crate::channel::file::file_bytes;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, near};
 use fabkube_model::fs::NamedPath;
-use fabkube_model::network::FabricVersion;
+use fabkube_model::{Code, FabricVersion, Place, Problem, Problems, Stop, near};
 use fabric_proto::schema::{Major, Schema};
 
 /// How many omitted fields and parts are reported individually.

@@ -1,5 +1,5 @@
 //! Prints blocks, transactions and configurations, as JSON or as a summary.
 
-pub mod inspection;
-pub mod json;
-pub mod summary;
+pub(super) mod inspection;
+pub(super) mod json;
+pub(super) mod summary;

@@ -1,18 +1,15 @@
 //! Returns the genesis blocks of a network, and creates and stores the missing ones.
 
-use super::drift;
 use super::genesis::{as_created, sha256};
 use super::history::History;
-use super::imported;
+use super::{drift, imported};
 use crate::channel::config::block;
 use crate::channel::encode::groups;
 use crate::channel::encode::input::{AddressForm, Encoding};
 use crate::crypto::PublicMaterial;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::Mode;
 use fabkube_model::lock::{ChannelLock, Lock};
-use fabkube_model::network::{Channel, Network};
-use fabkube_model::store::Store;
+use fabkube_model::{Channel, Code, Network, Problem, Problems, Stop, Store};
 use std::path::Path;
 
 /// The stored genesis blocks of a network.
@@ -65,7 +62,7 @@ impl ChannelBlock {
 }
 
 /// Returns the genesis block of every channel. Stages missing ones in `store`.
-pub fn encode(
+pub(crate) fn encode(
     network: &Network,
     public: &PublicMaterial,
     history: History,
@@ -119,7 +116,7 @@ fn may_run(channel: &Channel, system: &str) -> Problem {
 }
 
 /// The genesis blocks in the store. Channels without one are skipped.
-pub fn blocks(network: &Network, store: &Store) -> Result<Vec<ChannelBlock>, Stop> {
+pub(crate) fn blocks(network: &Network, store: &Store) -> Result<Vec<ChannelBlock>, Stop> {
     let mut blocks = Vec::new();
     for channel in network.channels_with_block() {
         let bytes = store.read(Path::new(&channel.file()))?;

@@ -5,9 +5,8 @@ use super::genesis::Stored;
 use crate::channel::config::addresses::of_orderers;
 use crate::channel::config::orgs::{KnownRoots, stored_msp};
 use crate::channel::encode::input::Encoding;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Severity};
-use fabkube_model::network::addresses::is_loopback;
-use fabkube_model::network::{Channel, MspSource, Network};
+use fabkube_model::addresses::is_loopback;
+use fabkube_model::{Channel, Code, MspSource, Network, Place, Problem, Problems, Severity};
 use std::collections::BTreeSet;
 
 /// Reports errors if nodes cannot work with the block.

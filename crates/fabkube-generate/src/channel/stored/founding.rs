@@ -2,19 +2,18 @@
 //! only one of them must create it.
 
 use super::history::History;
-use fabkube_model::diag::{Code, Problem, Problems};
-use fabkube_model::network::{Channel, MspSource, Network};
+use fabkube_model::{Channel, Code, MspSource, Network, Problem, Problems};
 
 /// Reports channels with external members that have no block yet: a block created here could start
 /// a second channel beside theirs.
-pub fn check_founders(network: &Network, history: &History, problems: &mut Problems) {
+pub(crate) fn check_founders(network: &Network, history: &History, problems: &mut Problems) {
     for channel in history.absent(network) {
         check_founder(channel, problems);
     }
 }
 
 /// Like [`check_founders`], for one channel.
-pub fn check_founder(channel: &Channel, problems: &mut Problems) {
+pub(crate) fn check_founder(channel: &Channel, problems: &mut Problems) {
     if let Some(other) = shared_with(channel) {
         let message = format!(
             "channel `{}` is shared with `{other}`, so its genesis block is not generated \

@@ -2,7 +2,7 @@
 
 use crate::channel::config::orgs::{self, KnownRoots};
 use crate::channel::config::{addresses, block};
-use fabkube_model::network::{HostPort, check_channel_name};
+use fabkube_model::{HostPort, check_channel_name};
 use fabric_proto::common::Block;
 use fabric_proto::configtx::ConfigGroup;
 use sha2::{Digest, Sha256};
@@ -41,7 +41,7 @@ pub fn first_block(bytes: &[u8]) -> Result<FirstBlock, String> {
 
 /// A genesis block as it was created, even if it was fetched from a peer. Only its header
 /// identifies a block, and covers all of its data; a peer adds its verdicts beside these.
-pub fn as_created(bytes: Vec<u8>) -> Vec<u8> {
+pub(crate) fn as_created(bytes: Vec<u8>) -> Vec<u8> {
     let mut block = Block::from_bytes(&bytes).unwrap_or_default();
     if block.remove_additions() {
         block.to_bytes()
@@ -51,6 +51,6 @@ pub fn as_created(bytes: Vec<u8>) -> Vec<u8> {
 }
 
 /// How the lock file identifies a block, [`as_created`]: `sha256:` and the hex SHA-256.
-pub fn sha256(bytes: &[u8]) -> String {
+pub(crate) fn sha256(bytes: &[u8]) -> String {
     format!("sha256:{}", hex::encode(Sha256::digest(bytes)))
 }

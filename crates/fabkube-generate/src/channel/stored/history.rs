@@ -6,14 +6,15 @@ use super::genesis::{Stored, as_created, sha256};
 use crate::channel::config::consensus::consenters;
 use crate::channel::config::{block, orgs};
 use crate::crypto::{ConsenterKeyKind, KeyInBlock, OrgInBlock, key_fingerprint};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::lock::{ChannelLock, Lock};
-use fabkube_model::network::{Channel, CreatedBy, HostPort, Network, Role, SYSTEM_BLOCK};
-use fabkube_model::store::Store;
+use fabkube_model::{
+    Channel, Code, CreatedBy, HostPort, Network, Place, Problem, Problems, Role, SYSTEM_BLOCK,
+    Stop, Store,
+};
 use std::path::{Path, PathBuf};
 
 /// The stored genesis blocks of a network, and what they contain.
-pub struct History {
+pub(crate) struct History {
     /// The channels that have no block yet, not even one that was refused.
     absent: Vec<String>,
     /// In the order of [`Network::channels_with_block`].
@@ -27,17 +28,17 @@ pub struct History {
 impl History {
     /// The keys of this network's consenters in the stored blocks. They cannot be replaced, because
     /// the blocks contain their certificates.
-    pub fn pinned(&self) -> &[KeyInBlock] {
+    pub(crate) fn pinned(&self) -> &[KeyInBlock] {
         &self.pinned
     }
 
     /// The orgs of this network whose CAs are in the stored blocks.
-    pub fn rooted(&self) -> &[OrgInBlock] {
+    pub(crate) fn rooted(&self) -> &[OrgInBlock] {
         &self.rooted
     }
 
     /// Reports the channels without a block, for a command that must not create one.
-    pub fn require_all(&self, network: &Network, store: &Store, problems: &mut Problems) {
+    pub(crate) fn require_all(&self, network: &Network, store: &Store, problems: &mut Problems) {
         for channel in self.absent(network) {
             let message = format!(
                 "the genesis block of channel `{}` does not exist yet: `{}`",
@@ -62,7 +63,7 @@ impl History {
     }
 
     /// Adds the stored blocks to the lock file.
-    pub fn remember(&self, network: &Network, lock: &mut Lock) {
+    pub(crate) fn remember(&self, network: &Network, lock: &mut Lock) {
         for (channel, stored) in network.channels_with_block().zip(&self.blocks) {
             if let Some(stored) = stored {
                 let entry = ChannelLock {
@@ -77,7 +78,7 @@ impl History {
 
 /// Reads the stored block of every channel. A block that `fabkube.lock` lists must exist and be
 /// unchanged. Errors are only collected, so that the next stage can add those of the keys.
-pub fn history(
+pub(crate) fn history(
     network: &Network,
     store: &Store,
     lock: &Lock,
@@ -122,7 +123,7 @@ pub fn history(
 }
 
 /// The name of the system channel whose genesis block is stored.
-pub fn stored_system_channel(store: &Store) -> Result<Option<String>, Stop> {
+pub(crate) fn stored_system_channel(store: &Store) -> Result<Option<String>, Stop> {
     let bytes = store.read(Path::new(SYSTEM_BLOCK))?;
     let block = bytes.and_then(|bytes| block::read(&bytes).ok());
     Ok(block

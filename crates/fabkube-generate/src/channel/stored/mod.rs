@@ -1,10 +1,10 @@
 //! The genesis blocks in `channel-artifacts`: each is created once, and then checked against the
 //! lock file and the files.
 
-pub mod artifacts;
-pub mod founding;
-pub mod genesis;
-pub mod history;
+pub(super) mod artifacts;
+pub(super) mod founding;
+pub(super) mod genesis;
+pub(super) mod history;
 mod imported;
 mod brokers;
 mod drift;

@@ -277,7 +277,7 @@ fn described(policy: Option<&Policy>, describe: fn(&serde_json::Value) -> String
 }
 
 /// The keys that one of two maps has.
-pub fn both<'a>(
+pub(crate) fn both<'a>(
     one: impl Iterator<Item = &'a String>,
     other: impl Iterator<Item = &'a String>,
 ) -> BTreeSet<&'a String> {

@@ -7,7 +7,7 @@ use super::wanted::Wanted;
 use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::delta;
 use crate::channel::config::trial::Places;
-use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::{Problems, Stop};
 use fabric_proto::configtx::{ConfigGroup, ConfigSignature};
 use prost::Message;
 use serde::{Deserialize, Serialize};
@@ -127,7 +127,7 @@ mod tests {
     use crate::channel::testing::group;
     use crate::channel::update::settings::{Settings, settings};
     use crate::channel::update::tests::change;
-    use fabkube_model::network::sample::raft_two_orgs;
+    use fabkube_model::sample::raft_two_orgs;
     use fabric_proto::orderer::BatchTimeout;
     use std::collections::BTreeSet;
 

@@ -1,14 +1,14 @@
 //! Computes, checks and signs config updates of running channels.
 
-pub mod changes;
-pub mod compute;
-pub mod current;
-pub mod normalize;
-pub mod proposal;
-pub mod edit;
-pub mod settings;
-pub mod signing;
-pub mod wanted;
+pub(super) mod changes;
+pub(super) mod compute;
+pub(super) mod current;
+pub(super) mod normalize;
+pub(super) mod proposal;
+pub(super) mod edit;
+pub(super) mod settings;
+pub(super) mod signing;
+pub(super) mod wanted;
 mod checks;
 mod foreign;
 pub(super) mod start;

@@ -19,7 +19,7 @@ use std::collections::BTreeSet;
 
 /// Turns `fresh`, encoded from the files, into a change of `current`. `renewed` has the IDs of MSPs
 /// whose renewed certificates are part of it; other MSPs keep certificates with the same keys.
-pub fn normalize(current: &ConfigGroup, fresh: &mut ConfigGroup, renewed: &[String]) {
+pub(crate) fn normalize(current: &ConfigGroup, fresh: &mut ConfigGroup, renewed: &[String]) {
     // It has no effect after the channel's creation, so members should not need to sign a change.
     if let Some(consortium) = current.values.get("Consortium") {
         fresh

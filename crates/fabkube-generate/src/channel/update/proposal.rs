@@ -11,8 +11,7 @@ use crate::channel::config::orgs::{all_orgs, msp_of, msp_version};
 use crate::channel::config::policy::required;
 use crate::channel::config::trial::{Known, objections};
 use crate::crypto::{Certificate, ChannelMsp};
-use fabkube_model::diag::{Code, Problem, Problems, alike_msp_ids};
-use fabkube_model::network::{PrincipalRole, Rule};
+use fabkube_model::{Code, PrincipalRole, Problem, Problems, Rule, alike_msp_ids};
 use fabric_proto::configtx::ConfigGroup;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -308,8 +307,8 @@ mod tests {
     use crate::channel::config::delta;
     use crate::channel::testing::{edit_consenters, group};
     use crate::channel::update::tests::{change, running};
-    use fabkube_model::diag::Place;
-    use fabkube_model::network::sample::raft_two_orgs;
+    use fabkube_model::Place;
+    use fabkube_model::sample::raft_two_orgs;
     use fabric_proto::configtx::ConfigUpdate;
     use fabric_proto::orderer::BatchTimeout;
     use prost::Message;

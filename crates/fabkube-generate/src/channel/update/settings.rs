@@ -10,8 +10,7 @@ use crate::channel::config::orgs::msp_of;
 use crate::channel::config::policy::{commit_policy, implicit_collection_policies, required};
 use crate::channel::inspect::summary::{Facts, REVOKED, digest, is_revocation};
 use crate::crypto::{MspFolder, Revocations, Trusted, key_fingerprint};
-use fabkube_model::diag::{Code, Problem, Problems};
-use fabkube_model::network::Rule;
+use fabkube_model::{Code, Problem, Problems, Rule};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::smartbft::Consenter;
 use serde::{Deserialize, Serialize};
@@ -424,7 +423,7 @@ mod tests {
     use super::*;
     use crate::channel::AddressForm;
     use crate::channel::testing::group;
-    use fabkube_model::network::sample::raft_two_orgs;
+    use fabkube_model::sample::raft_two_orgs;
 
     #[test]
     fn adding_a_member_needs_a_majority_of_administrators() {

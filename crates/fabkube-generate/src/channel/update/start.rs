@@ -8,13 +8,13 @@ use super::wanted::Wanted;
 use crate::channel::config::block::transaction;
 use crate::channel::config::delta;
 use crate::channel::config::orgs::msp_id_of;
-use fabkube_model::diag::Problems;
+use fabkube_model::Problems;
 use fabric_proto::configtx::ConfigUpdateEnvelope;
 use std::collections::BTreeMap;
 
 /// What a new channel lacks.
 #[derive(Debug, Default)]
-pub struct Start {
+pub(crate) struct Start {
     /// By MSP ID: an unsigned transaction that gives an org its first anchor peers.
     pub anchors: BTreeMap<String, Vec<u8>>,
     /// All other differences, in words.
@@ -23,7 +23,7 @@ pub struct Start {
 
 impl Start {
     /// Compares the configuration in a first block with the files.
-    pub fn of_block(block: &Current, wanted: &Wanted) -> Self {
+    pub(crate) fn of_block(block: &Current, wanted: &Wanted) -> Self {
         let mut start = Self::default();
         let Ok(target) = wanted.clone().target(block, &mut Problems::new()) else {
             start.differences.push("the members".to_owned());
@@ -60,7 +60,7 @@ impl Start {
 
     /// For a channel that a transaction creates: the settings that it gets from the system channel,
     /// although its profile has others. [`Self::anchors`] is left empty.
-    pub fn of_transaction(system: &Wanted, wanted: &Wanted) -> Self {
+    pub(crate) fn of_transaction(system: &Wanted, wanted: &Wanted) -> Self {
         let mut found = changes::between(system.group(), wanted.group());
         found.retain(|change| change.group.first().is_some_and(|name| name == "Orderer"));
         Self {

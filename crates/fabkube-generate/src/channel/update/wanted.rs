@@ -12,9 +12,8 @@ use crate::channel::encode::groups;
 use crate::channel::encode::input::Encoding;
 use crate::channel::encode::known::known;
 use crate::crypto::{Certificate, MspFolder, OwnCertificates, Usage};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::network::{Channel, CreatedBy, Network, Role};
 use fabkube_model::yaml::Mapping;
+use fabkube_model::{Channel, Code, CreatedBy, Network, Place, Problem, Problems, Role, Stop};
 use fabric_proto::configtx::ConfigGroup;
 use prost::Message;
 
@@ -63,7 +62,7 @@ pub struct Faults {
 
 /// Channels without the orgs and consenters that are defined elsewhere.
 #[derive(Clone, Debug)]
-pub struct LocalParts {
+pub(crate) struct LocalParts {
     pub channels: Vec<Channel>,
     /// What each of them lacks.
     elsewhere: Vec<Elsewhere>,
@@ -71,7 +70,7 @@ pub struct LocalParts {
 
 /// Leaves out orgs and consenters that are defined elsewhere. If the running channel is known,
 /// leaves out only those that it has.
-pub fn local_parts(
+pub(crate) fn local_parts(
     mut channels: Vec<Channel>,
     current: Option<&Current>,
     problems: &mut Problems,
@@ -87,7 +86,7 @@ pub fn local_parts(
 }
 
 /// The configuration of each channel, in their order.
-pub fn wanted(
+pub(crate) fn wanted(
     encoding: Encoding<'_>,
     local: LocalParts,
     problems: &mut Problems,
@@ -395,8 +394,8 @@ mod tests {
     use crate::channel::testing::{application, codes, group, public};
     use crate::channel::update::tests::{printed, running};
     use crate::channel::{AddressForm, Form};
-    use fabkube_model::network::MspSource;
-    use fabkube_model::network::sample::raft_two_orgs;
+    use fabkube_model::MspSource;
+    use fabkube_model::sample::raft_two_orgs;
 
     /// The update that a pod computes from the file, without the other files and keys.
     fn lines(network: Network, current: &Current) -> Result<Vec<String>, Vec<Code>> {

@@ -4,7 +4,7 @@
 use super::folder::{MspFolder, PemFile};
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::Usage;
-use fabkube_model::diag::Code;
+use fabkube_model::Code;
 use time::{Duration, OffsetDateTime};
 
 /// Go gives up after this many signatures.
@@ -35,7 +35,7 @@ pub(crate) enum Fault {
 
 impl Authorities {
     /// The signing CAs or the TLS CAs of an MSP.
-    pub fn of(msp: &MspFolder, usage: Usage) -> Self {
+    pub(crate) fn of(msp: &MspFolder, usage: Usage) -> Self {
         let [(_, roots), (_, intermediates)] = msp.authorities(usage);
         Self {
             roots: unique(roots),
@@ -43,17 +43,17 @@ impl Authorities {
         }
     }
 
-    pub fn all(&self) -> impl Iterator<Item = &Certificate> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Certificate> {
         self.roots.iter().chain(&self.intermediates)
     }
 
-    pub fn contains(&self, certificate: &Certificate) -> bool {
+    pub(crate) fn contains(&self, certificate: &Certificate) -> bool {
         self.all().any(|ca| ca.is_same_as(certificate))
     }
 
     /// The only chain from a certificate to a root. Fabric verifies it as of the certificate's
     /// start date, not the current time (`getValidityOptsForCert`).
-    pub fn chain<'c>(&'c self, certificate: &'c Certificate) -> Result<Chain<'c>, Fault> {
+    pub(crate) fn chain<'c>(&'c self, certificate: &'c Certificate) -> Result<Chain<'c>, Fault> {
         if let Some(root) = self.roots.iter().find(|root| root.is_same_as(certificate)) {
             return Ok(vec![root]);
         }
@@ -151,7 +151,7 @@ fn unique(files: &[PemFile]) -> Vec<Certificate> {
 }
 
 impl Fault {
-    pub fn code(&self) -> Code {
+    pub(crate) fn code(&self) -> Code {
         match self {
             Fault::Stranger => Code::UnknownIssuer,
             Fault::NotYet(_) | Fault::Ended(_) => Code::OlderThanCa,
@@ -159,7 +159,7 @@ impl Fault {
         }
     }
 
-    pub fn message(&self, certificate: &Certificate) -> String {
+    pub(crate) fn message(&self, certificate: &Certificate) -> String {
         let name = &certificate.common_name;
         match self {
             Fault::Stranger => format!("`{name}` was not issued by a CA of the MSP"),
@@ -178,7 +178,7 @@ impl Fault {
         }
     }
 
-    pub fn help(&self) -> &'static str {
+    pub(crate) fn help(&self) -> &'static str {
         match self {
             Fault::Stranger => {
                 "put its root CA's certificate into `cacerts` (TLS: `tlscacerts`), or move this \

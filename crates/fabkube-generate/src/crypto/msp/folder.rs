@@ -5,10 +5,8 @@ use crate::crypto::x509::armor;
 use crate::crypto::x509::certificate::{self, Certificate};
 use crate::crypto::x509::key::PrivateKey;
 use crate::crypto::x509::profile::Usage;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir, SecretBytes};
-use fabkube_model::guard;
-use fabkube_model::store::Store;
+use fabkube_model::{Code, Problem, Problems, Stop, Store, guard};
 use std::ffi::OsStr;
 use std::fmt;
 use std::path::{Component, Path};
@@ -299,7 +297,7 @@ impl MspFolder {
 
 /// The certificates and revocation lists of a PEM file; `None` if it has none. A file that contains
 /// nothing else keeps its bytes, as with configtxgen.
-pub fn only_certificates(bytes: Vec<u8>) -> Option<Vec<u8>> {
+pub(crate) fn only_certificates(bytes: Vec<u8>) -> Option<Vec<u8>> {
     let blocks = pem::parse_many(&bytes).ok()?;
     let public: String = blocks
         .iter()

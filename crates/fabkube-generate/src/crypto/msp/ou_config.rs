@@ -1,7 +1,7 @@
 //! Reads `config.yaml` of an MSP folder, which defines roles by organizational units (OUs).
 
-use fabkube_model::diag::{Code, Place, Problem, Problems};
 use fabkube_model::yaml::{self, Dialect, Keys, Rules, Typing, Unknown};
+use fabkube_model::{Code, Place, Problem, Problems};
 use serde::Deserialize;
 use serde_json::json;
 use std::path::Path;
@@ -9,7 +9,7 @@ use std::path::Path;
 /// The file (fabric `msp/configbuilder.go`, `Configuration`).
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub struct OuConfig {
+pub(crate) struct OuConfig {
     #[serde(rename = "OrganizationalUnitIdentifiers")]
     pub organizational_unit_identifiers: Option<Vec<OuIdentifier>>,
     #[serde(rename = "NodeOUs")]
@@ -19,7 +19,7 @@ pub struct OuConfig {
 /// An OU, and the CA that must have issued its certificates.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub struct OuIdentifier {
+pub(crate) struct OuIdentifier {
     #[serde(rename = "Certificate")]
     pub certificate: Option<String>,
     #[serde(rename = "OrganizationalUnitIdentifier")]
@@ -29,7 +29,7 @@ pub struct OuIdentifier {
 /// The OUs of clients, peers, admins and orderers.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub struct NodeOus {
+pub(crate) struct NodeOus {
     #[serde(rename = "Enable")]
     pub enable: Option<bool>,
     #[serde(rename = "ClientOUIdentifier")]
@@ -111,7 +111,7 @@ pub(crate) enum OuRole {
 }
 
 impl OuRole {
-    pub fn as_str(self) -> &'static str {
+    pub(crate) fn as_str(self) -> &'static str {
         match self {
             OuRole::Client => "client",
             OuRole::Peer => "peer",
@@ -132,14 +132,14 @@ const FABRIC: Rules = Rules {
 
 impl OuConfig {
     /// Reads the file, if there is one, and reports its errors. An unreadable one counts as empty.
-    pub fn read(file: &Path, bytes: Option<&Vec<u8>>, problems: &mut Problems) -> Self {
+    pub(crate) fn read(file: &Path, bytes: Option<&Vec<u8>>, problems: &mut Problems) -> Self {
         bytes
             .and_then(|bytes| parse(file, bytes, problems))
             .unwrap_or_default()
     }
 
     /// The same for a file whose problems have been reported.
-    pub fn read_unchecked(bytes: Option<&Vec<u8>>) -> Self {
+    pub(crate) fn read_unchecked(bytes: Option<&Vec<u8>>) -> Self {
         let mut reported_before = Problems::new();
         Self::read(Path::new("config.yaml"), bytes, &mut reported_before)
     }

@@ -18,7 +18,7 @@ pub(crate) struct List {
 
 impl List {
     /// Fails with the reason why Fabric would refuse the MSP, or all its members.
-    pub fn parse(bytes: &[u8]) -> Result<Self, &'static str> {
+    pub(crate) fn parse(bytes: &[u8]) -> Result<Self, &'static str> {
         let der = if bytes.starts_with(b"-----BEGIN X509 CRL") {
             pem::parse(bytes).map_err(|_| "is damaged")?.into_contents()
         } else {
@@ -48,7 +48,7 @@ impl List {
     }
 
     /// Whether this CA has issued it.
-    pub fn is_from(&self, authority: &Certificate) -> Signed {
+    pub(crate) fn is_from(&self, authority: &Certificate) -> Signed {
         if authority.subject_key_id.as_ref() != Some(&self.authority_key_id) {
             return Signed::No;
         }

@@ -5,7 +5,7 @@ use super::folder::{MspFolder, PemFile};
 use super::revocations::Revocations;
 use crate::crypto::x509::certificate::{Certificate, fingerprint, key_fingerprint};
 use crate::crypto::x509::profile::Usage;
-use fabkube_model::network::{MspVersion, PrincipalRole};
+use fabkube_model::{MspVersion, PrincipalRole};
 use fabric_proto::msp::{FabricMspConfig, FabricOuIdentifier};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -114,7 +114,7 @@ impl MspFolder {
 
 /// Decides on certificates as a channel with this MSP does (fabric `msp/mspimplvalidate.go`, and
 /// `satisfiesPrincipalInternalV142` in `msp/mspimpl.go`). Expiry is not its concern.
-pub struct ChannelMsp<'a> {
+pub(crate) struct ChannelMsp<'a> {
     config: &'a FabricMspConfig,
     folder: MspFolder,
     authorities: Authorities,
@@ -146,7 +146,7 @@ fn node_ous(
 }
 
 impl<'a> ChannelMsp<'a> {
-    pub fn new(config: &'a FabricMspConfig, version: MspVersion) -> Self {
+    pub(crate) fn new(config: &'a FabricMspConfig, version: MspVersion) -> Self {
         let folder = MspFolder::of_channel(config);
         Self {
             config,
@@ -158,12 +158,12 @@ impl<'a> ChannelMsp<'a> {
     }
 
     /// Whether NodeOUs can give a certificate this role.
-    pub fn defines(&self, role: PrincipalRole) -> bool {
+    pub(crate) fn defines(&self, role: PrincipalRole) -> bool {
         self.node_ous.iter().any(|(other, _)| *other == role)
     }
 
     /// The roles of a certificate; none if it is invalid here.
-    pub fn roles(&self, certificate: &Certificate) -> BTreeSet<PrincipalRole> {
+    pub(crate) fn roles(&self, certificate: &Certificate) -> BTreeSet<PrincipalRole> {
         let chain = self.authorities.chain(certificate).unwrap_or_default();
         let Some(issuer) = chain.get(1) else {
             return BTreeSet::new();

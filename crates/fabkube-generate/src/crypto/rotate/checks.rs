@@ -5,9 +5,7 @@ use crate::crypto::store::layout;
 use crate::crypto::store::reader::{StoredOrg, StoredPair};
 use crate::crypto::x509::issue;
 use crate::crypto::x509::profile::{Member, Profile, Usage};
-use fabkube_model::diag::{Code, Place, Problem, Problems};
-use fabkube_model::lock;
-use fabkube_model::network::{NodeOus, Org};
+use fabkube_model::{Code, NodeOus, Org, Place, Problem, Problems, lock};
 use std::iter::zip;
 
 /// The problem of a name on the command line.

@@ -21,15 +21,16 @@ use super::x509::certificate::signature::Signed;
 use super::x509::issue::{self, Issuer};
 use super::x509::profile::{Member, Profile, Usage};
 use super::x509::reissue::OldNames;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Progress, Stop, more};
-use fabkube_model::network::{NodeOus, Org, OrgKind, Role};
-use fabkube_model::store::Store;
+use fabkube_model::{
+    Code, NodeOus, Org, OrgKind, Place, Problem, Problems, Progress, Role, Stop, Store, more,
+};
 pub use new_authority::{NewAuthorities, NewAuthority};
 pub use new_keys::NewKeys;
 use rayon::prelude::*;
 use replace::Replacement;
-pub use replace::{later, newer, retire_admincerts, take_renewed};
-pub use revoke::{Revoked, revoke};
+pub(crate) use replace::{later, newer, retire_admincerts, take_renewed};
+pub use revoke::Revoked;
+pub(crate) use revoke::revoke;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use time::{Duration, OffsetDateTime};
@@ -108,7 +109,7 @@ pub enum Holder {
 }
 
 /// Renews the chosen certificates. Checks and issues everything before it writes the first file.
-pub fn renew(
+pub(crate) fn renew(
     request: &Request<'_>,
     choice: &Choice<'_>,
     problems: &mut Problems,

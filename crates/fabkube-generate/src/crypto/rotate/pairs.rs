@@ -9,11 +9,8 @@ use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::key::{PrivateKey, signer};
 use crate::crypto::x509::profile::{Member, Profile, Usage};
 use crate::crypto::x509::reissue::{OldNames, with_key_of};
-use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::fs;
 use fabkube_model::lock::{self, Lock};
-use fabkube_model::network::{Network, Org, Role};
-use fabkube_model::store::Store;
+use fabkube_model::{Code, Network, Org, Problem, Role, Stop, Store, fs};
 use std::path::{Path, PathBuf};
 
 /// A member, and its files before the change.
@@ -44,7 +41,7 @@ pub(super) fn below<'f>(
 
 impl Holder<'_> {
     /// Why a consenter cannot get a new key: it cannot vote while its key changes.
-    pub fn refuse_new_key(self, network: &Network) -> Option<Problem> {
+    pub(super) fn refuse_new_key(self, network: &Network) -> Option<Problem> {
         let Member::Node(node) = self.member else {
             return None;
         };
@@ -70,7 +67,7 @@ impl Holder<'_> {
 
     /// Whether a CA has issued a certificate for this member. A pull request can put any certificate
     /// into its folder, such as one with the subject of an administrator.
-    pub fn owns(self, old: &Certificate, ca: &Certificate) -> bool {
+    pub(super) fn owns(self, old: &Certificate, ca: &Certificate) -> bool {
         let name = &old.common_name;
         let is_of_another = name != self.member.common_name()
             && Member::all(self.org).any(|other| other.common_name() == name);
@@ -81,7 +78,7 @@ impl Holder<'_> {
     }
 
     /// Generates a key, and issues its certificate. `ca` is the org's CA before this run.
-    pub fn new_pair(
+    pub(super) fn new_pair(
         self,
         usage: Usage,
         issuer: &Issuer,
@@ -125,7 +122,7 @@ impl Holder<'_> {
     }
 
     /// Puts the new keys of orderers and of the administrator into the lock file.
-    pub fn remember(self, pairs: &[NewPair], lock: &mut Lock) {
+    pub(super) fn remember(self, pairs: &[NewPair], lock: &mut Lock) {
         let known = lock.orgs.entry(lock::key(&self.org.dir())).or_default();
         for pair in pairs {
             let new = &pair.certificate.key_fingerprint;
@@ -150,7 +147,7 @@ impl Holder<'_> {
 
     /// Copies the old certificates and keys. Without NodeOUs, only the old key of an administrator
     /// can announce the new one.
-    pub fn keep(self, store: &Store, usages: &[Usage]) -> Result<(), Stop> {
+    pub(super) fn keep(self, store: &Store, usages: &[Usage]) -> Result<(), Stop> {
         let dir = layout::member_dir(self.org, self.member);
         let within = |path: &Path| path.strip_prefix(&dir).unwrap_or(path).to_owned();
         let mut files = Vec::new();
@@ -173,7 +170,7 @@ impl Holder<'_> {
     }
 
     /// Replaces the old pairs, which must have been kept.
-    pub fn write(self, store: &Store, pairs: &[NewPair]) -> Result<(), Stop> {
+    pub(super) fn write(self, store: &Store, pairs: &[NewPair]) -> Result<(), Stop> {
         for pair in pairs {
             if let Some(key) = &pair.key {
                 let path = layout::key(self.org, self.member, pair.usage);

@@ -9,10 +9,8 @@ use crate::crypto::store::missing::msp_files::with_node_ous;
 use crate::crypto::store::reader::StoredOrg;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::{bundle, issue};
-use fabkube_model::diag::{Progress, Stop};
 use fabkube_model::fs::{self, Mode, NewFile};
-use fabkube_model::network::Org;
-use fabkube_model::store::{Store, dated};
+use fabkube_model::{Org, Progress, Stop, Store, dated};
 use std::path::{Path, PathBuf};
 use time::{Date, OffsetDateTime};
 
@@ -41,7 +39,7 @@ pub(super) fn is_of_same_line(one: &Certificate, other: &Certificate) -> bool {
 
 /// The newer of two files with certificates, or the second if both are equally new; `None` if
 /// neither can be a renewal of the other.
-pub fn later<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
+pub(crate) fn later<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
     let of_one = Certificate::parse_all(one);
     let of_other = Certificate::parse_all(other);
     let mut pairs = of_one.iter().zip(&of_other);
@@ -56,7 +54,7 @@ pub fn later<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
 }
 
 /// Like [`later`], for two certificates of the same holder, which may have got a new key.
-pub fn newer<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
+pub(crate) fn newer<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
     let of_one = Certificate::parse(one).ok()?;
     let of_other = Certificate::parse(other).ok()?;
     let newer = if of_other.not_before < of_one.not_before {
@@ -69,7 +67,7 @@ pub fn newer<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
 
 /// Replaces certificates in a folder with those that another party renewed. Returns the folder with
 /// the old ones.
-pub fn take_renewed(
+pub(crate) fn take_renewed(
     store: &Store,
     dir: &Path,
     renewed: &[(&Path, &[u8])],
@@ -203,7 +201,7 @@ pub(super) fn define_by_node_ous(
 
 /// Moves the administrators of an MSP to a folder with old certificates, and copies `config.yaml`
 /// there. An MSP with NodeOUs cannot contain certificates without a role.
-pub fn retire_admincerts(store: &Store, dir: &Path) -> Result<PathBuf, Stop> {
+pub(crate) fn retire_admincerts(store: &Store, dir: &Path) -> Result<PathBuf, Stop> {
     let old = MspFolder::read_administration(store, &dir.join("msp"))?;
     let mut files: Vec<_> = below("msp/admincerts", &old.admincerts).collect();
     if let Some(config) = &old.config {

@@ -12,10 +12,8 @@ use crate::crypto::store::request::Request;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Mode};
-use fabkube_model::network::Org;
-use fabkube_model::store::{Store, dated};
+use fabkube_model::{Code, Org, Place, Problem, Problems, Stop, Store, dated};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -41,7 +39,7 @@ pub(super) struct Revocation<'a> {
 }
 
 impl<'a> Revocation<'a> {
-    pub fn new(
+    pub(super) fn new(
         org: &'a Org,
         found: &'a StoredOrg,
         holder: &str,
@@ -85,7 +83,11 @@ impl<'a> Revocation<'a> {
 
     /// Writes the list, and takes the certificates out of `admincerts`, where `successor` replaces
     /// them.
-    pub fn write(&self, store: &Store, successor: Option<&Certificate>) -> Result<Revoked, Stop> {
+    pub(super) fn write(
+        &self,
+        store: &Store,
+        successor: Option<&Certificate>,
+    ) -> Result<Revoked, Stop> {
         let mut revoked = Revoked {
             holder: self.holder.clone(),
             certificates: 0,
@@ -163,7 +165,7 @@ pub(super) fn open(
 
 /// Revokes all certificates of some keys. A name is that of a user, of a former node or user, or
 /// the path of a certificate. Checks everything before it writes the first file.
-pub fn revoke(
+pub(crate) fn revoke(
     request: &Request<'_>,
     names: &[String],
     problems: &mut Problems,

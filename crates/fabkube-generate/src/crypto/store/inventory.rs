@@ -4,9 +4,7 @@ use super::reader::{self, StoredOrg, StoredPair};
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::{Network, Org, Role};
-use fabkube_model::store::Store;
+use fabkube_model::{Network, Org, Problems, Role, Stop, Store};
 use std::path::PathBuf;
 
 /// A certificate that the network needs, even if it does not exist.
@@ -58,7 +56,11 @@ impl EntryRole {
 
 /// Every certificate of the network, in the order of the user's files: for each org the CAs, the
 /// nodes, the users. Generates nothing, and needs no private keys.
-pub fn list(network: &Network, store: &Store, problems: &mut Problems) -> Result<Vec<Entry>, Stop> {
+pub(crate) fn list(
+    network: &Network,
+    store: &Store,
+    problems: &mut Problems,
+) -> Result<Vec<Entry>, Stop> {
     let found = reader::read(network, store, problems)?;
     Ok(network
         .orgs

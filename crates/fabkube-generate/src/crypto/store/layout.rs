@@ -2,8 +2,7 @@
 
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::fs::{self, Mode};
-use fabkube_model::network::{Node, Org, Role, User};
-use fabkube_model::store::Store;
+use fabkube_model::{Node, Org, Role, Store, User};
 use sha2::{Digest, Sha256};
 use std::path::{Path, PathBuf};
 
@@ -83,7 +82,7 @@ pub(crate) fn ignore_keys(store: &Store) -> Result<(), fs::Error> {
 
 /// Makes this clone ignore private keys even without the `.gitignore`. If any commit tracks that
 /// file, git overwrites it on the way there, and deletes it on the way back.
-pub fn exclude_keys(store: &Store) {
+pub(crate) fn exclude_keys(store: &Store) {
     // A read-only `.git` cannot stage keys either.
     let _ = store.dir().exclude(&PRIVATE);
 }
@@ -161,7 +160,7 @@ pub(crate) fn member_dir(org: &Org, member: Member<'_>) -> PathBuf {
 }
 
 /// The folder of a user, below the store.
-pub fn user_dir(org: &Org, user: &User) -> PathBuf {
+pub(crate) fn user_dir(org: &Org, user: &User) -> PathBuf {
     member_dir(org, Member::User(user))
 }
 
@@ -172,7 +171,7 @@ pub(crate) fn admin_msp(org: &Path) -> PathBuf {
 }
 
 /// The file with a node's TLS root, below the store.
-pub fn tls_root(org: &Org, node: &Node) -> PathBuf {
+pub(crate) fn tls_root(org: &Org, node: &Node) -> PathBuf {
     tls_ca(org, Member::Node(node))
 }
 

@@ -3,16 +3,14 @@
 use super::layout;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::diag::Stop;
-use fabkube_model::network::addresses::is_service;
-use fabkube_model::network::{Network, Node, Org};
-use fabkube_model::store::Store;
+use fabkube_model::addresses::is_service;
+use fabkube_model::{Network, Node, Org, Stop, Store};
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 
 /// A node's first TLS certificate, if fabkube issued it. It contains names that cryptogen does not
 /// add: the node's Service and 127.0.0.1.
-pub fn issued(network: &Network, store: &Store) -> Result<Option<PathBuf>, Stop> {
+pub(crate) fn issued(network: &Network, store: &Store) -> Result<Option<PathBuf>, Stop> {
     let machine = IpAddr::V4(Ipv4Addr::LOCALHOST);
     first_of(network, store, |node, certificate| {
         certificate.dns_names.contains(&network.service_fqdn(node))
@@ -22,7 +20,7 @@ pub fn issued(network: &Network, store: &Store) -> Result<Option<PathBuf>, Stop>
 
 /// Whether a node's first TLS certificate contains no Service names, so that the node must be
 /// dialled by the hosts in the user's files.
-pub fn names_hosts_alone(network: &Network, store: &Store) -> Result<bool, Stop> {
+pub(crate) fn names_hosts_alone(network: &Network, store: &Store) -> Result<bool, Stop> {
     let found = first_of(network, store, |_, certificate| {
         !certificate.dns_names.iter().any(|name| is_service(name))
     })?;

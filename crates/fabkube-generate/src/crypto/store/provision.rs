@@ -7,15 +7,12 @@ use super::missing::Missing;
 use super::reader::{self, StoredOrg};
 use super::request::Request;
 use super::sealed::backup_key::keeping_proofs;
-use fabkube_model::diag::{Place, Problems, Progress, Stop};
-use fabkube_model::lock::Lock;
-use fabkube_model::network::{Network, OrgId};
-use fabkube_model::store::Store;
+use fabkube_model::{Network, Problems, Progress, Stop};
 use rayon::prelude::*;
 
 /// Checks the existing material, and adds what is missing to the store. Adds nothing if
 /// `problems` has an error.
-pub fn provision(
+pub(crate) fn provision(
     request: &Request<'_>,
     progress: &dyn Progress,
     problems: &mut Problems,

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 /// The fingerprints of the CAs and members in these folders of orgs, and the public key for
 /// backups. Unreadable files are reported by the code that needs them.
-pub fn public_keys(dir: &Dir, orgs: &BTreeSet<PathBuf>) -> BTreeSet<String> {
+pub(crate) fn public_keys(dir: &Dir, orgs: &BTreeSet<PathBuf>) -> BTreeSet<String> {
     let mut keys: BTreeSet<String> = orgs
         .par_iter()
         .flat_map(|org| dir.walk(org).unwrap_or_default())

@@ -8,13 +8,12 @@ use super::missing::Missing;
 use super::reader::{self, StoredOrg};
 use super::request::{PrivateKeys, Request};
 use crate::crypto::x509::profile::Member;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, count};
-use fabkube_model::network::Org;
+use fabkube_model::{Code, Org, Place, Problem, Problems, Stop, count};
 use std::path::{Path, PathBuf};
 
 /// Checks everything that the network needs, and generates nothing. Returns the number of
 /// certificates that exist.
-pub fn verify(request: &Request<'_>, problems: &mut Problems) -> Result<usize, Stop> {
+pub(crate) fn verify(request: &Request<'_>, problems: &mut Problems) -> Result<usize, Stop> {
     let Request { network, store, .. } = *request;
     let found = reader::read(network, store, problems)?;
     let without_ca = lock_file::check(request, &found, problems)?;

@@ -7,26 +7,23 @@ mod renewing;
 use super::x509::armor;
 use super::x509::key::signer;
 use super::*;
-use fabkube_model::diag::{Code, Silent};
-use fabkube_model::diag::{Place, Problems, Stop};
-use fabkube_model::fs;
 use fabkube_model::fs::testing::plain_path;
 use fabkube_model::lock::Lock;
-use fabkube_model::network::Network;
-use fabkube_model::network::{NodeId, NodeOus, sample};
-use fabkube_model::store::Store;
+use fabkube_model::{
+    Code, Network, NodeId, NodeOus, Place, Problems, Silent, Stop, Store, fs, sample,
+};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-pub const PEER: &str = "peerOrganizations/org1.example.com/peers/peer0.org1.example.com";
-pub const ORDERER: &str = "ordererOrganizations/example.com/orderers/orderer0.example.com";
+pub(crate) const PEER: &str = "peerOrganizations/org1.example.com/peers/peer0.org1.example.com";
+pub(crate) const ORDERER: &str = "ordererOrganizations/example.com/orderers/orderer0.example.com";
 
 /// The files in a store.
 type Files = Vec<(PathBuf, Vec<u8>)>;
 
 /// A network and its store.
-pub struct Case {
+pub(crate) struct Case {
     pub network: Network,
     dir: tempfile::TempDir,
     pub lock: Lock,
@@ -37,7 +34,7 @@ pub struct Case {
 
 impl Case {
     /// An empty store.
-    pub fn empty() -> Self {
+    pub(crate) fn empty() -> Self {
         Self {
             network: sample::two_orgs(),
             dir: tempfile::tempdir().unwrap(),
@@ -49,7 +46,7 @@ impl Case {
     }
 
     /// A complete store with its lock file. It is copied, because generating one takes time.
-    pub fn made() -> Self {
+    pub(crate) fn made() -> Self {
         static MADE: OnceLock<(Files, Lock)> = OnceLock::new();
         let (files, lock) = MADE.get_or_init(|| {
             let mut lock = Lock::default();
@@ -69,7 +66,7 @@ impl Case {
         }
     }
 
-    pub fn of(files: &Files) -> Self {
+    pub(crate) fn of(files: &Files) -> Self {
         let case = Self::empty();
         for (path, bytes) in files {
             case.overwrite(path.to_str().unwrap(), bytes);
@@ -77,7 +74,7 @@ impl Case {
         case
     }
 
-    pub fn run(&self) -> (Result<Material, Stop>, Problems) {
+    pub(crate) fn run(&self) -> (Result<Material, Stop>, Problems) {
         let store = Store::with_keys(&plain_path(self.dir.path())).unwrap();
         let request = Request {
             pinned: &self.pinned,
@@ -90,14 +87,14 @@ impl Case {
         (result, problems)
     }
 
-    pub fn generate(&self) -> Material {
+    pub(crate) fn generate(&self) -> Material {
         let (result, problems) = self.run();
         assert!(problems.is_empty(), "{problems:#?}");
         result.unwrap()
     }
 
     /// The problems of a run that wrote nothing.
-    pub fn refused(&self) -> Vec<String> {
+    pub(crate) fn refused(&self) -> Vec<String> {
         let before = self.files();
         let (result, problems) = self.run();
         assert!(
@@ -108,12 +105,12 @@ impl Case {
         problems.iter().map(ToString::to_string).collect()
     }
 
-    pub fn codes(&self) -> Vec<Code> {
+    pub(crate) fn codes(&self) -> Vec<Code> {
         self.run().1.iter().map(|problem| problem.code).collect()
     }
 
     /// Every file with its bytes and time.
-    pub fn files(&self) -> BTreeMap<PathBuf, (Vec<u8>, std::time::SystemTime)> {
+    pub(crate) fn files(&self) -> BTreeMap<PathBuf, (Vec<u8>, std::time::SystemTime)> {
         let read = |path: PathBuf| {
             let whole = self.dir.path().join(&path);
             (
@@ -131,11 +128,11 @@ impl Case {
             .collect()
     }
 
-    pub fn path(&self, below: &str) -> PathBuf {
+    pub(crate) fn path(&self, below: &str) -> PathBuf {
         self.dir.path().join(below)
     }
 
-    pub fn delete(&self, below: &str) {
+    pub(crate) fn delete(&self, below: &str) {
         let path = self.path(below);
         if path.is_dir() {
             std::fs::remove_dir_all(path).unwrap();
@@ -144,12 +141,12 @@ impl Case {
         }
     }
 
-    pub fn overwrite(&self, below: &str, bytes: &[u8]) {
+    pub(crate) fn overwrite(&self, below: &str, bytes: &[u8]) {
         fs::testing::write(&self.path(below), bytes).unwrap();
     }
 }
 
-pub fn node_id(case: &Case, name: &str) -> NodeId {
+pub(crate) fn node_id(case: &Case, name: &str) -> NodeId {
     case.network
         .nodes()
         .find(|node| node.common_name == name)

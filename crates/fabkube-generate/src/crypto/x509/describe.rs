@@ -5,7 +5,7 @@ use sha2::{Digest, Sha256};
 use x509_parser::prelude::{CertificateRevocationList, FromDer, X509Name};
 
 /// Some lines for each block of a PEM file. `None` if the bytes are anything else.
-pub fn describe(bytes: &[u8]) -> Option<String> {
+pub(crate) fn describe(bytes: &[u8]) -> Option<String> {
     if !bytes.trim_ascii().starts_with(b"-----BEGIN ") || !bytes.trim_ascii().ends_with(b"-----") {
         return None;
     }

@@ -1,6 +1,6 @@
 //! Defines which certificates a network has, and their contents, as in cryptogen 2.5.
 
-use fabkube_model::network::{
+use fabkube_model::{
     ChaincodeTls, FabricCa, KeyAlgorithm, NamedUser, Node, NodeOus, Org, Role, User,
 };
 use rcgen::DnType;
@@ -50,7 +50,7 @@ pub(crate) enum Member<'a> {
 impl<'a> Member<'a> {
     /// The members of an org: its nodes, then its users, then its Fabric CA, then the servers of
     /// its chaincodes.
-    pub fn all(org: &'a Org) -> impl Iterator<Item = Member<'a>> {
+    pub(crate) fn all(org: &'a Org) -> impl Iterator<Item = Member<'a>> {
         let users = org.users.iter().map(Member::User);
         let servers = org
             .chaincodes
@@ -66,7 +66,7 @@ impl<'a> Member<'a> {
     }
 
     /// The pairs that it has.
-    pub fn pairs(self) -> &'static [Usage] {
+    pub(crate) fn pairs(self) -> &'static [Usage] {
         match self {
             Member::Node(_) | Member::User(_) => &Usage::BOTH,
             Member::FabricCa(_) | Member::Chaincode(_) => &[Usage::Tls],
@@ -74,7 +74,7 @@ impl<'a> Member<'a> {
     }
 
     /// The pairs that fabkube can generate.
-    pub fn generated(self) -> &'static [Usage] {
+    pub(crate) fn generated(self) -> &'static [Usage] {
         if self.has_hsm() {
             &[Usage::Tls]
         } else {
@@ -83,11 +83,11 @@ impl<'a> Member<'a> {
     }
 
     /// Whether the private key of its identity is in an HSM.
-    pub fn has_hsm(self) -> bool {
+    pub(crate) fn has_hsm(self) -> bool {
         matches!(self, Member::Node(node) if node.hsm)
     }
 
-    pub fn common_name(self) -> &'a str {
+    pub(crate) fn common_name(self) -> &'a str {
         match self {
             Member::Node(node) => &node.common_name,
             Member::User(user) => &user.common_name,
@@ -97,7 +97,7 @@ impl<'a> Member<'a> {
     }
 
     /// What values.yaml says about it, if it is a named user.
-    pub fn named(self) -> Option<&'a NamedUser> {
+    pub(crate) fn named(self) -> Option<&'a NamedUser> {
         match self {
             Member::User(user) => user.named.as_ref(),
             _ => None,
@@ -106,12 +106,12 @@ impl<'a> Member<'a> {
 
     /// Whether the network cannot do without it: it is a node, or the administrator as whom fabkube
     /// acts.
-    pub fn is_essential(self) -> bool {
+    pub(crate) fn is_essential(self) -> bool {
         matches!(self, Member::Node(_)) || self.is_admin()
     }
 
     /// Whether the manifests have a Secret with its keys.
-    pub fn has_secret(self) -> bool {
+    pub(crate) fn has_secret(self) -> bool {
         match self {
             Member::User(user) => user.admin || user.secret_namespace().is_some(),
             Member::Node(_) | Member::FabricCa(_) | Member::Chaincode(_) => true,
@@ -119,17 +119,17 @@ impl<'a> Member<'a> {
     }
 
     /// Whether it is the org's `Admin`.
-    pub fn is_admin(self) -> bool {
+    pub(crate) fn is_admin(self) -> bool {
         matches!(self, Member::User(user) if user.admin)
     }
 
     /// Whether a name on the command line means it.
-    pub fn is_called(self, name: &str) -> bool {
+    pub(crate) fn is_called(self, name: &str) -> bool {
         self.common_name() == name || self.object_name() == Some(name)
     }
 
     /// The name of its Kubernetes objects, if it has any.
-    pub fn object_name(self) -> Option<&'a str> {
+    pub(crate) fn object_name(self) -> Option<&'a str> {
         match self {
             Member::Node(node) => Some(&node.name),
             Member::User(_) => None,
@@ -139,7 +139,7 @@ impl<'a> Member<'a> {
     }
 
     /// The names by which it is dialled, which its TLS certificate must contain.
-    pub fn dialled(self) -> impl Iterator<Item = &'a str> {
+    pub(crate) fn dialled(self) -> impl Iterator<Item = &'a str> {
         let (by_all, by_clients): (&[String], &[String]) = match self {
             Member::Node(node) if node.role == Role::Peer => (&node.dialled, &node.client_names),
             Member::Node(node) => (&node.dialled, &[]),
@@ -151,11 +151,11 @@ impl<'a> Member<'a> {
     }
 
     /// Whether it has a server certificate, because others dial it.
-    pub fn is_server(self) -> bool {
+    pub(crate) fn is_server(self) -> bool {
         !matches!(self, Member::User(_))
     }
 
-    pub fn key_algorithm(self) -> KeyAlgorithm {
+    pub(crate) fn key_algorithm(self) -> KeyAlgorithm {
         match self {
             Member::Node(node) => node.key_algorithm,
             Member::User(user) => user.key_algorithm,
@@ -164,7 +164,7 @@ impl<'a> Member<'a> {
     }
 
     /// The OU of its role, if the org has NodeOUs.
-    pub fn role(self, node_ous: NodeOus) -> &'static str {
+    pub(crate) fn role(self, node_ous: NodeOus) -> &'static str {
         match self {
             Member::Node(node) => node.role.as_str(),
             Member::User(user) if user.administers() && !node_ous.lists_admins() => "admin",
@@ -194,7 +194,7 @@ pub(crate) struct Profile {
 
 impl Profile {
     /// The certificate of an authority.
-    pub fn of_authority(org: &Org, usage: Usage) -> Self {
+    pub(crate) fn of_authority(org: &Org, usage: Usage) -> Self {
         let own = [
             (DnType::OrganizationName, org.domain.clone()),
             (
@@ -213,7 +213,7 @@ impl Profile {
     }
 
     /// A certificate of a member.
-    pub fn of_member(org: &Org, member: Member<'_>, usage: Usage) -> Self {
+    pub(crate) fn of_member(org: &Org, member: Member<'_>, usage: Usage) -> Self {
         let unit = org.ca.subject.organizational_unit.clone();
         let (first, further) = match usage {
             Usage::Identity if org.node_ous.has_roles(org.kind) => {

@@ -8,13 +8,12 @@ use crate::pipeline::Generated;
 use crate::pipeline::bundle::{Content, Packed};
 use crate::render::{ConfigMapData, Object, Scripts};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::diag::{Place, Problem, Problems, Stop, first};
-use fabkube_model::guard;
-use fabkube_model::network::agent::Agent;
-use fabkube_model::network::job::chaincodes::{self, Packaged};
-use fabkube_model::network::job::{elsewhere, variables};
-use fabkube_model::network::{
-    Channel, CreatedBy, Network, Org, OrgId, OrgKind, OrgRoot, Role, names,
+use fabkube_model::agent::Agent;
+use fabkube_model::job::chaincodes::{self, Packaged};
+use fabkube_model::job::{elsewhere, variables};
+use fabkube_model::{
+    Channel, CreatedBy, Network, Org, OrgId, OrgKind, OrgRoot, Place, Problem, Problems, Role,
+    Stop, first, guard, names,
 };
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
@@ -46,7 +45,7 @@ struct ChannelFiles {
 }
 
 impl<'a> ScriptFiles<'a> {
-    pub fn new(
+    pub(super) fn new(
         generated: &'a Generated,
         content: &'a Content,
         problems: &mut Problems,
@@ -97,7 +96,7 @@ impl<'a> ScriptFiles<'a> {
     }
 
     /// The part of one Job. `objects` have the StatefulSets of its nodes.
-    pub fn of_job(&self, job: &Agent, objects: &[Object]) -> Scripts {
+    pub(super) fn of_job(&self, job: &Agent, objects: &[Object]) -> Scripts {
         let network = &self.generated.network;
         let namespace = &job.workload.namespace;
         let mut maps = BTreeMap::<String, Files>::new();

@@ -7,9 +7,8 @@ use super::bundle::Content;
 use crate::channel::Start;
 use crate::desired::digest;
 use crate::render::{Object, Renderer, Scope, Scripts};
-use fabkube_model::diag::{Code, Problem, Problems, Stop, first};
-use fabkube_model::network::agent::Agent;
-use fabkube_model::network::{Channel, CreatedBy, Network, names};
+use fabkube_model::agent::Agent;
+use fabkube_model::{Channel, Code, CreatedBy, Network, Problem, Problems, Stop, first, names};
 use files::ScriptFiles;
 use sha2::{Digest, Sha256};
 
@@ -22,7 +21,7 @@ pub(super) struct JobRenderer<'a> {
 
 impl JobRenderer<'_> {
     /// The Job of each namespace, with its other objects. `bundle` is for Jobs that run fabkube.
-    pub fn render_all(
+    pub(super) fn render_all(
         &self,
         content: &Content,
         bundle: &str,

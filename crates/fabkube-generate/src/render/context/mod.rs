@@ -5,7 +5,7 @@ mod jobs;
 mod orgs;
 mod secrets;
 
-pub use jobs::{ConfigMapData, Scripts};
+pub(crate) use jobs::{ConfigMapData, Scripts};
 
 use super::scope::{Variable, Variables, variable};
 use super::supplied::Supplied;
@@ -14,7 +14,7 @@ use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::{self, Material, OrgPublic};
 use crate::profile::{self, Profile};
-use fabkube_model::network::{
+use fabkube_model::{
     CreatedBy, Kafka, Network, Node, Org, Role, StateDatabase, Workload, backup, names,
 };
 use rayon::prelude::*;
@@ -35,7 +35,7 @@ pub enum Shown {
 #[derive(Debug, serde::Serialize)]
 pub struct Descriptions {
     pub namespace: String,
-    pub labels: fabkube_model::network::Labels,
+    pub labels: fabkube_model::Labels,
     /// By name: the text of each file, by its name.
     pub config_maps: BTreeMap<String, BTreeMap<String, String>>,
 }

@@ -9,17 +9,14 @@ use super::final_text::{Document, FinalText};
 use super::{Object, Origin, Scope, Template, Templates, gitops, metadata, openshift, place};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::memo::Memo;
-use fabkube_model::network::EnvVar;
-use fabkube_model::yaml;
+use fabkube_model::{Code, EnvVar, Memo, Problem, Problems, Stop, yaml};
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Value;
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, UndefinedBehavior};
 use sha2::{Digest, Sha256};
 
 /// Renders the templates of scopes.
-pub struct Engine<'a> {
+pub(super) struct Engine<'a> {
     environment: Environment<'static>,
     templates: &'a Templates,
     /// For the digests of private values in Secrets.
@@ -30,7 +27,7 @@ pub struct Engine<'a> {
 
 impl<'a> Engine<'a> {
     /// Each template is compiled when it is first used.
-    pub fn new(templates: &'a Templates, salt: &'a [u8]) -> Result<Self, Stop> {
+    pub(super) fn new(templates: &'a Templates, salt: &'a [u8]) -> Result<Self, Stop> {
         let mut environment = Environment::new();
         let syntax = SyntaxConfig::builder()
             .trim_blocks(true)
@@ -71,7 +68,7 @@ impl<'a> Engine<'a> {
     }
 
     /// Compiles the user's templates and reports those that fail.
-    pub fn check(&self, problems: &mut Problems) {
+    pub(super) fn check(&self, problems: &mut Problems) {
         for template in self.templates.users().filter(|file| !file.is_script()) {
             if let Err(error) = self.environment.get_template(&template.name) {
                 problems.push(report(&error, template, self.templates));
@@ -80,7 +77,7 @@ impl<'a> Engine<'a> {
     }
 
     /// The objects that all templates of a scope render.
-    pub fn render(&self, scope: &Scope, problems: &mut Problems) -> Vec<Object> {
+    pub(super) fn render(&self, scope: &Scope, problems: &mut Problems) -> Vec<Object> {
         let variables = Value::from(scope.variables.clone());
         let mut objects = Vec::new();
         for template in self.templates.of(scope.kind) {

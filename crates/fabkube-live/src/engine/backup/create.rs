@@ -8,7 +8,7 @@ use crate::cluster;
 use crate::reconcile::Observed;
 use crate::reconcile::backup::{self, Index, Part, Volume};
 use fabkube_generate::desired::{Key, Workload};
-use fabkube_model::diag::{Code, Problem};
+use fabkube_model::{Code, Problem};
 use futures_util::stream;
 use rand_core::{OsRng, RngCore};
 use std::cell::Cell;
@@ -24,7 +24,7 @@ const END: &[u8] = b"end of volume";
 
 impl<'a> Run<'a> {
     /// Saves the network under a new name. `stop` interrupts it.
-    pub async fn create(&self, name: &str, stop: impl Future) -> Result<Index, Error> {
+    pub(crate) async fn create(&self, name: &str, stop: impl Future) -> Result<Index, Error> {
         backup::check_orderers(&self.live.desired)?;
         // Runs with the same name must not mix their parts.
         let run = &format!("{:08x}", OsRng.next_u32());

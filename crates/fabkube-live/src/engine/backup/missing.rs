@@ -5,11 +5,11 @@ use crate::cluster::Manifests;
 use crate::reconcile::Observed;
 use crate::reconcile::observed::PodState;
 use fabkube_generate::desired::{Key, ObjectKey};
-use fabkube_model::diag::{Code, Problem};
+use fabkube_model::{Code, Problem};
 use std::collections::BTreeSet;
 
 /// The StatefulSets of the files that the cluster lacks.
-pub struct Missing<'a> {
+pub(crate) struct Missing<'a> {
     pub sets: BTreeSet<&'a Key>,
     /// `None` if another tool deploys them.
     pub manifests: Option<&'a Manifests>,

@@ -8,9 +8,9 @@ mod repair;
 mod restore;
 mod store;
 
-pub use missing::Missing;
-pub use repair::Cured;
-pub use restore::Restoration;
+pub(crate) use missing::Missing;
+pub(crate) use repair::Cured;
+pub(crate) use restore::Restoration;
 pub use store::Store;
 
 use super::Live;
@@ -18,8 +18,7 @@ use crate::cluster::{self, Backoff, Cluster, StatefulSet};
 use crate::reconcile::Observed;
 use crate::reconcile::retry::RETRY_LIMIT;
 use fabkube_generate::desired::{CouchDb, Key, Workload};
-use fabkube_model::diag::{Code, Problem, first};
-use fabkube_model::network::Paths;
+use fabkube_model::{Code, Paths, Problem, first};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -66,10 +65,10 @@ pub trait Progress {
 }
 
 /// The receiver of progress.
-pub type Report<'a> = &'a dyn Progress;
+pub(crate) type Report<'a> = &'a dyn Progress;
 
 /// One backup, restore or repair.
-pub struct Run<'a> {
+pub(crate) struct Run<'a> {
     live: &'a Live,
     store: &'a Store,
     /// How long a pod can take to stop or start. Copies have no limit.
@@ -99,7 +98,12 @@ async fn stateful_set(cluster: &Cluster, key: &Key) -> Result<StatefulSet, Error
 
 impl<'a> Run<'a> {
     /// Does nothing yet.
-    pub fn new(live: &'a Live, store: &'a Store, timeout: Duration, report: Report<'a>) -> Self {
+    pub(crate) fn new(
+        live: &'a Live,
+        store: &'a Store,
+        timeout: Duration,
+        report: Report<'a>,
+    ) -> Self {
         Self {
             live,
             store,

@@ -6,8 +6,7 @@ use crate::cluster::StatefulSet;
 use crate::engine::Journal;
 use crate::reconcile::damage::{Cure, QuorumRecovery};
 use fabkube_generate::desired::{Key, Node};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::Role;
+use fabkube_model::{Code, Problem, Role};
 use fabric_proto::last_stored_block;
 
 /// Deletes its arguments, or else everything. Each disappears at once, so that an interruption
@@ -53,7 +52,7 @@ const ORDERER_INDEX: &str = "index";
 
 /// Whether a cure was possible.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Cured {
+pub(crate) enum Cured {
     Yes,
     /// A peer that has started from a snapshot lacks the blocks for a rebuild. Nothing has changed.
     LacksBlocks,
@@ -70,7 +69,7 @@ fn chains(role: Role) -> &'static str {
 impl Run<'_> {
     /// Stops the nodes of a cure, changes their volumes, and starts them again, also after a
     /// failure. `all` are the cures that the user has accepted with it. `stop` interrupts it.
-    pub async fn cure(
+    pub(crate) async fn cure(
         &self,
         cure: &Cure<'_>,
         all: &[Cure<'_>],

@@ -8,7 +8,7 @@ use crate::reconcile::Observed;
 use crate::reconcile::backup::{self, Index, Target, Volume};
 use crate::reconcile::history::Outcome;
 use fabkube_generate::desired::Key;
-use fabkube_model::network::Role;
+use fabkube_model::Role;
 use futures_util::StreamExt;
 use std::pin::pin;
 
@@ -18,7 +18,7 @@ const UNPACK: &str = r#"cd /volume; find . -mindepth 1 -maxdepth 1 ! -name lost+
     shift; for channel; do rm -rf "etcdraft/wal/$channel" "etcdraft/snapshot/$channel"; done; sync"#;
 
 /// What a restore does.
-pub struct Restoration<'r, 'a> {
+pub(crate) struct Restoration<'r, 'a> {
     pub index: &'r Index,
     pub targets: &'r [Target<'a>],
     pub missing: Missing<'r>,
@@ -31,12 +31,12 @@ pub struct Restoration<'r, 'a> {
 
 impl<'a> Run<'a> {
     /// The workloads that the cluster has.
-    pub async fn deployed(&self) -> Result<Observed, Error> {
+    pub(crate) async fn deployed(&self) -> Result<Observed, Error> {
         Ok(observe::objects(self.live).await?)
     }
 
     /// Replaces the data of the targets, after it has read the whole backup. `stop` interrupts it.
-    pub async fn restore(
+    pub(crate) async fn restore(
         &self,
         restoration: &Restoration<'_, 'a>,
         journal: &Journal,

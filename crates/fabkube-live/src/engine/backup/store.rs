@@ -3,10 +3,10 @@
 use super::Error;
 use super::archive::buffer;
 use crate::cluster::{Cluster, HELPER, Script};
-use fabkube_generate::crypto::BackupKey;
+use fabkube_generate::BackupKey;
 use fabkube_generate::desired::{Desired, Key};
+use fabkube_model::backup;
 use fabkube_model::fs::{self, NamedPath};
-use fabkube_model::network::backup;
 use futures_util::{StreamExt, TryStreamExt};
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
 use object_store::azure::{AzureConfigKey, MicrosoftAzureBuilder};

@@ -6,7 +6,6 @@ use crate::engine::Caller;
 use crate::engine::ledger::at;
 use crate::ledger::Failure;
 use crate::reconcile::action::Call;
-use fabkube_generate::channel;
 use fabkube_generate::desired::{Chaincode, Node};
 use fabric_client::{Commit, Invocation, Peer};
 use fabric_proto::ValidationCode;
@@ -108,11 +107,13 @@ fn invocation(channel: &str, call: Call, definition: &Definition, of: &Chaincode
         Call::Approve => Invocation::approve(channel, definition),
         Call::Commit | Call::CommitWithOthers => Invocation::commit(channel, definition),
         Call::Instantiate => {
-            let legacy = channel::instantiation(definition.clone(), of.language, arguments);
+            let legacy =
+                fabkube_generate::instantiation(definition.clone(), of.language, arguments);
             Invocation::instantiate(channel, &legacy)
         }
         Call::Upgrade => {
-            let legacy = channel::instantiation(definition.clone(), of.language, arguments);
+            let legacy =
+                fabkube_generate::instantiation(definition.clone(), of.language, arguments);
             Invocation::upgrade(channel, &legacy)
         }
         Call::Init => Invocation {

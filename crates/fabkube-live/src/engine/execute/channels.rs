@@ -6,7 +6,7 @@ use crate::engine::ledger::{POLL_PERIOD, at};
 use crate::ledger::Failure;
 use crate::reconcile::action::Source;
 use fabkube_generate::desired::{Key, Node};
-use fabkube_model::network::{Listener, Role};
+use fabkube_model::{Listener, Role};
 use fabric_client::{Participation, Position};
 use std::time::Duration;
 use tokio::time::sleep;

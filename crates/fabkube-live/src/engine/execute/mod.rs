@@ -7,7 +7,7 @@ mod proposals;
 mod snapshots;
 mod updates;
 
-pub use proposals::Proposals;
+pub(crate) use proposals::Proposals;
 
 use super::ledger::at;
 use super::{Deployment, Live};
@@ -15,9 +15,9 @@ use crate::cluster::{self, Mode, Script};
 use crate::ledger::Failure;
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Delivery, Step};
-use fabkube_generate::crypto::Credentials;
+use fabkube_generate::Credentials;
 use fabkube_generate::desired::{Key, Node};
-use fabkube_model::network::{Paths, Role};
+use fabkube_model::{Paths, Role};
 use fabric_client::Transaction;
 use std::rc::Rc;
 use std::sync::Arc;

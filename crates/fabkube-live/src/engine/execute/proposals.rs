@@ -4,9 +4,8 @@ use super::{Error, Executor};
 use crate::engine::{Deployment, Journal, Live};
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Step};
-use fabkube_generate::channel::{Current, Signable, Standing};
-use fabkube_model::diag::{Place, Problems};
-use fabkube_model::network::Role;
+use fabkube_generate::{Current, Signable, Standing};
+use fabkube_model::{Place, Problems, Role};
 use fabric_proto::Signer;
 use std::rc::Rc;
 use std::time::Duration;
@@ -15,11 +14,15 @@ use std::time::Duration;
 const TIME_TO_GET_LEASE: Duration = Duration::from_secs(600);
 
 /// Reads, signs and submits proposals.
-pub struct Proposals<'a>(Executor<'a>);
+pub(crate) struct Proposals<'a>(Executor<'a>);
 
 impl<'a> Proposals<'a> {
     /// `observed` shows which nodes to ask.
-    pub fn new(live: &'a Rc<Live>, deployment: &'a Deployment, observed: &'a Observed) -> Self {
+    pub(crate) fn new(
+        live: &'a Rc<Live>,
+        deployment: &'a Deployment,
+        observed: &'a Observed,
+    ) -> Self {
         Self(Executor {
             live,
             deployment,
@@ -28,7 +31,7 @@ impl<'a> Proposals<'a> {
     }
 
     /// The update of a step, without signatures; `None` for other steps.
-    pub async fn of_step(&self, step: &Step) -> Result<Option<Signable>, Error> {
+    pub(crate) async fn of_step(&self, step: &Step) -> Result<Option<Signable>, Error> {
         let Action::Update {
             channel,
             sequence,
@@ -47,7 +50,7 @@ impl<'a> Proposals<'a> {
     }
 
     /// Compares a proposal with the running channel and with the files.
-    pub async fn review(&self, proposal: &Signable) -> Result<Standing, Error> {
+    pub(crate) async fn review(&self, proposal: &Signable) -> Result<Standing, Error> {
         let wanted = self.0.deployment.payload.configs.get(&proposal.channel);
         let current = self.current(&proposal.channel).await?;
         Ok(current.review(proposal, wanted))
@@ -55,7 +58,7 @@ impl<'a> Proposals<'a> {
 
     /// Adds the signatures of the project's administrators that still count, and returns the new
     /// standing.
-    pub async fn sign(&self, proposal: &mut Signable) -> Result<Standing, Error> {
+    pub(crate) async fn sign(&self, proposal: &mut Signable) -> Result<Standing, Error> {
         let current = self.current(&proposal.channel).await?;
         let Executor {
             live, deployment, ..
@@ -87,7 +90,7 @@ impl<'a> Proposals<'a> {
     }
 
     /// Waits until the channel has it. `on_wait` gets the name of another run that holds a Lease.
-    pub async fn submit(
+    pub(crate) async fn submit(
         &self,
         proposal: &Signable,
         journal: &Journal,

@@ -3,7 +3,7 @@
 use super::{Error, Executor, done, in_peer};
 use crate::engine::ledger::{POLL_PERIOD, at};
 use fabkube_generate::desired::Node;
-use fabkube_model::network::Paths;
+use fabkube_model::Paths;
 use fabric_client::Peer;
 
 // Each script gets a folder as `$1`.

@@ -3,7 +3,7 @@
 use super::node::Probe;
 use crate::cluster::concurrently;
 use crate::engine::is_unanswered;
-use fabkube_model::network::Role;
+use fabkube_model::Role;
 use fabric_client::Blocks;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,15 +2,12 @@
 
 use crate::cluster::{self, concurrently};
 use crate::engine::{Deployment, Live, Objects};
-use crate::reconcile::observed::Inventory;
-use crate::reconcile::observed::Object;
+use crate::reconcile::observed::{Inventory, Object};
 use crate::reconcile::record::Record;
 use crate::reconcile::{Observed, other_network};
-use fabkube_generate::crypto::key_fingerprint;
-use fabkube_generate::desired::ObjectKey;
-use fabkube_generate::desired::{Desired, Key};
-use fabkube_model::diag::Problem;
-use fabkube_model::network::names;
+use fabkube_generate::desired::{Desired, Key, ObjectKey};
+use fabkube_generate::key_fingerprint;
+use fabkube_model::{Problem, names};
 use std::cmp::Reverse;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};

@@ -6,10 +6,9 @@ use crate::reconcile::observed::{
     Fact, Ledger, Node, PackageUse, Packages, Pod, PodState, Runnable,
 };
 use crate::reconcile::retry;
-use fabkube_generate::crypto::key_fingerprint;
-use fabkube_generate::desired;
-use fabkube_generate::desired::Desired;
-use fabkube_model::network::{FabricVersion, Listener, Role};
+use fabkube_generate::desired::{self, Desired};
+use fabkube_generate::key_fingerprint;
+use fabkube_model::{FabricVersion, Listener, Role};
 use fabric_client::{
     Blocks, Error, Metrics, Operations, Orderer, Participation, Peer, Position, Relation, State,
     unloaded_channels,
@@ -39,7 +38,7 @@ pub(super) enum Client {
 
 impl<'a> Probe<'a> {
     /// Asks for the node's version, health and ledgers.
-    pub async fn new(live: &'a Live, node: &'a desired::Node, pod: &Pod) -> Self {
+    pub(super) async fn new(live: &'a Live, node: &'a desired::Node, pod: &Pod) -> Self {
         let process = (pod.uid.clone(), pod.restarts);
         let mut version = live.session(node, |session| {
             if session.process != process {
@@ -133,7 +132,7 @@ impl<'a> Probe<'a> {
 
     /// Asks the orderer of a partner for the heights of these channels. An agent needs that to
     /// notice when all its own peers lag.
-    pub async fn of_partner(
+    pub(super) async fn of_partner(
         live: &'a Live,
         node: &'a desired::Node,
         channels: &BTreeSet<&String>,
@@ -160,13 +159,13 @@ impl<'a> Probe<'a> {
     }
 
     /// The ledgers that were seen, by channel.
-    pub fn ledgers(&self) -> impl Iterator<Item = (&String, &Ledger)> {
+    pub(super) fn ledgers(&self) -> impl Iterator<Item = (&String, &Ledger)> {
         let all = self.found.ledgers.iter().flatten();
         all.filter_map(|(channel, ledger)| Some((channel, ledger.as_ref().ok()?)))
     }
 
     /// The height of a ledger that was seen.
-    pub fn height(&self, channel: &str) -> Option<u64> {
+    pub(super) fn height(&self, channel: &str) -> Option<u64> {
         let (_, ledger) = self.ledgers().find(|(name, _)| *name == channel)?;
         Some(ledger.height)
     }
@@ -180,7 +179,7 @@ impl<'a> Probe<'a> {
     }
 
     /// Asks again until the node has reached these heights, or the time is up.
-    pub async fn catch_up(&mut self, heights: &BTreeMap<String, u64>, until: Instant) {
+    pub(super) async fn catch_up(&mut self, heights: &BTreeMap<String, u64>, until: Instant) {
         let mut is_last = false;
         while self.lags(heights) {
             if is_last {
@@ -211,7 +210,7 @@ impl<'a> Probe<'a> {
     }
 
     /// The blocks of a channel, unless no administrator can ask for them.
-    pub fn blocks(&self, channel: &str) -> Option<Blocks> {
+    pub(super) fn blocks(&self, channel: &str) -> Option<Blocks> {
         match self.client.as_ref().ok()? {
             Client::Peer(peer) => Some(peer.blocks(channel)),
             // The orderer of a partner can need another caller for each channel.
@@ -225,7 +224,7 @@ impl<'a> Probe<'a> {
 
     /// A peer does not list a channel whose ledger it has failed to load. Only its log tells that
     /// from one that it has not joined.
-    pub async fn ask_unloaded(&mut self) {
+    pub(super) async fn ask_unloaded(&mut self) {
         let node = self.node;
         let (Ok(Client::Peer(_)), Ok(ledgers)) = (&self.client, &self.found.ledgers) else {
             return;
@@ -242,7 +241,7 @@ impl<'a> Probe<'a> {
     }
 
     /// Reads block 0 of the channels that have a genesis block in the project.
-    pub async fn ask_genesis(&mut self) {
+    pub(super) async fn ask_genesis(&mut self) {
         let desired = &self.live.desired;
         let Ok(ledgers) = &mut self.found.ledgers else {
             return;
@@ -281,7 +280,7 @@ impl<'a> Probe<'a> {
     }
 
     /// Asks a peer for its packages, and whether it can serve the chaincodes of its org.
-    pub async fn ask_chaincodes(&mut self) {
+    pub(super) async fn ask_chaincodes(&mut self) {
         let desired = &self.live.desired;
         let (Ok(Client::Peer(peer)), Ok(ledgers)) = (&self.client, &mut self.found.ledgers) else {
             return;

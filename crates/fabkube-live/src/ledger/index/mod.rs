@@ -11,7 +11,7 @@ pub use keys::{Change, Entry};
 use super::activity::{Activity, BlockCount, Count, Group};
 use super::source::Error;
 use super::transaction::{Identity, Summary, rfc3339, verdict_on_sender};
-use fabkube_model::diag::first;
+use fabkube_model::first;
 use fabric_proto::common::Block;
 use fabric_proto::{Height, ValidationCode};
 use rusqlite::{Connection, OptionalExtension, Row, params};

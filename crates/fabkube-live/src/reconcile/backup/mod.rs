@@ -10,21 +10,20 @@ mod index;
 #[cfg(test)]
 mod tests;
 
-pub use fit::Fit;
-pub use index::{Index, IndexFile, Part, SavedChannel, Volume};
+pub(crate) use index::Part;
+pub use index::{Index, IndexFile, Volume};
 
 use super::Observed;
 use super::observed::{Ledger, PodState, Runnable};
 use fabkube_generate::desired::{Desired, Node, Workload};
-use fabkube_model::diag::{Code, Problem, first};
-use fabkube_model::network::names;
+use fabkube_model::{Code, Problem, first, names};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The height of each channel, by its name.
-pub type Heights = BTreeMap<String, u64>;
+pub(crate) type Heights = BTreeMap<String, u64>;
 
 /// One orderer's data works for all only if all have the same channels.
-pub fn check_orderers(desired: &Desired) -> Result<(), Problem> {
+pub(crate) fn check_orderers(desired: &Desired) -> Result<(), Problem> {
     let all: Vec<_> = desired.orderers().collect();
     if !all.iter().any(|orderer| desired.manages(&orderer.org)) {
         return Ok(());
@@ -58,7 +57,7 @@ fn candidates(desired: &Desired) -> impl Iterator<Item = &Node> {
 }
 
 /// Peers and Fabric CAs, which are saved first and one at a time.
-pub fn saved_first(desired: &Desired) -> impl Iterator<Item = &Workload> {
+pub(crate) fn saved_first(desired: &Desired) -> impl Iterator<Item = &Workload> {
     desired
         .stateful_sets()
         .filter(|set| !set.is_orderer() && !set.is_broker())
@@ -66,7 +65,7 @@ pub fn saved_first(desired: &Desired) -> impl Iterator<Item = &Workload> {
 
 /// Kafka and ZooKeeper, which stop together. They come last, because they must have all messages
 /// that the orderer has read.
-pub fn saved_last(desired: &Desired) -> Vec<&Workload> {
+pub(crate) fn saved_last(desired: &Desired) -> Vec<&Workload> {
     desired
         .stateful_sets()
         .filter(|set| set.is_broker())
@@ -74,7 +73,7 @@ pub fn saved_last(desired: &Desired) -> Vec<&Workload> {
 }
 
 /// The highest ledger of each channel.
-pub fn heights(observed: &Observed) -> Heights {
+pub(crate) fn heights(observed: &Observed) -> Heights {
     observed
         .channels
         .iter()
@@ -84,7 +83,7 @@ pub fn heights(observed: &Observed) -> Heights {
 
 /// The orderer to save: it has these heights, and if possible leads no channel. `Ok(None)` if none
 /// is saved, and the reason if it has to wait.
-pub fn saved_orderer<'a>(
+pub(crate) fn saved_orderer<'a>(
     desired: &'a Desired,
     observed: &Observed,
     goal: &Heights,
@@ -109,7 +108,11 @@ pub fn saved_orderer<'a>(
 }
 
 /// Why no pod may stop now: another one is not ready, or has not caught up with `before`.
-pub fn wait_to_stop(desired: &Desired, observed: &Observed, before: &Observed) -> Option<String> {
+pub(crate) fn wait_to_stop(
+    desired: &Desired,
+    observed: &Observed,
+    before: &Observed,
+) -> Option<String> {
     for set in desired.stateful_sets() {
         let pods = observed
             .workloads
@@ -147,7 +150,10 @@ fn has_recovered(old: &Ledger, new: &Ledger) -> bool {
 
 /// The orderers that may use the Raft log of each channel, by their names. The logs of BFT belong
 /// to one node, which tolerates their loss.
-pub fn log_users(desired: &Desired, observed: &Observed) -> BTreeMap<String, BTreeSet<String>> {
+pub(crate) fn log_users(
+    desired: &Desired,
+    observed: &Observed,
+) -> BTreeMap<String, BTreeSet<String>> {
     let mut all = BTreeMap::new();
     for channel in &desired.channels {
         let running = observed.membership(&channel.name);
@@ -186,7 +192,7 @@ fn has_orderers(desired: &Desired, index: &Index) -> bool {
 }
 
 /// The nodes that were added after a backup, and that the files lack because they are of its time.
-pub fn later_nodes(desired: &Desired, observed: &Observed, index: &Index) -> Vec<Workload> {
+pub(crate) fn later_nodes(desired: &Desired, observed: &Observed, index: &Index) -> Vec<Workload> {
     if index.records.is_empty() {
         return Vec::new();
     }
@@ -257,7 +263,7 @@ pub fn targets<'a>(
 }
 
 /// A node that the files lack would keep the blocks that all others forget.
-pub fn check_other_nodes(
+pub(crate) fn check_other_nodes(
     desired: &Desired,
     observed: &Observed,
     targets: &[Target<'_>],
@@ -279,6 +285,6 @@ pub fn check_other_nodes(
 }
 
 /// Whether a restore replaces the ledgers of orderers.
-pub fn goes_back(targets: &[Target<'_>]) -> bool {
+pub(crate) fn goes_back(targets: &[Target<'_>]) -> bool {
     targets.iter().any(|target| target.set.is_orderer())
 }

@@ -5,15 +5,14 @@ use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::quorum::Quorum;
-use fabkube_generate::channel::Membership;
+use fabkube_generate::Membership;
 use fabkube_generate::desired::{Channel, CouchDb, Desired, Node};
-use fabkube_model::diag::{Code, Problem, first};
-use fabkube_model::network::Role;
+use fabkube_model::{Code, Problem, Role, first};
 
 /// A change to the volumes of stopped nodes. It can be interrupted at any point: the nodes then
 /// work, or still show damage.
 #[derive(Clone, Debug)]
-pub enum Cure<'a> {
+pub(crate) enum Cure<'a> {
     /// Deletes the databases that a node can rebuild from its own blocks.
     Rebuild(&'a Node),
     /// Deletes all ledgers of a node, unless it has the last copy of a block.
@@ -24,7 +23,7 @@ pub enum Cure<'a> {
 /// Gives all other consenters of a channel the ledger and the Raft log of one. Raft logs from
 /// different times could not be combined.
 #[derive(Clone, Debug)]
-pub struct QuorumRecovery<'a> {
+pub(crate) struct QuorumRecovery<'a> {
     pub channel: &'a str,
     pub survivor: &'a Node,
     pub others: Vec<&'a Node>,
@@ -57,7 +56,7 @@ impl Fault {
 
 /// The next cures for the damage of nodes that this run manages. A node that is still damaged after
 /// a cure in `done` gets the next stronger one. Fails if a node has had all.
-pub fn cures<'a>(
+pub(crate) fn cures<'a>(
     desired: &'a Desired,
     observed: &Observed,
     damage: &[Damage],
@@ -189,7 +188,7 @@ fn rescue<'a>(
 
 impl<'a> Cure<'a> {
     /// The nodes that stop for it.
-    pub fn nodes(&self) -> Vec<&'a Node> {
+    pub(crate) fn nodes(&self) -> Vec<&'a Node> {
         match self {
             Self::Rebuild(node) | Self::Empty(node) => vec![node],
             Self::QuorumRecovery(rescue) => [&[rescue.survivor], &rescue.others[..]].concat(),
@@ -197,7 +196,7 @@ impl<'a> Cure<'a> {
     }
 
     /// What it does and what it loses, as a step of a plan.
-    pub fn step(&self, desired: &Desired) -> Step {
+    pub(crate) fn step(&self, desired: &Desired) -> Step {
         let node = self.nodes()[0];
         let mut step = match self {
             Self::Rebuild(_) => {

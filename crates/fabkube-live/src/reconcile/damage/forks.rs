@@ -4,7 +4,7 @@ use super::{Damage, Fault};
 use crate::reconcile::Observed;
 use crate::reconcile::observed::Ledger;
 use fabkube_generate::desired::{Channel, Desired, Node};
-use fabkube_model::network::Role;
+use fabkube_model::Role;
 use fabric_proto::BlockHashes;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,7 +29,11 @@ pub(super) fn find(desired: &Desired, observed: &Observed, channel: &Channel) ->
 /// transactions in it. That needs no damage: if a transaction only changes a key's endorsement
 /// policy, the hash covers the value as the database returns it, and CouchDB reformats JSON
 /// (fabric `core/ledger/kvledger/txmgmt/validation/tx_ops.go`).
-pub fn has_other_values(desired: &Desired, observed: &Observed, channel: &Channel) -> Option<u64> {
+pub(crate) fn has_other_values(
+    desired: &Desired,
+    observed: &Observed,
+    channel: &Channel,
+) -> Option<u64> {
     compare(desired, observed, channel).other_values
 }
 

@@ -6,16 +6,15 @@ mod forks;
 #[cfg(test)]
 mod tests;
 
-pub use cure::{Cure, QuorumRecovery, cures};
-pub use forks::has_other_values;
+pub(crate) use cure::{Cure, QuorumRecovery, cures};
+pub(crate) use forks::has_other_values;
 
 use super::Observed;
 use super::observed::PodState;
 use super::quorum::Quorum;
 use super::status::Commands;
 use fabkube_generate::desired::{Channel, Desired, Key, Node};
-use fabkube_model::diag::{Code, Problem, first};
-use fabkube_model::network::Role;
+use fabkube_model::{Code, Problem, Role, first};
 use fabric_client::Symptom;
 
 /// Damage to one node or one channel.
@@ -76,7 +75,7 @@ pub enum Fault {
 }
 
 /// All damage that an observation proves. Each cause is reported once.
-pub fn diagnose(desired: &Desired, observed: &Observed) -> Vec<Damage> {
+pub(crate) fn diagnose(desired: &Desired, observed: &Observed) -> Vec<Damage> {
     let mut all: Vec<_> = desired
         .nodes
         .iter()

@@ -5,8 +5,7 @@ use super::planner::Planner;
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Effect, Kind, Step, Wait};
 use fabkube_generate::desired::{Desired, Key};
-use fabkube_model::diag::{Code, Problem, first};
-use fabkube_model::network::names;
+use fabkube_model::{Code, Problem, first, names};
 use std::collections::BTreeSet;
 
 /// Two writers with different files would undo each other's work. A run that applies the manifests

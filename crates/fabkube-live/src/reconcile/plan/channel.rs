@@ -7,7 +7,7 @@ use crate::reconcile::action::{Action, Effect, Kind, Step, Wait};
 use crate::reconcile::observed::Object;
 use crate::reconcile::record::Record;
 use fabkube_generate::desired::{Key, Node};
-use fabkube_model::network::CreatedBy;
+use fabkube_model::CreatedBy;
 use fabric_client::Error;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -8,9 +8,9 @@ use super::view::View;
 use crate::reconcile::action::{Effect, Step};
 use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::record::Origin;
-use fabkube_generate::channel::{ConsensusState, Edit, Part, UpdateGroup};
 use fabkube_generate::desired::Node;
-use fabkube_model::diag::{Code, Problem, first};
+use fabkube_generate::{ConsensusState, Edit, Part, UpdateGroup};
+use fabkube_model::{Code, Problem, first};
 use std::collections::BTreeSet;
 
 impl<'a> Planner<'a> {

@@ -15,9 +15,9 @@ use super::planner::{Planner, Presence};
 use super::view::View;
 use crate::reconcile::action::{Effect, Step, Wait};
 use crate::reconcile::quorum::Vote;
-use fabkube_generate::channel::Operation;
+use fabkube_generate::Operation;
 use fabkube_generate::desired::{Key, Node};
-use fabkube_model::diag::{Code, Problem, first};
+use fabkube_model::{Code, Problem, first};
 
 /// When the update of a consenter runs, compared with the others of its channel.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -2,10 +2,9 @@
 
 use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::record::Origin;
-use fabkube_generate::channel::{Operation, Part, Setting, SettingHazard, SettingKey};
 use fabkube_generate::desired::{Node, Org};
-use fabkube_model::diag::first;
-use fabkube_model::network::Rule;
+use fabkube_generate::{Operation, Part, Setting, SettingHazard, SettingKey};
+use fabkube_model::{Rule, first};
 use std::collections::BTreeSet;
 
 /// A setting that differs.
@@ -19,18 +18,18 @@ pub(super) struct Difference<'a> {
 }
 
 impl<'a> Difference<'a> {
-    pub fn operation(&self) -> Operation {
+    pub(super) fn operation(&self) -> Operation {
         Operation::between(self.running, self.wanted)
     }
 
     /// The address of a consenter: the running one, unless the consenter is new.
-    pub fn address(&self) -> &'a str {
+    pub(super) fn address(&self) -> &'a str {
         let setting = self.running.or(self.wanted);
         setting.map_or("", |setting| setting.fact("address"))
     }
 
     /// A line for each fact that differs.
-    pub fn lines(&self) -> Vec<String> {
+    pub(super) fn lines(&self) -> Vec<String> {
         let key = if self.key.is_consenter() {
             format!("consenter {}", self.address())
         } else {
@@ -61,7 +60,7 @@ impl<'a> Difference<'a> {
     }
 
     /// The MSP ID, if only revocations and administrators of an MSP differ.
-    pub fn revoking(&self) -> Option<&str> {
+    pub(super) fn revoking(&self) -> Option<&str> {
         let (old, new) = self.running.zip(self.wanted)?;
         (self.key.is_value("MSP") && new.only_revokes(old)).then(|| new.fact("ID"))
     }
@@ -77,7 +76,7 @@ impl<'a> Difference<'a> {
     }
 
     /// A line with the users that it locks out, if it drops a CA.
-    pub fn locked_out(&self, orgs: &[Org]) -> Option<String> {
+    pub(super) fn locked_out(&self, orgs: &[Org]) -> Option<String> {
         let (org, [old, new]) = self.roots(orgs)?;
         let users = first(20, org.users.iter());
         (!old.is_subset(new) && !org.users.is_empty())
@@ -85,7 +84,7 @@ impl<'a> Difference<'a> {
     }
 
     /// Why its change in this channel needs consent.
-    pub fn hazards(&self, channel: &str, orgs: &[Org]) -> Vec<Hazard> {
+    pub(super) fn hazards(&self, channel: &str, orgs: &[Org]) -> Vec<Hazard> {
         let key = self.key.to_string();
         let mut harms = Setting::hazards(self.key, self.running, self.wanted);
         // A root that a trusted CA has certified as its successor gives nobody new rights.

@@ -4,8 +4,7 @@ use super::planner::Planner;
 use crate::reconcile::Observed;
 use crate::reconcile::observed::Object;
 use fabkube_generate::desired::{Desired, Node};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::Role;
+use fabkube_model::{Code, Problem, Role};
 use fabric_client::Error;
 use std::collections::BTreeSet;
 

@@ -7,10 +7,9 @@ use super::view::View;
 use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::{Changed, Object, PackageUse};
-use fabkube_generate::channel::Part;
+use fabkube_generate::Part;
 use fabkube_generate::desired::{Key, ObjectKey};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::{Role, names, quantity};
+use fabkube_model::{Code, Problem, Role, names, quantity};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps for objects that differ from their manifests.

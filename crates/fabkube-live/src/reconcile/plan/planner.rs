@@ -34,11 +34,11 @@ pub(super) struct Rotation<'a> {
 }
 
 impl Rotation<'_> {
-    pub fn holds(&self, node: &Node) -> bool {
+    pub(super) fn holds(&self, node: &Node) -> bool {
         self.held.iter().any(|other| other.key == node.key)
     }
 
-    pub fn holds_object(&self, object: &ObjectKey) -> bool {
+    pub(super) fn holds_object(&self, object: &ObjectKey) -> bool {
         self.held.iter().any(|node| match &*object.kind {
             "StatefulSet" => object.key == node.key,
             "Secret" => {
@@ -61,7 +61,7 @@ pub(super) enum Presence<'a> {
 }
 
 impl<'a> Planner<'a> {
-    pub fn new(desired: &'a Desired, observed: &'a Observed) -> Self {
+    pub(super) fn new(desired: &'a Desired, observed: &'a Observed) -> Self {
         let mut planner = Self {
             desired,
             observed,
@@ -95,33 +95,33 @@ impl<'a> Planner<'a> {
         planner
     }
 
-    pub fn managed_nodes(&self) -> impl Iterator<Item = &'a Node> + use<'a> {
+    pub(super) fn managed_nodes(&self) -> impl Iterator<Item = &'a Node> + use<'a> {
         self.desired.managed_nodes()
     }
 
     /// Those of `nodes` that this run may change.
-    pub fn managed(&self, nodes: &[&'a Node]) -> impl Iterator<Item = &'a Node> {
+    pub(super) fn managed(&self, nodes: &[&'a Node]) -> impl Iterator<Item = &'a Node> {
         nodes
             .iter()
             .copied()
             .filter(|node| self.desired.manages(&node.org))
     }
 
-    pub fn manages_any(&self, nodes: &[&'a Node]) -> bool {
+    pub(super) fn manages_any(&self, nodes: &[&'a Node]) -> bool {
         self.managed(nodes).next().is_some()
     }
 
-    pub fn pod(&self, node: &Node) -> Option<&'a Pod> {
+    pub(super) fn pod(&self, node: &Node) -> Option<&'a Pod> {
         self.observed.pod(node)
     }
 
-    pub fn is_ready(&self, node: &Node) -> bool {
+    pub(super) fn is_ready(&self, node: &Node) -> bool {
         self.pod(node)
             .is_some_and(|pod| pod.state == PodState::Ready)
     }
 
     /// Whether a node has to restart for the settings or the keys in the files.
-    pub fn is_outdated(&self, node: &Node) -> bool {
+    pub(super) fn is_outdated(&self, node: &Node) -> bool {
         self.pod(node).is_some_and(|pod| {
             pod.is_outdated
                 || self.observed.has_other_key(node) && !self.unapplied.contains(&node.key)
@@ -131,22 +131,22 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether a node has a pod with the settings and the keys in the files.
-    pub fn is_current(&self, node: &Node) -> bool {
+    pub(super) fn is_current(&self, node: &Node) -> bool {
         self.pod(node).is_some() && !self.is_outdated(node) && !self.unapplied.contains(&node.key)
     }
 
-    pub fn is_damaged(&self, node: &Node) -> bool {
+    pub(super) fn is_damaged(&self, node: &Node) -> bool {
         self.damage.iter().any(|damage| damage.is_of(&node.key))
     }
 
-    pub fn is_new(&self, node: &Node) -> bool {
+    pub(super) fn is_new(&self, node: &Node) -> bool {
         let claims = &self.observed.inventory.claims;
         !self.observed.nodes.contains_key(&node.key)
             && !self.observed.hidden.contains_key(&node.key.namespace)
             && !claims.contains_key(&node.key.claim("data"))
     }
 
-    pub fn presence(&self, node: &Node, channel: &str) -> Presence<'a> {
+    pub(super) fn presence(&self, node: &Node, channel: &str) -> Presence<'a> {
         let found = self.observed.nodes.get(&node.key);
         let found = found.filter(|found| found.anonymous.is_none());
         match found.and_then(|found| Some(found.ledgers.as_ref().ok()?.get(channel))) {
@@ -161,7 +161,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether it is certain that a node has no ledger of a channel.
-    pub fn lacks_ledger(&self, node: &Node, channel: &str) -> bool {
+    pub(super) fn lacks_ledger(&self, node: &Node, channel: &str) -> bool {
         matches!(
             self.presence(node, channel),
             Presence::Lacks | Presence::New
@@ -169,7 +169,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Why a workload does not work.
-    pub fn fault(&self, workload: &Workload) -> Option<&'static str> {
+    pub(super) fn fault(&self, workload: &Workload) -> Option<&'static str> {
         match self.observed.workloads.get(&workload.key) {
             None => Some("not deployed"),
             Some(_) if self.unapplied.contains(&workload.key) => {

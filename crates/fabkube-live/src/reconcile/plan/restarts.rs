@@ -8,7 +8,7 @@ use crate::reconcile::action::{Action, Effect, Step, Wait};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::{Ledger, PodState, Runnable};
 use fabkube_generate::desired::{Key, Node};
-use fabkube_model::network::Role;
+use fabkube_model::Role;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Why nodes restart, besides old settings.

@@ -5,9 +5,9 @@ use crate::reconcile::action::Wait;
 use crate::reconcile::observed::{self, Ledger, PodState};
 use crate::reconcile::quorum::{Quorum, is_consenter};
 use crate::reconcile::record::{Origin, Record};
-use fabkube_generate::channel::{Comparison, Membership};
 use fabkube_generate::desired::{Channel, Digests, Node};
-use fabkube_model::network::{CreatedBy, Role};
+use fabkube_generate::{Comparison, Membership};
+use fabkube_model::{CreatedBy, Role};
 use std::collections::BTreeSet;
 
 /// One channel with its nodes.
@@ -36,24 +36,24 @@ pub(super) struct View<'a> {
 }
 
 impl<'a> View<'a> {
-    pub fn name(&self) -> &'a str {
+    pub(super) fn name(&self) -> &'a str {
         &self.desired.name
     }
 
     /// Of the running configuration.
-    pub fn sequence(&self) -> u64 {
+    pub(super) fn sequence(&self) -> u64 {
         let compared = self
             .found
             .and_then(|found| found.comparison.iter().flatten().next());
         compared.map_or(0, |compared| compared.sequence)
     }
 
-    pub fn membership(&self) -> Option<&'a Membership> {
+    pub(super) fn membership(&self) -> Option<&'a Membership> {
         self.comparison.map(|comparison| &comparison.membership)
     }
 
     /// Whether a node lacks blocks that it will fetch.
-    pub fn lags(&self, node: &Node, ledger: &Ledger) -> bool {
+    pub(super) fn lags(&self, node: &Node, ledger: &Ledger) -> bool {
         let tolerated = self
             .membership()
             .map_or(0, |membership| membership.tolerated_lag(node.role));
@@ -62,23 +62,23 @@ impl<'a> View<'a> {
 
     /// Whether the running configuration has a node as a consenter. If it is unknown, the files say
     /// so.
-    pub fn has_consenter(&self, node: &Node) -> bool {
+    pub(super) fn has_consenter(&self, node: &Node) -> bool {
         is_consenter(node, self.desired, self.membership())
     }
 
     /// Whether the files let a node join the channel.
-    pub fn has_member(&self, node: &Node) -> bool {
+    pub(super) fn has_member(&self, node: &Node) -> bool {
         node.channels.contains(&self.desired.name)
     }
 
     /// Whether the record says that an orderer has taken part in the consensus.
-    pub fn has_recorded_orderer(&self, node: &Node) -> bool {
+    pub(super) fn has_recorded_orderer(&self, node: &Node) -> bool {
         self.recorded
             .is_some_and(|record| record.orderers.contains(&node.key.name))
     }
 
     /// Corrects the origin of a difference if the running value is that of earlier files.
-    pub fn origin(&self, origin: Origin, subject: &str, running: Option<&str>) -> Origin {
+    pub(super) fn origin(&self, origin: Origin, subject: &str, running: Option<&str>) -> Origin {
         let is_ours =
             running.is_some_and(|value| self.digests.iter().any(|all| all.has(subject, value)));
         match origin {
@@ -87,12 +87,12 @@ impl<'a> View<'a> {
         }
     }
 
-    pub fn is_raft(&self) -> bool {
+    pub(super) fn is_raft(&self) -> bool {
         self.membership().is_some_and(Membership::is_raft)
     }
 
     /// The MSP IDs in the running configuration, if that is known.
-    pub fn members(&self) -> Option<BTreeSet<&'a str>> {
+    pub(super) fn members(&self) -> Option<BTreeSet<&'a str>> {
         let msps = self
             .comparison?
             .running
@@ -102,7 +102,7 @@ impl<'a> View<'a> {
     }
 
     /// Whether a transaction would get into a block now. If not, [`Planner::health`] says why.
-    pub fn takes_transactions(&self) -> bool {
+    pub(super) fn takes_transactions(&self) -> bool {
         self.found.is_some()
             && self.comparison.is_some()
             && self.quorum.can_order()
@@ -110,7 +110,7 @@ impl<'a> View<'a> {
     }
 
     /// The wait of a step that would cost the channel its quorum.
-    pub fn too_few(&self) -> Wait {
+    pub(super) fn too_few(&self) -> Wait {
         let name = self.name();
         Wait::Network(format!(
             "{name}: too few consenters take part to keep its quorum"

@@ -4,7 +4,7 @@ use super::{Cause, Diagnosis};
 use crate::reconcile::history::{Entry, Outcome};
 use crate::reconcile::observed::{Job, JobState};
 use fabkube_generate::desired::Key;
-use fabkube_model::network::names;
+use fabkube_model::names;
 use std::slice;
 
 impl<'a> Diagnosis<'a> {

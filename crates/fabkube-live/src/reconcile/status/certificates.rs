@@ -3,7 +3,7 @@
 
 use super::{Cause, Diagnosis};
 use crate::reconcile::older;
-use fabkube_generate::crypto::EntryRole;
+use fabkube_generate::EntryRole;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use time::{Duration, OffsetDateTime};

@@ -3,7 +3,7 @@
 use super::{Cause, Diagnosis};
 use crate::reconcile::observed::{self, Definition, Runnable, Workload};
 use fabkube_generate::desired::{Chaincode, Channel};
-use fabkube_model::diag::first;
+use fabkube_model::first;
 use serde::Serialize;
 use std::collections::BTreeMap;
 

@@ -2,9 +2,9 @@
 
 use super::{Cause, Diagnosis};
 use crate::reconcile::quorum::{self, Vote};
-use fabkube_generate::channel::Membership;
+use fabkube_generate::Membership;
 use fabkube_generate::desired::{Channel, Node};
-use fabkube_model::diag::{count, first};
+use fabkube_model::{count, first};
 use fabric_client::Error;
 use serde::Serialize;
 

@@ -126,7 +126,7 @@ pub(super) struct Findings {
 
 impl Findings {
     /// Findings with the same message become one.
-    pub fn add(&mut self, subject: &impl ToString, finding: Finding) {
+    pub(super) fn add(&mut self, subject: &impl ToString, finding: Finding) {
         let subject = subject.to_string();
         if finding.severity == Severity::Error && self.damaged.contains(&subject) {
             return;
@@ -149,7 +149,7 @@ impl Findings {
     }
 
     /// Whether an error is about this subject.
-    pub fn has_error(&self, subject: &String) -> bool {
+    pub(super) fn has_error(&self, subject: &String) -> bool {
         let mut errors = self
             .all
             .iter()
@@ -157,7 +157,7 @@ impl Findings {
         self.damaged.contains(subject) || errors.any(|finding| finding.subjects.contains(subject))
     }
 
-    pub fn into_sorted(mut self) -> Vec<Finding> {
+    pub(super) fn into_sorted(mut self) -> Vec<Finding> {
         self.all
             .sort_by_key(|finding| (finding.severity, finding.cause));
         self.all

@@ -13,7 +13,7 @@ mod workloads;
 #[cfg(test)]
 mod tests;
 
-pub use certificates::CertificateStatus;
+pub(crate) use certificates::CertificateStatus;
 pub use chaincodes::ChaincodeStatus;
 pub use channels::{ChannelStatus, LedgerStatus, Quorum};
 pub use findings::{Cause, Commands, Finding, Severity};

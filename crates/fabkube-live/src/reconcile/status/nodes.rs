@@ -4,8 +4,7 @@ use super::{Cause, Diagnosis, Finding};
 use crate::reconcile::history::Outcome;
 use crate::reconcile::observed::{JobState, PodState, Workload};
 use fabkube_generate::desired::Node;
-use fabkube_model::diag::first;
-use fabkube_model::network::Role;
+use fabkube_model::{Role, first};
 use fabric_client::Error;
 use serde::Serialize;
 

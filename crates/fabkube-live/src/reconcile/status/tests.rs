@@ -2,11 +2,9 @@
 
 use super::*;
 use crate::reconcile::observed::{self, Definition, JobState, Ledger, Pod, PodState, Runnable};
-use fabkube_generate::channel::Membership;
-use fabkube_generate::crypto::EntryRole;
 use fabkube_generate::desired::{self, Key};
-use fabkube_model::diag::Place;
-use fabkube_model::network::{CreatedBy, FabricVersion, JoinBy, Lifecycle, Role};
+use fabkube_generate::{EntryRole, Membership};
+use fabkube_model::{CreatedBy, FabricVersion, JoinBy, Lifecycle, Place, Role};
 use fabric_client::Error;
 use fabric_proto::rpc::lifecycle;
 use std::collections::{BTreeMap, BTreeSet};

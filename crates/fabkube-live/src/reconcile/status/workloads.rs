@@ -3,7 +3,7 @@
 use super::{Cause, Diagnosis, Finding};
 use crate::reconcile::observed::{PodState, Workload};
 use fabkube_generate::desired;
-use fabkube_model::network::ChaincodeServer;
+use fabkube_model::ChaincodeServer;
 use fabric_client::Error;
 use std::slice;
 

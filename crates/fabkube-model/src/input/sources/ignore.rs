@@ -12,12 +12,12 @@ pub(super) struct Ignored(Vec<Rule>);
 
 impl Ignored {
     /// Fails with the first line that is not a pattern.
-    pub fn new(text: &str) -> Result<Self, String> {
+    pub(super) fn new(text: &str) -> Result<Self, String> {
         Self::read(text, str::to_owned)
     }
 
     /// The same for a `.gitignore`, in which a pattern without a folder matches at every level.
-    pub fn of_git(text: &str) -> Result<Self, String> {
+    pub(super) fn of_git(text: &str) -> Result<Self, String> {
         Self::read(text, |pattern| {
             if pattern.trim_end_matches('/').contains('/') {
                 pattern.to_owned()
@@ -45,7 +45,7 @@ impl Ignored {
     }
 
     /// The last pattern that matches a relative path, or one of its folders, decides.
-    pub fn contains(&self, path: &Path) -> bool {
+    pub(super) fn contains(&self, path: &Path) -> bool {
         let options = MatchOptions {
             require_literal_separator: true,
             ..MatchOptions::new()
@@ -59,7 +59,7 @@ impl Ignored {
     }
 
     /// Whether an ignored folder can contain files that are not ignored.
-    pub fn has_exceptions(&self) -> bool {
+    pub(super) fn has_exceptions(&self) -> bool {
         self.0.iter().any(|rule| rule.is_exception)
     }
 }

@@ -2,7 +2,7 @@
 //! Kubernetes.
 
 /// The end of the path of a setting, and an example.
-pub const FORMS: &[(&str, &str)] = &[
+pub(crate) const FORMS: &[(&str, &str)] = &[
     (
         ".image",
         "image: {repository: hyperledger/fabric-peer, tag: 2.5.16}",

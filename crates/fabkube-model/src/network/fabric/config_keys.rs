@@ -26,7 +26,7 @@ const LINES: &[(u32, u32)] = &[
 ];
 
 /// The paths of the keys of one file in one version.
-pub struct Keys(Vec<Vec<&'static str>>);
+pub(crate) struct Keys(Vec<Vec<&'static str>>);
 
 /// The path in a line of a list, if the version has this key.
 fn path(line: &'static str, version: FabricVersion) -> Option<Vec<&'static str>> {
@@ -39,7 +39,7 @@ fn path(line: &'static str, version: FabricVersion) -> Option<Vec<&'static str>>
 
 /// The meaning of a path in a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum KeyMatch {
+pub(crate) enum KeyMatch {
     /// A key, or something within its value.
     Key,
     /// A map of keys.
@@ -49,7 +49,7 @@ pub enum KeyMatch {
 
 impl Keys {
     /// The keys of a role's file; `None` if the version is not listed.
-    pub fn of(role: Role, version: FabricVersion) -> Option<Self> {
+    pub(crate) fn of(role: Role, version: FabricVersion) -> Option<Self> {
         if !LINES.contains(&(version.major, version.minor)) {
             return None;
         }
@@ -65,7 +65,7 @@ impl Keys {
     }
 
     /// Looks up a path. As in Fabric, upper and lower case are the same.
-    pub fn fit(&self, path: &[&str]) -> KeyMatch {
+    pub(crate) fn fit(&self, path: &[&str]) -> KeyMatch {
         let fitting: Vec<&Vec<&str>> = self.0.iter().filter(|key| fits(key, path)).collect();
         if fitting.iter().any(|key| key.len() <= path.len()) {
             KeyMatch::Key
@@ -77,7 +77,7 @@ impl Keys {
     }
 
     /// The names directly below a section.
-    pub fn below(&self, section: &[&str]) -> Vec<&'static str> {
+    pub(crate) fn below(&self, section: &[&str]) -> Vec<&'static str> {
         let inside = self.0.iter().filter(|key| fits(key, section));
         let mut names: Vec<&str> = inside
             .filter_map(|key| key.get(section.len()).copied())
@@ -87,7 +87,7 @@ impl Keys {
     }
 
     /// The first path that ends with a name.
-    pub fn named(&self, name: &str) -> Option<String> {
+    pub(crate) fn named(&self, name: &str) -> Option<String> {
         self.0.iter().find_map(|key| {
             let at = key
                 .iter()

@@ -5,7 +5,7 @@ use crate::network::FabricVersion;
 
 /// Whether a logger prints messages of the level `debug`, by its own level or the default one
 /// (flogging's `loggerlevels.go`).
-pub fn prints_debug(spec: &str, logger: &str) -> bool {
+pub(crate) fn prints_debug(spec: &str, logger: &str) -> bool {
     let mut level = "info";
     let mut own = None;
     for part in spec.split(':') {
@@ -23,7 +23,7 @@ pub fn prints_debug(spec: &str, logger: &str) -> bool {
 /// it starts (`serve` in Fabric's `internal/peer/node/start.go`; in 2.2 since 2.2.11), and in 1.x
 /// the headers of every request to CouchDB (`handleRequest` in
 /// `core/ledger/util/couchdb/couchdb.go`). `None` if the version logs neither.
-pub fn logger_of_password(version: FabricVersion) -> Option<&'static str> {
+pub(crate) fn logger_of_password(version: FabricVersion) -> Option<&'static str> {
     match (version.major, version.minor) {
         (0 | 1, _) => Some("couchdb"),
         (2, 2) if version.patch >= 11 => Some("nodeCmd"),

@@ -3,7 +3,7 @@
 
 /// A number, or a size with a unit (`99 MB`, `512KB`): bytes. Units are powers of 1024, and a
 /// leading 0 means octal, as in Go.
-pub fn size(text: &str) -> Result<u32, String> {
+pub(crate) fn size(text: &str) -> Result<u32, String> {
     let reason =
         || format!("invalid value `{text}`: write a whole number; sizes can end with KB, MB or GB");
     let lower = text.to_ascii_lowercase();
@@ -35,7 +35,7 @@ pub fn size(text: &str) -> Result<u32, String> {
 }
 
 /// A whole number as Go's YAML reads it: `010` is octal, `0x1f` hexadecimal, `10_000` ten thousand.
-pub fn integer(text: &str) -> Option<u64> {
+pub(crate) fn integer(text: &str) -> Option<u64> {
     let plain = text.replace('_', "");
     let (digits, radix) = match plain.as_bytes() {
         [b'0', b'x' | b'X', ..] => (&plain[2..], 16),
@@ -104,7 +104,7 @@ pub fn duration(text: &str) -> Result<i64, String> {
 }
 
 /// A duration as Go prints it: `2s`, `2m0s`, `500ms`.
-pub fn go_duration(nanoseconds: i64) -> String {
+pub(crate) fn go_duration(nanoseconds: i64) -> String {
     let sign = if nanoseconds < 0 { "-" } else { "" };
     let total = nanoseconds.unsigned_abs();
     let text = match total {

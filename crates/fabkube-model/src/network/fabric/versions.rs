@@ -114,7 +114,7 @@ fn newest_patch(major: u32, minor: u32) -> Option<FabricVersion> {
 }
 
 /// All release lines that can be deployed: `2.5`.
-pub fn lines() -> Vec<String> {
+pub(crate) fn lines() -> Vec<String> {
     let mut known: Vec<&FabricVersion> = NEWEST
         .iter()
         .chain(SUPERSEDED)
@@ -129,7 +129,7 @@ pub fn lines() -> Vec<String> {
 
 /// The section of a channel's configuration that has a capability.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Level {
+pub(crate) enum Level {
     Channel,
     Orderer,
     Application,
@@ -157,7 +157,7 @@ const CAPABILITIES: &[(Level, &str, (u32, u32))] = &[
 
 /// A range of release lines. `until` is the last one; `None` if it has no end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Span {
+pub(crate) struct Span {
     pub since: (u32, u32),
     pub until: Option<(u32, u32)>,
 }
@@ -178,7 +178,7 @@ impl Span {
     }
 
     /// `2.2..2.5` includes both ends; `2.2..` and `..2.5` are open on one side.
-    pub fn parse(text: &str) -> Option<Self> {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
         let (since, until) = text.split_once("..")?;
         let since = if since.is_empty() {
             (1, 0)
@@ -194,7 +194,7 @@ impl Span {
     }
 
     /// Whether a release is in it.
-    pub fn has(self, version: FabricVersion) -> bool {
+    pub(crate) fn has(self, version: FabricVersion) -> bool {
         let minor = (version.major, version.minor);
         self.since <= minor && self.until.is_none_or(|until| minor <= until)
     }
@@ -282,23 +282,23 @@ impl FabricVersion {
 }
 
 /// The releases whose orderers know system channels.
-pub const SYSTEM_CHANNEL: Span = Span::until(2, 5);
+pub(crate) const SYSTEM_CHANNEL: Span = Span::until(2, 5);
 
 /// The releases whose orderers know the type `solo`, which configtxgen always takes.
-pub const SOLO_ORDERERS: Span = Span::until(2, 5);
+pub(crate) const SOLO_ORDERERS: Span = Span::until(2, 5);
 
 /// The releases whose configtxgen knows an `OrdererType`; `None` if it is unknown.
-pub fn with_orderer_type(name: &str) -> Option<Span> {
+pub(crate) fn with_orderer_type(name: &str) -> Option<Span> {
     span(ORDERER_TYPES, name)
 }
 
 /// The releases whose configtxgen knows a key of configtx.yaml that not every release knows.
-pub fn with_key(name: &str) -> Option<Span> {
+pub(crate) fn with_key(name: &str) -> Option<Span> {
     span(KEYS, name)
 }
 
 /// The releases that have a capability; `None` if it is unknown.
-pub fn with_capability(level: Level, name: &str) -> Option<Span> {
+pub(crate) fn with_capability(level: Level, name: &str) -> Option<Span> {
     CAPABILITIES
         .iter()
         .find(|(l, n, _)| *l == level && *n == name)
@@ -314,26 +314,26 @@ fn span(table: &[(&str, Span)], name: &str) -> Option<Span> {
 
 /// The release to recommend for some features: the default if possible, else the newest. `None` if
 /// no release has them all.
-pub fn with_all(asked: &[Span]) -> Option<FabricVersion> {
+pub(crate) fn with_all(asked: &[Span]) -> Option<FabricVersion> {
     let mut candidates = [DEFAULT].into_iter().chain(NEWEST.iter().rev().copied());
     candidates.find(|version| asked.iter().all(|span| span.has(*version)))
 }
 
 /// The release for files that need Fabric 3.
-pub const WITH_BFT: FabricVersion = FabricVersion::new(3, 1, 5);
+pub(crate) const WITH_BFT: FabricVersion = FabricVersion::new(3, 1, 5);
 
 /// The release for files that have a system channel and need nothing newer than Fabric 1.4.
-pub const WITH_SYSTEM_CHANNEL: FabricVersion = FabricVersion::new(1, 4, 12);
+pub(crate) const WITH_SYSTEM_CHANNEL: FabricVersion = FabricVersion::new(1, 4, 12);
 
 /// The oldest release that can be deployed: before, orderers refuse keys of 1.4.12, and nodes do
 /// not serve `/version`.
-pub const OLDEST_DEPLOYED: FabricVersion = FabricVersion::new(1, 4, 5);
+pub(crate) const OLDEST_DEPLOYED: FabricVersion = FabricVersion::new(1, 4, 5);
 
 /// The oldest release whose images also run on ARM machines (fabric#3847).
-pub const OLDEST_ON_ARM: FabricVersion = FabricVersion::new(2, 5, 0);
+pub(crate) const OLDEST_ON_ARM: FabricVersion = FabricVersion::new(2, 5, 0);
 
 /// The default release, if the files need no other.
-pub const DEFAULT: FabricVersion = FabricVersion::new(2, 5, 16);
+pub(crate) const DEFAULT: FabricVersion = FabricVersion::new(2, 5, 16);
 
 #[cfg(test)]
 mod tests {

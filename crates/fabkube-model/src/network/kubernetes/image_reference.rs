@@ -4,7 +4,7 @@
 /// The registry at the beginning of a repository on Docker Hub, and the rest. Such an image cannot
 /// be pulled, because Docker Hub contains no other registries. A private registry may have such
 /// paths, as a mirror of others.
-pub fn registry_within<'t>(text: &'t str, registry: &str) -> Option<(&'t str, &'t str)> {
+pub(crate) fn registry_within<'t>(text: &'t str, registry: &str) -> Option<(&'t str, &'t str)> {
     let is_hub = matches!(
         registry.split('/').next(),
         Some("docker.io" | "index.docker.io" | "registry-1.docker.io")
@@ -14,7 +14,7 @@ pub fn registry_within<'t>(text: &'t str, registry: &str) -> Option<(&'t str, &'
 }
 
 /// Whether an image's name begins with its registry.
-pub fn has_registry(name: &str) -> bool {
+pub(crate) fn has_registry(name: &str) -> bool {
     name.split_once('/')
         .is_some_and(|(first, _)| is_domain(first))
 }
@@ -31,7 +31,7 @@ const FABRICS: &[&str] = &["fabric-peer", "fabric-orderer", "fabric-tools"];
 /// The release in the tag of an official Fabric image: `3.1.5` in `3.1.5`, `v3.1.5-rc1` and, as
 /// tags were up to 1.4, `amd64-3.1.5`. `None` if the tag has none, and for images with other names,
 /// which may have their own versions.
-pub fn release<'t>(repository: &str, tag: &'t str) -> Option<&'t str> {
+pub(crate) fn release<'t>(repository: &str, tag: &'t str) -> Option<&'t str> {
     const MACHINES: &[&str] = &["amd64-", "arm64-", "x86_64-", "s390x-", "ppc64le-"];
     let name = repository.rsplit('/').next()?;
     let tag = MACHINES

@@ -41,11 +41,11 @@ const BASELINE_SELINUX_TYPES: &[&str] = &[
     "container_engine_t",
 ];
 /// Before Kubernetes 1.30, AppArmor profiles were set by annotations of pods, which still apply.
-pub const APPARMOR_ANNOTATION: &str = "container.apparmor.security.beta.kubernetes.io/";
+pub(crate) const APPARMOR_ANNOTATION: &str = "container.apparmor.security.beta.kubernetes.io/";
 const NOTHING: &Free = &Free::Null;
 
 /// A help text with the volumes that `restricted` allows.
-pub fn plain_volumes() -> String {
+pub(crate) fn plain_volumes() -> String {
     format!(
         "use a volume type that the level `restricted` allows: `{}`",
         RESTRICTED_VOLUMES.join("`, `")
@@ -54,7 +54,7 @@ pub fn plain_volumes() -> String {
 
 /// The parts of a pod that a level does not allow.
 #[derive(Debug, Default)]
-pub struct Found {
+pub(crate) struct Found {
     beyond_baseline: Vec<&'static str>,
     beyond_restricted: Vec<&'static str>,
 }
@@ -83,7 +83,7 @@ impl Found {
     }
 
     /// The strictest level that allows it.
-    pub fn level(&self) -> PodSecurity {
+    pub(crate) fn level(&self) -> PodSecurity {
         if !self.beyond_baseline.is_empty() {
             PodSecurity::Privileged
         } else if !self.beyond_restricted.is_empty() {
@@ -94,7 +94,7 @@ impl Found {
     }
 
     /// What the next stricter level does not allow.
-    pub fn reasons(&self) -> String {
+    pub(crate) fn reasons(&self) -> String {
         let reasons = if self.beyond_baseline.is_empty() {
             &self.beyond_restricted
         } else {
@@ -105,7 +105,7 @@ impl Found {
 }
 
 /// Checks a container in a pod that itself meets the strictest level.
-pub fn of_container(container: &FreeMap) -> Found {
+pub(crate) fn of_container(container: &FreeMap) -> Found {
     let context = container
         .get("securityContext")
         .map_or(NOTHING, |context| &context.value);
@@ -187,7 +187,7 @@ fn calls_another_host(container: &FreeMap) -> bool {
 }
 
 /// Checks an AppArmor profile from an annotation.
-pub fn of_apparmor(profile: &str) -> Found {
+pub(crate) fn of_apparmor(profile: &str) -> Found {
     let is_baseline =
         profile.is_empty() || profile == "runtime/default" || profile.starts_with("localhost/");
     let mut found = Found::default();
@@ -200,7 +200,7 @@ pub fn of_apparmor(profile: &str) -> Found {
 }
 
 /// Checks a volume.
-pub fn of_volume(volume: &FreeMap) -> Found {
+pub(crate) fn of_volume(volume: &FreeMap) -> Found {
     let mut found = Found::default();
     for (source, _) in volume
         .iter()
@@ -219,7 +219,7 @@ pub fn of_volume(volume: &FreeMap) -> Found {
 }
 
 /// The name of a container or a volume.
-pub fn name(of: &FreeMap) -> &str {
+pub(crate) fn name(of: &FreeMap) -> &str {
     of.get("name")
         .and_then(|name| name.text())
         .unwrap_or_default()

@@ -15,7 +15,7 @@ use std::cell::RefCell;
 use time::Duration;
 
 /// What every step of `resolve` reads, and where it reports problems.
-pub struct Context<'a> {
+pub(crate) struct Context<'a> {
     pub inputs: &'a Inputs,
     pub lock: &'a Lock,
     /// It decides which steps and checks run, but never what a step builds.
@@ -38,7 +38,12 @@ pub struct Context<'a> {
 
 impl<'a> Context<'a> {
     /// Reads the facts that the whole network shares; `problems` are those found so far.
-    pub fn new(inputs: &'a Inputs, lock: &'a Lock, stage: Stage, mut problems: Problems) -> Self {
+    pub(crate) fn new(
+        inputs: &'a Inputs,
+        lock: &'a Lock,
+        stage: Stage,
+        mut problems: Problems,
+    ) -> Self {
         let name = &inputs.values.settings.network.name;
         if let Err(reason) = names::check_label(name, names::LABEL_LIMIT) {
             let message = format!("invalid network name `{name}`: {reason}");
@@ -64,17 +69,17 @@ impl<'a> Context<'a> {
     }
 
     /// Whether nodes require client certificates.
-    pub fn has_mutual_tls(&self) -> bool {
+    pub(crate) fn has_mutual_tls(&self) -> bool {
         self.tls == Tls::On && self.inputs.values.settings.mutual_tls.value
     }
 
     /// Adds a problem to those of this run.
-    pub fn report(&self, problem: Problem) {
+    pub(crate) fn report(&self, problem: Problem) {
         self.problems.borrow_mut().push(problem);
     }
 
     /// Adds the usual kind of problem, which has one place and a help text.
-    pub fn report_at(
+    pub(crate) fn report_at(
         &self,
         code: Code,
         place: &Place,
@@ -85,27 +90,27 @@ impl<'a> Context<'a> {
     }
 
     /// Adds a problem that several things can have: see [`Problems::push_listed`].
-    pub fn report_listed(&self, problem: Problem, thing: &str) {
+    pub(crate) fn report_listed(&self, problem: Problem, thing: &str) {
         self.problems.borrow_mut().push_listed(problem, thing);
     }
 
     /// The full DNS name of a Service.
-    pub fn service_fqdn(&self, service: &str, namespace: &str) -> String {
+    pub(crate) fn service_fqdn(&self, service: &str, namespace: &str) -> String {
         addresses::service_fqdn(service, namespace, &self.cluster_domain)
     }
 
     /// Every DNS name of a Service, shortest first.
-    pub fn service_names(&self, service: &str, namespace: &str) -> [String; 4] {
+    pub(crate) fn service_names(&self, service: &str, namespace: &str) -> [String; 4] {
         addresses::service_names(service, namespace, &self.cluster_domain)
     }
 
     /// How many problems there are so far: a mark for [`Self::errors_since`].
-    pub fn mark(&self) -> usize {
+    pub(crate) fn mark(&self) -> usize {
         self.problems.borrow().iter().count()
     }
 
     /// The errors that were reported after a mark.
-    pub fn errors_since(&self, mark: usize) -> Vec<Code> {
+    pub(crate) fn errors_since(&self, mark: usize) -> Vec<Code> {
         let problems = self.problems.borrow();
         let errors = problems
             .iter()
@@ -115,18 +120,18 @@ impl<'a> Context<'a> {
     }
 
     /// Stops where an error was reported.
-    pub fn stop_on_errors(&self) -> Result<(), Stop> {
+    pub(crate) fn stop_on_errors(&self) -> Result<(), Stop> {
         self.problems.borrow().stop_on_errors()
     }
 
     /// Whether channels are read exactly as configtxgen reads them, without any guess.
-    pub fn is_as_written(&self) -> bool {
+    pub(crate) fn is_as_written(&self) -> bool {
         self.inputs.hosts == AddressForm::AsWritten
     }
 
     /// Runs a step. If only keys are needed, its problems are dropped, and so is its result after an
     /// error.
-    pub fn optional_for_keys<T: Default>(&self, step: impl FnOnce() -> T) -> T {
+    pub(crate) fn optional_for_keys<T: Default>(&self, step: impl FnOnce() -> T) -> T {
         if self.stage > Stage::Keys {
             return step();
         }
@@ -158,7 +163,7 @@ pub fn cluster_domain(values: &Values, problems: &mut Problems) -> String {
 }
 
 /// `tlsEnabled` of network.yaml, if it is set.
-pub fn tls_setting(inputs: &Inputs) -> Option<&Spanned<bool>> {
+pub(super) fn tls_setting(inputs: &Inputs) -> Option<&Spanned<bool>> {
     inputs
         .network
         .as_ref()

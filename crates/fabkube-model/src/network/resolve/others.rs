@@ -9,7 +9,7 @@ use std::path::Path;
 
 /// The declared addresses of external nodes.
 #[derive(Clone, Debug, Default)]
-pub struct OtherNodes {
+pub(crate) struct OtherNodes {
     /// Role and domain of each organization that declared its nodes, even if it has none.
     orgs: Vec<(Role, String)>,
     nodes: Vec<OtherNode>,
@@ -26,7 +26,7 @@ struct OtherNode {
 
 impl OtherNodes {
     /// Reads the lock file.
-    pub fn new(lock: &Lock) -> Self {
+    pub(crate) fn new(lock: &Lock) -> Self {
         let mut others = Self {
             begun: lock.channels.keys().cloned().collect(),
             ..Self::default()
@@ -60,7 +60,7 @@ impl OtherNodes {
     /// can use the same file. The node is found by its common name, with any port; or by its
     /// host with the default port, if only one node of the role is there. With another port, it
     /// could be an undeclared node.
-    pub fn address(&self, written: &HostPort, role: Role) -> Option<&HostPort> {
+    pub(crate) fn address(&self, written: &HostPort, role: Role) -> Option<&HostPort> {
         let host = addresses::plain(&written.host);
         if let Some(node) = self.nodes.iter().find(|node| node.common_name == host) {
             return Some(&node.address);
@@ -76,13 +76,13 @@ impl OtherNodes {
     }
 
     /// Whether a channel has a genesis block, which fixes its addresses.
-    pub fn has_begun(&self, channel: &str) -> bool {
+    pub(crate) fn has_begun(&self, channel: &str) -> bool {
         self.begun.contains(channel)
     }
 
     /// The domain of the organization that a host belongs to by name, if the organization has not
     /// declared this node.
-    pub fn org_of_undeclared(&self, host: &str, role: Role) -> Option<&str> {
+    pub(crate) fn org_of_undeclared(&self, host: &str, role: Role) -> Option<&str> {
         let host = addresses::plain(host);
         let is_declared = self
             .nodes

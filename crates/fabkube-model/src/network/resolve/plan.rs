@@ -12,7 +12,7 @@ use crate::network::Stage;
 use crate::network::{Channel, Kafka};
 
 /// The decisions that pods are built from. It is never changed after [`Plan::new`].
-pub struct Plan<'a> {
+pub(super) struct Plan<'a> {
     pub roster: Roster<'a>,
     pub ordering: Ordering,
     pub exposures: Exposures,
@@ -26,7 +26,7 @@ pub struct Plan<'a> {
 
 impl<'a> Plan<'a> {
     /// Builds each part from the parts before it.
-    pub fn new(cx: &Context<'a>) -> Self {
+    pub(super) fn new(cx: &Context<'a>) -> Self {
         let roster = Roster::new(cx);
         let ordering = Ordering::new(cx);
         let exposures = Exposures::new(cx, &roster.orgs, &ordering);

@@ -11,7 +11,10 @@ use crate::network::{Consensus, Network};
 use crate::yaml::Spanned;
 
 /// Runs a step on inputs. Returns its result and the reported problems.
-pub fn in_context<T>(inputs: &Inputs, step: impl FnOnce(&Context<'_>) -> T) -> (T, Problems) {
+pub(crate) fn in_context<T>(
+    inputs: &Inputs,
+    step: impl FnOnce(&Context<'_>) -> T,
+) -> (T, Problems) {
     let cx = Context::new(
         inputs,
         crate::network::sample::NO_LOCK,
@@ -23,7 +26,7 @@ pub fn in_context<T>(inputs: &Inputs, step: impl FnOnce(&Context<'_>) -> T) -> (
 }
 
 /// Changes an existing network to use these Kafka brokers.
-pub fn order_by(cx: &Context<'_>, network: Network, brokers: &[&str]) -> Network {
+pub(crate) fn order_by(cx: &Context<'_>, network: Network, brokers: &[&str]) -> Network {
     let mut network = network;
     for orderer in network
         .channels

@@ -113,7 +113,7 @@ pub(super) enum Path<'p> {
 
 impl Path<'_> {
     /// Whether the path goes through a list.
-    pub fn in_list(&self) -> bool {
+    pub(super) fn in_list(&self) -> bool {
         match self {
             Path::Root => false,
             Path::Key(above, _) => above.in_list(),
@@ -122,7 +122,7 @@ impl Path<'_> {
     }
 
     /// The last key, and the indexes after it.
-    pub fn last(&self) -> String {
+    pub(super) fn last(&self) -> String {
         match self {
             Path::Root => String::new(),
             Path::Key(_, key) => (*key).to_string(),
@@ -163,13 +163,13 @@ pub(super) struct Failure {
 }
 
 impl Failure {
-    pub fn at(mut self, node: &Node, path: Path<'_>) -> Self {
+    pub(super) fn at(mut self, node: &Node, path: Path<'_>) -> Self {
         self.found
             .get_or_insert_with(|| (path.to_string(), node.place.clone()));
         self
     }
 
-    pub fn reported(mut self) -> Self {
+    pub(super) fn reported(mut self) -> Self {
         self.reported = true;
         self
     }

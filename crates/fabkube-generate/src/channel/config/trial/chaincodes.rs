@@ -8,17 +8,17 @@ use super::requirements::{
 use crate::channel::config::consensus::is_bft;
 use crate::channel::config::policy::{accept_all, application_policy, find, signature_policy};
 use crate::crypto::OwnCertificates;
-use fabkube_model::diag::{Code, Problem, count, first};
-use fabkube_model::network::job::chaincodes::{Defined, defined};
-use fabkube_model::network::{
-    Channel, Collection, Content, Endorsement, Lifecycle, MemberOrg, Network, OrgId, Policy,
+use fabkube_model::job::chaincodes::{Defined, defined};
+use fabkube_model::{
+    Channel, Code, Collection, Content, Endorsement, Lifecycle, MemberOrg, Network, OrgId, Policy,
+    Problem, count, first,
 };
 use fabric_proto::configtx::ConfigGroup;
 
 const LIFECYCLE: &str = "/Channel/Application/LifecycleEndorsement";
 
 /// Reports the chaincodes of a channel that accepts no definitions.
-pub fn try_capabilities(network: &Network, channel: &Channel) -> Vec<Problem> {
+pub(crate) fn try_capabilities(network: &Network, channel: &Channel) -> Vec<Problem> {
     let mut found = Vec::new();
     for Defined { chaincode, .. } in definitions(network, channel) {
         if chaincode.lifecycle == Lifecycle::Instantiation || channel.takes_definitions() {
@@ -53,7 +53,7 @@ pub fn try_capabilities(network: &Network, channel: &Channel) -> Vec<Problem> {
 }
 
 /// Reports the chaincodes for which the identities do not satisfy the policies in `root`.
-pub fn try_chaincodes(
+pub(crate) fn try_chaincodes(
     network: &Network,
     channel: &Channel,
     root: &ConfigGroup,

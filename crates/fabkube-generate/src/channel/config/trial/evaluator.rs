@@ -3,8 +3,7 @@
 use crate::channel::config::orgs::{msp_id_of, msp_of, msp_version, orgs_in, orgs_with_paths};
 use crate::channel::config::policy::{read_rule, resolve};
 use crate::crypto::{Certificate, ChannelMsp, OwnCertificates};
-use fabkube_model::memo::Memo;
-use fabkube_model::network::{PrincipalRole, Rule};
+use fabkube_model::{Memo, PrincipalRole, Rule};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::msp::{
     MspPrincipal, MspRole, OrganizationUnit, PRINCIPAL_IDENTITY, PRINCIPAL_ORGANIZATION_UNIT,
@@ -20,7 +19,7 @@ const MANY: usize = 8;
 
 /// What a project knows about those who use a channel. It contains no secrets.
 #[derive(Clone, PartialEq, Message)]
-pub struct Known {
+pub(crate) struct Known {
     #[prost(message, repeated, tag = "1")]
     pub identities: Vec<Identity>,
     /// The encoded `ApplicationPolicy` of each chaincode, by its name.
@@ -30,7 +29,7 @@ pub struct Known {
 
 /// A node or a user of the project.
 #[derive(Clone, PartialEq, Message)]
-pub struct Identity {
+pub(crate) struct Identity {
     #[prost(string, tag = "1")]
     pub msp_id: String,
     #[prost(enumeration = "Kind", tag = "2")]
@@ -91,7 +90,7 @@ struct Member<'a> {
 }
 
 impl<'a> PolicyEvaluator<'a> {
-    pub fn new(
+    pub(super) fn new(
         root: &'a ConfigGroup,
         known: &[Identity],
         certificates: &'a OwnCertificates<'a>,
@@ -179,7 +178,7 @@ impl<'a> PolicyEvaluator<'a> {
     }
 
     /// The signers of these kinds that exist under an assumption.
-    pub fn signers(&self, kinds: &[Kind], assumption: Assumption) -> Vec<&ChannelSigner> {
+    pub(super) fn signers(&self, kinds: &[Kind], assumption: Assumption) -> Vec<&ChannelSigner> {
         self.signers
             .iter()
             .filter(|signer| [Assumption::Nothing, assumption].contains(&signer.exists_if))
@@ -188,7 +187,7 @@ impl<'a> PolicyEvaluator<'a> {
     }
 
     /// Whether the signature of one signer satisfies all these policies.
-    pub fn permits(&self, signer: &ChannelSigner, policies: &[&str]) -> bool {
+    pub(super) fn permits(&self, signer: &ChannelSigner, policies: &[&str]) -> bool {
         policies
             .iter()
             .all(|policy| self.satisfies(&[signer], policy))
@@ -196,7 +195,7 @@ impl<'a> PolicyEvaluator<'a> {
 
     /// Whether the signatures of `signers` satisfy a policy. `name` is absolute, or relative to
     /// `/Channel`. Nothing satisfies one that is missing or invalid.
-    pub fn satisfies(&self, signers: &[&ChannelSigner], name: &str) -> bool {
+    pub(super) fn satisfies(&self, signers: &[&ChannelSigner], name: &str) -> bool {
         let read = |policy: &Policy| match SignaturePolicyEnvelope::decode(&*policy.value) {
             Ok(envelope) if policy.r#type == POLICY_SIGNATURE => rule_of(&envelope),
             _ => Rule::never(),
@@ -260,7 +259,7 @@ fn rule_of(policy: &SignaturePolicyEnvelope) -> Rule<Rc<Principal>> {
 
 impl ChannelSigner {
     /// A consenter of BFT, whose certificate the configuration has.
-    pub fn consenter(evaluator: &PolicyEvaluator<'_>, msp_id: &str, pem: &[u8]) -> Self {
+    pub(super) fn consenter(evaluator: &PolicyEvaluator<'_>, msp_id: &str, pem: &[u8]) -> Self {
         let root = evaluator.root;
         let config = orgs_in(root, "Orderer")
             .filter_map(msp_of)
@@ -280,12 +279,12 @@ impl ChannelSigner {
     }
 
     /// Whether the channel accepts it at all.
-    pub fn is_valid(&self) -> bool {
+    pub(super) fn is_valid(&self) -> bool {
         !self.roles.is_empty()
     }
 
     /// Whether the project lacks it.
-    pub fn is_assumed(&self) -> bool {
+    pub(super) fn is_assumed(&self) -> bool {
         self.exists_if != Assumption::Nothing
     }
 

@@ -8,14 +8,13 @@ mod chaincodes;
 mod requirements;
 mod undo;
 
-pub use chaincodes::{try_capabilities, try_chaincodes};
-pub use evaluator::{Identity, Kind, Known};
-pub use requirements::ENDORSERS;
+pub(crate) use chaincodes::{try_capabilities, try_chaincodes};
+pub(crate) use evaluator::{Identity, Kind, Known};
+pub(crate) use requirements::ENDORSERS;
 
 use crate::crypto::OwnCertificates;
 use evaluator::{Assumption, PolicyEvaluator};
-use fabkube_model::diag::{Code, Place, Problem};
-use fabkube_model::network::{Channel, CreatedBy};
+use fabkube_model::{Channel, Code, CreatedBy, Place, Problem};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::policies::Policy;
 use requirements::Weight;
@@ -24,7 +23,7 @@ use undo::Undo;
 
 /// The reasons not to use a configuration.
 #[derive(Clone, Debug, Default)]
-pub struct Objections {
+pub(crate) struct Objections {
     /// The first reason why transactions or the undo are certain to fail.
     pub fatal: Option<String>,
     /// What may be fatal, or fails without being fatal. The keys identify these in every release.
@@ -32,12 +31,12 @@ pub struct Objections {
 }
 
 /// Tries the change from `before` to `after`. What has failed before is not held against it.
-pub fn objections(before: &ConfigGroup, after: &ConfigGroup, known: &Known) -> Objections {
+pub(crate) fn objections(before: &ConfigGroup, after: &ConfigGroup, known: &Known) -> Objections {
     try_config(Some(before), after, known, &OwnCertificates::default())
 }
 
 /// Tries a change, or a new channel if there is no `before`.
-pub fn try_config(
+pub(crate) fn try_config(
     before: Option<&ConfigGroup>,
     after: &ConfigGroup,
     known: &Known,
@@ -110,14 +109,14 @@ fn policies(group: &ConfigGroup) -> impl Iterator<Item = (&String, &Option<Polic
 
 /// Where the files define a channel and its organizations.
 #[derive(Clone, Debug, Default)]
-pub struct Places {
+pub(crate) struct Places {
     pub channel: Place,
     /// Each with the ways in which a message can name it.
     orgs: Vec<([String; 2], Place)>,
 }
 
 impl Places {
-    pub fn of(channel: &Channel) -> Self {
+    pub(crate) fn of(channel: &Channel) -> Self {
         let orgs = channel.config.orgs().map(|(_, org)| {
             let names = [format!("`{}`", org.msp_id), format!("/{}/", org.name)];
             (names, org.place.clone())
@@ -129,7 +128,7 @@ impl Places {
     }
 
     /// For a configuration that does not come from the files.
-    pub fn only(place: &Place) -> Self {
+    pub(crate) fn only(place: &Place) -> Self {
         Self {
             channel: place.clone(),
             orgs: Vec::new(),
@@ -145,7 +144,7 @@ impl Places {
 
 impl Objections {
     /// An error if it is fatal.
-    pub fn refusal(&self, channel: &str, places: &Places) -> Option<Problem> {
+    pub(crate) fn refusal(&self, channel: &str, places: &Places) -> Option<Problem> {
         let message = format!(
             "this configuration would break `{channel}`: {}",
             self.fatal.as_ref()?
@@ -155,7 +154,7 @@ impl Objections {
     }
 
     /// Warnings for the files of a channel, which may already run with these faults.
-    pub fn warnings(&self, channel: &Channel) -> Vec<Problem> {
+    pub(crate) fn warnings(&self, channel: &Channel) -> Vec<Problem> {
         let name = &channel.name;
         let places = Places::of(channel);
         let Some(fatal) = &self.fatal else {
@@ -177,7 +176,7 @@ impl Objections {
     }
 
     /// The [`Self::refusal`], or else a warning for each doubt.
-    pub fn problems(&self, channel: &str, places: &Places) -> Vec<Problem> {
+    pub(crate) fn problems(&self, channel: &str, places: &Places) -> Vec<Problem> {
         if let Some(refusal) = self.refusal(channel, places) {
             return vec![refusal];
         }

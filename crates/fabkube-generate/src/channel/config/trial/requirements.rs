@@ -8,7 +8,7 @@ use crate::channel::config::consensus::{
 use crate::channel::config::orgs::{all_orgs, msp_id_of, msp_of, orgs_in, sections};
 use crate::channel::config::policy::{find, read_policy};
 use crate::crypto::{MspFolder, Usage};
-use fabkube_model::network::{Policy, duration};
+use fabkube_model::{Policy, duration};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::configuration::OrdererAddresses;
 use fabric_proto::orderer::{BatchSize, BatchTimeout};
@@ -23,7 +23,7 @@ pub(super) const APPLICATION_WRITERS: &str = "/Channel/Application/Writers";
 pub(super) const BLOCK_VALIDATION: &str = "/Channel/Orderer/BlockValidation";
 
 /// Begins the keys of doubts about the endorsement of future chaincodes.
-pub const ENDORSERS: &str = "endorsers";
+pub(crate) const ENDORSERS: &str = "endorsers";
 
 /// A signature with its certificate has about this many bytes.
 const SIGNATURE_SIZE: usize = 1000;

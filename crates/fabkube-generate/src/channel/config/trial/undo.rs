@@ -14,7 +14,7 @@ pub(super) struct Undo {
 }
 
 impl Undo {
-    pub fn new(before: Option<&ConfigGroup>, after: &ConfigGroup) -> Self {
+    pub(super) fn new(before: Option<&ConfigGroup>, after: &ConfigGroup) -> Self {
         let update = before.and_then(|before| delta::config_update("", after, before));
         let mut undo = Self {
             guards: BTreeSet::new(),

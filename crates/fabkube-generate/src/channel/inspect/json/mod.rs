@@ -5,9 +5,9 @@ mod read;
 mod recognize;
 mod text;
 
-pub use read::{Decoded, Remark, RemarkKind};
-pub use recognize::recognize;
-pub use text::text;
+pub(crate) use read::{Decoded, Remark, RemarkKind};
+pub(crate) use recognize::recognize;
+pub(crate) use text::text;
 
 use fabric_proto::configtx::{ConfigGroup, value_schema};
 use fabric_proto::schema::{Declared, Major, Schema};
@@ -18,12 +18,16 @@ use serde_json::Value;
 
 /// Decodes a message as one major version of configtxlator prints it. Errors say where the bytes
 /// are invalid.
-pub fn decode(bytes: &[u8], schema: &'static Schema, major: Major) -> Result<Decoded, String> {
+pub(crate) fn decode(
+    bytes: &[u8],
+    schema: &'static Schema,
+    major: Major,
+) -> Result<Decoded, String> {
     read::Reader::new(major).read(bytes, schema)
 }
 
 /// Decodes the group of an org below `/Channel/Orderer` or `/Channel/Application`.
-pub fn decode_org(bytes: &[u8], section: &str, major: Major) -> Result<Decoded, String> {
+pub(crate) fn decode_org(bytes: &[u8], section: &str, major: Major) -> Result<Decoded, String> {
     read::Reader::new(major)
         .in_group(&[section, "org"])
         .read(bytes, ConfigGroup::schema())
@@ -31,13 +35,13 @@ pub fn decode_org(bytes: &[u8], section: &str, major: Major) -> Result<Decoded, 
 
 /// Decodes a value of a configuration. `group` is the path of its group below `/Channel`. `None` if
 /// Fabric has no such value there, or the bytes are invalid.
-pub fn decode_value(bytes: &[u8], group: &[&str], key: &str) -> Option<Decoded> {
+pub(crate) fn decode_value(bytes: &[u8], group: &[&str], key: &str) -> Option<Decoded> {
     let schema = value_schema(group, key, Major::V3)?;
     decode(bytes, schema(), Major::V3).ok()
 }
 
 /// Whether two values of a configuration have the same content, even if encoded differently.
-pub fn is_same_value(one: &[u8], other: &[u8], group: &[&str], key: &str) -> bool {
+pub(crate) fn is_same_value(one: &[u8], other: &[u8], group: &[&str], key: &str) -> bool {
     // The difference may be in what the JSON omits.
     let whole = |bytes| {
         decode_value(bytes, group, key)
@@ -49,7 +53,7 @@ pub fn is_same_value(one: &[u8], other: &[u8], group: &[&str], key: &str) -> boo
 
 /// Decodes a message as the named version prints it. Without a version, uses the first one that
 /// supports the content.
-pub fn decode_as_needed(
+pub(crate) fn decode_as_needed(
     bytes: &[u8],
     schema: &'static Schema,
     named: Option<Major>,
@@ -84,12 +88,12 @@ fn needs_v3(value: &Value) -> bool {
 }
 
 /// Finds a type by its name, as for configtxlator's `--type`.
-pub fn message_type(name: &str) -> Option<&'static Schema> {
+pub(crate) fn message_type(name: &str) -> Option<&'static Schema> {
     types().find(|schema| schema.name == name)
 }
 
 /// All messages that users can name.
-pub fn types() -> impl Iterator<Item = &'static Schema> {
+pub(crate) fn types() -> impl Iterator<Item = &'static Schema> {
     let packages = [
         common::SCHEMAS,
         configtx::SCHEMAS,

@@ -20,7 +20,7 @@ const SECONDS: std::ops::RangeInclusive<i64> = -62_135_596_800..=253_402_300_799
 
 /// A decoded message.
 #[derive(Clone, Debug)]
-pub struct Decoded {
+pub(crate) struct Decoded {
     pub value: Value,
     /// What the JSON omits, or shows differently than configtxlator.
     pub remarks: Vec<Remark>,
@@ -28,21 +28,21 @@ pub struct Decoded {
 
 /// A part of the message that is missing from the JSON, or not decoded.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Remark {
+pub(crate) struct Remark {
     /// For example `data.data[0].payload`.
     pub path: String,
     pub kind: RemarkKind,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum RemarkKind {
+pub(crate) enum RemarkKind {
     /// A field that the message does not have. It is omitted.
     UnknownField { message: &'static str, number: u32 },
     /// Bytes or a group that configtxlator refuses, with the reason. They are printed undecoded.
     Refused(&'static str),
 }
 
-pub struct Reader {
+pub(super) struct Reader {
     major: Major,
     /// The position in a configuration tree: the keys of the groups below `/Channel`.
     group: Option<Vec<String>>,
@@ -52,7 +52,7 @@ pub struct Reader {
 }
 
 impl Reader {
-    pub fn new(major: Major) -> Self {
+    pub(super) fn new(major: Major) -> Self {
         Self {
             major,
             group: None,
@@ -63,13 +63,17 @@ impl Reader {
     }
 
     /// Starts at a group of a configuration tree, given its path below `/Channel`.
-    pub fn in_group(mut self, path: &[&str]) -> Self {
+    pub(super) fn in_group(mut self, path: &[&str]) -> Self {
         self.group = Some(path.iter().copied().map(str::to_owned).collect());
         self
     }
 
     /// Reads the whole message. Errors say where the bytes are invalid.
-    pub fn read(mut self, bytes: &[u8], message: &'static Schema) -> Result<Decoded, String> {
+    pub(super) fn read(
+        mut self,
+        bytes: &[u8],
+        message: &'static Schema,
+    ) -> Result<Decoded, String> {
         match self.message(bytes, message) {
             Ok(value) => Ok(Decoded {
                 value,

@@ -20,7 +20,7 @@ const CANDIDATES: &[(SchemaOf, &[&str])] = &[
 
 /// The type that fits best: one that can be decoded, has its required fields set, and has the
 /// fewest unknown fields. `None` if no type fits.
-pub fn recognize(bytes: &[u8]) -> Option<&'static Schema> {
+pub(crate) fn recognize(bytes: &[u8]) -> Option<&'static Schema> {
     CANDIDATES
         .iter()
         .filter_map(|(schema, needed)| {

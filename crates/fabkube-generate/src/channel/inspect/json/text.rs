@@ -6,7 +6,7 @@ use serde_json::Value;
 use serde_json::ser::{PrettyFormatter, Serializer};
 
 /// Formats a value, with a line feed at the end. Keys keep their order.
-pub fn text(value: &Value) -> String {
+pub(crate) fn text(value: &Value) -> String {
     let mut bytes = Vec::new();
     // A value can always be written to memory.
     drop(value.serialize(&mut Serializer::with_formatter(

@@ -5,7 +5,7 @@ use super::{signers, text, tree, update};
 use serde_json::Value;
 
 /// An envelope, in a block or by itself.
-pub fn envelope(envelope: &Value, what: &str, page: &mut Page) {
+pub(super) fn envelope(envelope: &Value, what: &str, page: &mut Page) {
     let payload = &envelope["payload"];
     let header = &payload["header"]["channel_header"];
     let data = &payload["data"];
@@ -45,7 +45,7 @@ fn heading(what: &str, kind: &str, header: &Value) -> String {
 }
 
 /// A configuration and the update that created it.
-pub fn configuration(envelope: &Value, what: &str, page: &mut Page) {
+pub(super) fn configuration(envelope: &Value, what: &str, page: &mut Page) {
     let config = &envelope["config"];
     let sequence = text(&config["sequence"]);
     page.line(0, &format!("{what}, sequence {sequence}"));

@@ -11,20 +11,20 @@ use std::collections::BTreeMap;
 
 /// What a value contains, by name. Items of a list are names with an empty text. A value with a
 /// single content has an empty name.
-pub type Facts = BTreeMap<String, String>;
+pub(crate) type Facts = BTreeMap<String, String>;
 
 /// Begins the name of the fact for each certificate that an MSP has revoked.
-pub const REVOKED: &str = "revoked ";
+pub(crate) const REVOKED: &str = "revoked ";
 /// The same for a revocation list whose signature is wrong or of an unknown type.
 const UNVERIFIED: &str = "crls ";
 
 /// Whether a fact of an MSP is, or can be, a revocation.
-pub fn is_revocation(name: &str) -> bool {
+pub(crate) fn is_revocation(name: &str) -> bool {
     name.starts_with(REVOKED) || name.starts_with(UNVERIFIED)
 }
 
 /// The facts of a value, by its key and its JSON.
-pub fn facts(key: &str, value: &Value) -> Facts {
+pub(crate) fn facts(key: &str, value: &Value) -> Facts {
     match key {
         "HashingAlgorithm" | "Consortium" => one(scalar(&value["name"])),
         "BlockDataHashingStructure" => one(scalar(&value["width"])),
@@ -242,7 +242,7 @@ fn certificate(value: &Value) -> String {
 }
 
 /// The first 128 bits of the SHA-256. With fewer, an attacker could forge a matching certificate.
-pub fn digest(bytes: &[u8]) -> String {
+pub(crate) fn digest(bytes: &[u8]) -> String {
     format!("sha256:{}…", &hex::encode(Sha256::digest(bytes))[..32])
 }
 

@@ -10,16 +10,16 @@ mod signers;
 mod tree;
 mod update;
 
-pub use facts::{Facts, REVOKED, digest, facts, is_revocation};
-pub use omitted::omitted;
-pub use policy::{policy, whole_policy};
-pub use tree::ADMINS;
+pub(crate) use facts::{Facts, REVOKED, digest, facts, is_revocation};
+pub(crate) use omitted::omitted;
+pub(crate) use policy::{policy, whole_policy};
+pub(crate) use tree::ADMINS;
 
 use page::Page;
 use serde_json::Value;
 
 /// The summary of a decoded message, given the name of its type.
-pub fn page(message: &str, value: &Value) -> String {
+pub(crate) fn page(message: &str, value: &Value) -> String {
     let mut page = Page::default();
     match message {
         "common.Block" => block(value, &mut page),

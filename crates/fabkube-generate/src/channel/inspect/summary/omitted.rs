@@ -14,7 +14,7 @@ const LONGEST_TEXT: usize = 80;
 
 /// The fields of a value that are set, but that `describe` does not show: `field /a/0/b` and its
 /// content. Usually, there are none.
-pub fn omitted<T: PartialEq>(value: &Value, describe: impl Fn(&Value) -> T) -> Facts {
+pub(crate) fn omitted<T: PartialEq>(value: &Value, describe: impl Fn(&Value) -> T) -> Facts {
     let fields = set_fields(value);
     if fields.len() > MOST_FIELDS {
         let digest = digest(value.to_string().as_bytes());

@@ -6,23 +6,23 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
 #[derive(Debug, Default)]
-pub struct Page(String);
+pub(super) struct Page(String);
 
 impl Page {
     /// Adds an indented line. Line breaks in it are escaped, so that a file cannot imitate lines.
-    pub fn line(&mut self, depth: usize, text: &str) {
+    pub(super) fn line(&mut self, depth: usize, text: &str) {
         self.0.push_str(&"  ".repeat(depth));
         self.0.push_str(&text.replace('\n', "\\n"));
         self.0.push('\n');
     }
 
-    pub fn text(self) -> String {
+    pub(super) fn text(self) -> String {
         self.0
     }
 }
 
 /// Decodes base64 from the JSON. Empty if it is invalid.
-pub fn bytes(value: &Value) -> Vec<u8> {
+pub(super) fn bytes(value: &Value) -> Vec<u8> {
     value
         .as_str()
         .and_then(|text| STANDARD.decode(text).ok())
@@ -30,7 +30,7 @@ pub fn bytes(value: &Value) -> Vec<u8> {
 }
 
 /// An identity: its MSP ID and the subject of its certificate.
-pub fn identity(value: &Value) -> String {
+pub(super) fn identity(value: &Value) -> String {
     let msp = value["mspid"].as_str().unwrap_or_default();
     match Certificate::parse(&bytes(&value["id_bytes"])) {
         Ok(certificate) => format!(

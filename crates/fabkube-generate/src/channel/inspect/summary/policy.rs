@@ -4,11 +4,11 @@
 use super::page::bytes;
 use super::{digest, list, omitted, text};
 use crate::crypto::Certificate;
-use fabkube_model::network::{ImplicitRule, Policy, Principal, PrincipalRole, gate};
+use fabkube_model::{ImplicitRule, Policy, Principal, PrincipalRole, gate};
 use serde_json::Value;
 
 /// `MAJORITY Admins`, `OR('Org1MSP.admin')`, `OutOf(3, 'OrdererMSP orderer0.example.com', …)`.
-pub fn policy(policy: &Value) -> String {
+pub(crate) fn policy(policy: &Value) -> String {
     let value = &policy["value"];
     match policy["type"].as_i64() {
         Some(1) => match value["rule"]["n_out_of"]["n"].as_i64() {
@@ -29,7 +29,7 @@ pub fn policy(policy: &Value) -> String {
 }
 
 /// Like [`policy`], with the fields that its notation omits.
-pub fn whole_policy(value: &Value) -> String {
+pub(crate) fn whole_policy(value: &Value) -> String {
     let mut parts = vec![policy(value)];
     for (name, text) in omitted(value, policy) {
         parts.push(format!("{name}: {text}"));

@@ -5,7 +5,7 @@ use super::page::{Page, identity};
 use serde_json::Value;
 
 /// The creator of a message, from its signature header.
-pub fn creator(header: &Value, depth: usize, page: &mut Page) {
+pub(super) fn creator(header: &Value, depth: usize, page: &mut Page) {
     let creator = &header["creator"];
     if !creator.is_null() {
         page.line(depth, &format!("sent by {}", identity(creator)));
@@ -13,7 +13,7 @@ pub fn creator(header: &Value, depth: usize, page: &mut Page) {
 }
 
 /// The signatures of a config update.
-pub fn of_update(envelope: &Value, depth: usize, page: &mut Page) {
+pub(super) fn of_update(envelope: &Value, depth: usize, page: &mut Page) {
     let signatures = list(&envelope["signatures"]);
     if signatures.is_empty() {
         page.line(depth, "no signatures");

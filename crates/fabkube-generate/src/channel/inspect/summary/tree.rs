@@ -5,10 +5,10 @@ use super::{Facts, facts, members, omitted, policy, text};
 use serde_json::Value;
 
 /// The usual `mod_policy`. Only others are printed.
-pub const ADMINS: &str = "Admins";
+pub(crate) const ADMINS: &str = "Admins";
 
 /// A group with its values and policies, followed by its subgroups, each sorted by key.
-pub fn group(path: &str, group: &Value, page: &mut Page) {
+pub(super) fn group(path: &str, group: &Value, page: &mut Page) {
     page.line(0, "");
     page.line(0, &format!("{path}{}", version_and_mod_policy(group)));
     for (key, value) in members(&group["values"]) {
@@ -36,7 +36,7 @@ fn element(key: &str, value: &Value, page: &mut Page) {
 }
 
 /// The content of a value, below the line with its name.
-pub fn value(key: &str, value: &Value, page: &mut Page) {
+pub(super) fn value(key: &str, value: &Value, page: &mut Page) {
     let facts = facts(key, &value["value"]);
     if is_plain(&facts) {
         page.line(2, &joined(&facts));
@@ -74,7 +74,7 @@ fn named(facts: &Facts, page: &mut Page) {
 }
 
 /// The `mod_policy` of an element, unless it is the usual one.
-pub fn mod_policy(element: &Value) -> Option<String> {
+pub(super) fn mod_policy(element: &Value) -> Option<String> {
     match text(&element["mod_policy"]) {
         "" => Some("no mod_policy".to_owned()),
         ADMINS => None,

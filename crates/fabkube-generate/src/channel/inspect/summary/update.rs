@@ -3,21 +3,21 @@
 use super::omitted::set_fields;
 use super::page::{Page, bytes};
 use super::{digest, facts, is_revocation, members, policy, signers, text, tree};
-use fabkube_model::diag::count;
+use fabkube_model::count;
 use serde_json::{Value, json};
 
 /// How the change of an added element begins.
 const NEW: &str = "new";
 
 /// An update with its signatures.
-pub fn envelope(envelope: &Value, what: &str, page: &mut Page) {
+pub(super) fn envelope(envelope: &Value, what: &str, page: &mut Page) {
     page.line(0, what);
     signers::of_update(envelope, 1, page);
     sets(&envelope["config_update"], page);
 }
 
 /// An update without signatures.
-pub fn update(update: &Value, what: &str, page: &mut Page) {
+pub(super) fn update(update: &Value, what: &str, page: &mut Page) {
     let channel = text(&update["channel_id"]);
     page.line(0, &format!("{what}, for channel {channel}"));
     sets(update, page);

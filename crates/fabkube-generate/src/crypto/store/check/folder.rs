@@ -7,8 +7,7 @@ use crate::crypto::msp::revocations::List;
 use crate::crypto::x509::certificate::signature::{Signature, Signed};
 use crate::crypto::x509::certificate::{Certificate, KeyKind};
 use crate::crypto::x509::profile::Usage;
-use fabkube_model::diag::Code;
-use fabkube_model::network::FabricVersion;
+use fabkube_model::{Code, FabricVersion};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -41,7 +40,7 @@ fn read(files: &[PemFile]) -> Vec<(&str, &Certificate)> {
 }
 
 impl Folder<'_> {
-    pub fn findings(&self) -> Vec<Finding> {
+    pub(super) fn findings(&self) -> Vec<Finding> {
         let mut findings = Vec::new();
         for usage in Usage::BOTH {
             let known = Authorities::of(self.msp, usage);

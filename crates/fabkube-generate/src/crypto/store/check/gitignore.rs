@@ -1,9 +1,7 @@
 //! Reports private keys that git would commit, whatever their names.
 
 use crate::crypto::x509::key::PrivateKey;
-use fabkube_model::diag::{Code, Place, Problem, Problems, count};
-use fabkube_model::store::Store;
-use fabkube_model::{fs, guard};
+use fabkube_model::{Code, Place, Problem, Problems, Store, count, fs, guard};
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
 

@@ -9,8 +9,7 @@ use crate::crypto::store::missing::PublicFile;
 use crate::crypto::store::reader::{StoredMember, StoredPair};
 use crate::crypto::x509::certificate::{Certificate, KeyKind};
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::Role;
+use fabkube_model::{Code, Problem, Role};
 
 impl Check<'_> {
     /// A problem with a member's certificate.

@@ -22,9 +22,9 @@ use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue;
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Severity, more};
-use fabkube_model::network::{FabricVersion, NodeOus, Org};
-use fabkube_model::store::Store;
+use fabkube_model::{
+    Code, FabricVersion, NodeOus, Org, Place, Problem, Problems, Severity, Store, more,
+};
 use folder::{Finding, Folder};
 pub(crate) use names::missing_names;
 pub use others::check_of_others;
@@ -59,7 +59,7 @@ pub(crate) struct Check<'a> {
 }
 
 impl<'a> Check<'a> {
-    pub fn new(
+    pub(crate) fn new(
         request: &Request<'a>,
         org: &'a Org,
         found: &'a StoredOrg,
@@ -97,7 +97,7 @@ impl<'a> Check<'a> {
         }
     }
 
-    pub fn run(&self, problems: &mut Problems) {
+    pub(crate) fn run(&self, problems: &mut Problems) {
         self.node_ous(problems);
         problems.extend(self.config_problems.iter().cloned());
         self.own_folder(problems);

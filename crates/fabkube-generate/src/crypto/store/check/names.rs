@@ -5,9 +5,8 @@ use super::{Check, reissue_help};
 use crate::crypto::store::reader::StoredPair;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::Member;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::addresses::is_service;
-use fabkube_model::network::{Node, Role};
+use fabkube_model::addresses::is_service;
+use fabkube_model::{Code, Node, Problem, Role};
 
 impl Check<'_> {
     pub(super) fn name_for_prometheus(&self, node: &Node, pair: &StoredPair) -> Option<Problem> {
@@ -87,7 +86,7 @@ impl Check<'_> {
 }
 
 /// The names by which a member is dialled, and which its TLS certificate lacks.
-pub fn missing_names<'m>(member: Member<'m>, certificate: &Certificate) -> Vec<&'m str> {
+pub(crate) fn missing_names<'m>(member: Member<'m>, certificate: &Certificate) -> Vec<&'m str> {
     let mut missing: Vec<&str> = member
         .dialled()
         .filter(|name| !certificate.names(name))

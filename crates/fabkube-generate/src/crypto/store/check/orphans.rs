@@ -3,15 +3,16 @@
 
 use crate::crypto::store::layout;
 use crate::crypto::x509::profile::Member;
-use fabkube_model::diag::{Code, Problem, Problems, Stop, count};
-use fabkube_model::fs;
-use fabkube_model::network::{Network, Org, OrgKind};
-use fabkube_model::store::Store;
+use fabkube_model::{Code, Network, Org, OrgKind, Problem, Problems, Stop, Store, count, fs};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 /// Adds a note with these folders, if there are any.
-pub fn note_orphans(network: &Network, store: &Store, problems: &mut Problems) -> Result<(), Stop> {
+pub(crate) fn note_orphans(
+    network: &Network,
+    store: &Store,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
     let strays = folders(network, store)?;
     if strays.is_empty() {
         return Ok(());

@@ -4,7 +4,7 @@ use super::{Check, SOON};
 use crate::crypto::store::reader::{self, Pair, StoredPair};
 use crate::crypto::store::request::PrivateKeys;
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::diag::{Code, Problem, Severity, minute};
+use fabkube_model::{Code, Problem, Severity, minute};
 
 impl Check<'_> {
     pub(super) fn issued(&self, pair: &StoredPair, usage: Usage) -> Option<Problem> {

@@ -5,7 +5,7 @@ use super::Check;
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::{StoredMember, StoredPair};
 use crate::crypto::x509::profile::Member;
-use fabkube_model::diag::{Code, Place, Problem, Severity};
+use fabkube_model::{Code, Place, Problem, Severity};
 
 fn new_key(name: &str) -> String {
     format!("run `fabkube crypto renew --new-key --node {name}`")

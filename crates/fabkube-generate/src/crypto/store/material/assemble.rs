@@ -12,8 +12,7 @@ use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::key::PrivateKey;
 use crate::crypto::x509::profile::Usage;
 use crate::crypto::x509::secret::Secret;
-use fabkube_model::diag::Stop;
-use fabkube_model::network::Org;
+use fabkube_model::{Org, Stop};
 use rayon::prelude::*;
 
 pub(crate) fn assemble(

@@ -3,13 +3,11 @@
 use super::{PublicMaterial, chain};
 use crate::crypto::store::reader;
 use crate::crypto::x509::profile::Usage;
-use fabkube_model::diag::Stop;
-use fabkube_model::network::{Network, OrgId};
-use fabkube_model::store::Store;
+use fabkube_model::{Network, OrgId, Stop, Store};
 use std::collections::BTreeMap;
 
 /// For each org whose chaincode servers use TLS: its TLS CA and the CAs above it, as PEM.
-pub type TlsChains = BTreeMap<OrgId, String>;
+pub(crate) type TlsChains = BTreeMap<OrgId, String>;
 
 impl PublicMaterial {
     /// The chains of all orgs that need one.
@@ -23,7 +21,7 @@ impl PublicMaterial {
 }
 
 /// Reads the chains from a store. New orgs have no CA yet, and are left out.
-pub fn stored_tls_chains(network: &Network, store: &Store) -> Result<TlsChains, Stop> {
+pub(crate) fn stored_tls_chains(network: &Network, store: &Store) -> Result<TlsChains, Stop> {
     let mut chains = TlsChains::new();
     for org in network.orgs_with_tls_packages() {
         let found = reader::read_authorities(network.org(org), store)?.found;

@@ -7,8 +7,7 @@ use super::reader::{self, Pair, StoredOrg};
 use super::request::{PrivateKeys, Request};
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::profile::{Member, Profile, Usage};
-use fabkube_model::diag::{Code, Place, Problem, Problems, more};
-use fabkube_model::network::Org;
+use fabkube_model::{Code, Org, Place, Problem, Problems, more};
 use msp_files::MspFiles;
 use std::path::{Path, PathBuf};
 
@@ -50,7 +49,7 @@ pub(crate) enum Content {
 }
 
 impl Missing {
-    pub fn of(org: &Org, found: &StoredOrg) -> Self {
+    pub(crate) fn of(org: &Org, found: &StoredOrg) -> Self {
         let authorities = Usage::BOTH
             .into_iter()
             .filter(|a| found.authority(*a).lacks_certificate())
@@ -80,12 +79,12 @@ impl Missing {
         }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.authorities.is_empty() && self.members.is_empty() && self.files.is_empty()
     }
 
     /// Reports every missing file, or only the folder if all of it is missing.
-    pub fn report(&self, request: &Request<'_>, org: &Org, problems: &mut Problems) {
+    pub(crate) fn report(&self, request: &Request<'_>, org: &Org, problems: &mut Problems) {
         let mut report = |path: &Path, what: &str| {
             let message = format!("{what} is missing, and this command does not generate it");
             let help = "on the machine with the network's keys, run `fabkube apply`, or `fabkube \
@@ -141,7 +140,7 @@ impl Missing {
 
     /// Checks that everything missing can be generated: names must be valid, and CAs must be able
     /// to issue.
-    pub fn check(
+    pub(crate) fn check(
         &self,
         request: &Request<'_>,
         org: &Org,
@@ -199,7 +198,7 @@ impl Missing {
     }
 
     /// The members for which everything missing can be generated.
-    pub fn makeable(
+    pub(crate) fn makeable(
         &self,
         request: &Request<'_>,
         found: &StoredOrg,
@@ -252,7 +251,7 @@ pub(crate) struct Obstacle {
 }
 
 impl Obstacle {
-    pub fn new(reason: impl Into<String>, help: impl Into<String>) -> Self {
+    pub(crate) fn new(reason: impl Into<String>, help: impl Into<String>) -> Self {
         Self {
             reason: reason.into(),
             help: help.into(),

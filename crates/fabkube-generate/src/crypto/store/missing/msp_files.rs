@@ -8,7 +8,7 @@ use crate::crypto::store::layout;
 use crate::crypto::store::reader::{Pair, StoredCa, StoredMember, StoredOrg};
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::network::{NodeOus, Org};
+use fabkube_model::{NodeOus, Org};
 use std::path::{Path, PathBuf};
 
 /// The files of one folder, by name.
@@ -35,7 +35,7 @@ pub(crate) struct MspFiles {
 
 impl MspFiles {
     /// Folders that another tool has filled do not change.
-    pub fn of(org: &Org, found: &StoredOrg) -> Self {
+    pub(crate) fn of(org: &Org, found: &StoredOrg) -> Self {
         let msp = &found.msp;
         let mut shape = Self {
             authorities: Usage::BOTH
@@ -91,7 +91,7 @@ impl MspFiles {
     }
 
     /// The files that a member lacks.
-    pub fn files(
+    pub(crate) fn files(
         &self,
         org: &Org,
         index: usize,

@@ -3,9 +3,7 @@
 use crate::crypto::msp::folder::MspFolder;
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::x509::certificate::Certificate;
-use fabkube_model::diag::Stop;
-use fabkube_model::network::Org;
-use fabkube_model::store::Store;
+use fabkube_model::{Org, Stop, Store};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -14,7 +12,7 @@ use std::path::{Path, PathBuf};
 pub(crate) struct Issued(Vec<(PathBuf, Certificate)>);
 
 impl Issued {
-    pub fn read(store: &Store, org: &Org) -> Result<Self, Stop> {
+    pub(crate) fn read(store: &Store, org: &Org) -> Result<Self, Stop> {
         let dir = store.dir();
         let mut all = Vec::new();
         for path in dir.walk(&org.dir())? {
@@ -28,7 +26,7 @@ impl Issued {
     }
 
     /// Only those that the org's MSP has revoked.
-    pub fn revoked(store: &Store, org: &Org, msp: &MspFolder) -> Result<Self, Stop> {
+    pub(crate) fn revoked(store: &Store, org: &Org, msp: &MspFolder) -> Result<Self, Stop> {
         if msp.crls.is_empty() {
             return Ok(Self::default());
         }
@@ -40,7 +38,7 @@ impl Issued {
     }
 
     /// Whether one is for the key with this fingerprint.
-    pub fn has_key(&self, key: &str) -> bool {
+    pub(crate) fn has_key(&self, key: &str) -> bool {
         self.0
             .iter()
             .any(|(_, certificate)| certificate.key_fingerprint == key)
@@ -48,7 +46,7 @@ impl Issued {
 
     /// Those in the folder of a node or a user, and its copies in `admincerts`. The files need not
     /// name it any more.
-    pub fn of_holder(&self, name: &str) -> Vec<Certificate> {
+    pub(crate) fn of_holder(&self, name: &str) -> Vec<Certificate> {
         let own = self.0.iter().filter(|(path, certificate)| {
             let is_in_own_folder = path.iter().nth(1).is_some_and(|holder| holder == name);
             (is_in_own_folder && is_in(path, "signcerts")) || certificate.common_name == name
@@ -57,7 +55,7 @@ impl Issued {
     }
 
     /// These certificates, and all others for their keys, each once.
-    pub fn with_same_keys(&self, certificates: Vec<Certificate>) -> Vec<Certificate> {
+    pub(crate) fn with_same_keys(&self, certificates: Vec<Certificate>) -> Vec<Certificate> {
         let keys: BTreeSet<_> = certificates
             .iter()
             .map(|certificate| certificate.key_fingerprint.clone())

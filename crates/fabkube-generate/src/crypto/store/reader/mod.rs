@@ -13,9 +13,7 @@ use super::request::PrivateKeys;
 use crate::crypto::msp::folder::{self, MspFolder, PemFile, SecretFile};
 use crate::crypto::x509::certificate::{self, Certificate};
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::network::{Network, Org};
-use fabkube_model::store::Store;
+use fabkube_model::{Code, Network, Org, Problem, Problems, Stop, Store};
 use pair::{CertificateFile, KeyFile, Parts, read_file};
 use rayon::prelude::*;
 use retired::RetiredCa;
@@ -68,11 +66,11 @@ impl<T> Read<T> {
 }
 
 impl StoredOrg {
-    pub fn authority(&self, authority: Usage) -> &StoredPair {
+    pub(crate) fn authority(&self, authority: Usage) -> &StoredPair {
         &self.with_above(authority).pair
     }
 
-    pub fn with_above(&self, authority: Usage) -> &StoredCa {
+    pub(crate) fn with_above(&self, authority: Usage) -> &StoredCa {
         match authority {
             Usage::Identity => &self.ca,
             Usage::Tls => &self.tlsca,
@@ -81,7 +79,7 @@ impl StoredOrg {
 
     /// All signing CAs or all TLS CAs of the org: the one that issues, the others in its folder,
     /// and those in the org's MSP.
-    pub fn authorities(&self, authority: Usage) -> Vec<Certificate> {
+    pub(crate) fn authorities(&self, authority: Usage) -> Vec<Certificate> {
         let StoredCa { pair, above } = self.with_above(authority);
         let above = above.iter().filter_map(|file| file.certificate().ok());
         pair.certificate()
@@ -93,7 +91,7 @@ impl StoredOrg {
     }
 
     /// Each member of the org, with its files.
-    pub fn members_of<'f>(
+    pub(crate) fn members_of<'f>(
         &'f self,
         org: &'f Org,
     ) -> impl Iterator<Item = (Member<'f>, &'f StoredMember)> {
@@ -101,13 +99,16 @@ impl StoredOrg {
     }
 
     /// Whether one of its [`Self::authorities`] has the key with this fingerprint.
-    pub fn has_authority(&self, usage: Usage, key: &str) -> bool {
+    pub(crate) fn has_authority(&self, usage: Usage, key: &str) -> bool {
         let authorities = self.authorities(usage);
         authorities.iter().any(|ca| ca.key_fingerprint == key)
     }
 
     /// The MSP folders of the org and of its members, with their paths.
-    pub fn msps<'f>(&'f self, org: &'f Org) -> impl Iterator<Item = (PathBuf, &'f MspFolder)> {
+    pub(crate) fn msps<'f>(
+        &'f self,
+        org: &'f Org,
+    ) -> impl Iterator<Item = (PathBuf, &'f MspFolder)> {
         let of_members = self
             .members_of(org)
             .map(|(member, found)| (layout::member_msp(org, member), &found.msp));
@@ -115,7 +116,7 @@ impl StoredOrg {
     }
 
     /// What a command needs of this org's private keys.
-    pub fn needs(&self, keys: PrivateKeys) -> PrivateKeys {
+    pub(crate) fn needs(&self, keys: PrivateKeys) -> PrivateKeys {
         let of_members = self
             .members
             .iter()
@@ -132,7 +133,7 @@ impl StoredOrg {
     }
 
     /// Whether the org's MSP contains the CA that issues, or no CA at all.
-    pub fn msp_knows_issuer(&self, authority: Usage) -> bool {
+    pub(crate) fn msp_knows_issuer(&self, authority: Usage) -> bool {
         let issuer = self.authority(authority).fingerprint();
         let mut known = self.msp.issuers(authority).peekable();
         known.peek().is_none()
@@ -152,7 +153,7 @@ impl StoredMember {
         }
     }
 
-    pub fn pair(&self, usage: Usage) -> &StoredPair {
+    pub(crate) fn pair(&self, usage: Usage) -> &StoredPair {
         match usage {
             Usage::Identity => &self.identity,
             Usage::Tls => &self.tls,

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 /// A certificate and its private key.
 #[derive(Debug)]
-pub struct StoredPair {
+pub(crate) struct StoredPair {
     /// The path of the certificate, even if it does not exist.
     pub path: PathBuf,
     pub pair: Pair,
@@ -22,7 +22,7 @@ pub struct StoredPair {
 
 /// Which parts of a pair exist.
 #[derive(Debug)]
-pub enum Pair {
+pub(crate) enum Pair {
     Missing,
     Certificate(Certificate),
     Whole(Certificate, PrivateKey),
@@ -31,7 +31,7 @@ pub enum Pair {
 }
 
 impl StoredPair {
-    pub fn certificate(&self) -> Option<&Certificate> {
+    pub(crate) fn certificate(&self) -> Option<&Certificate> {
         match &self.pair {
             Pair::Certificate(certificate) | Pair::Whole(certificate, _) => Some(certificate),
             Pair::Missing | Pair::Broken => None,
@@ -39,7 +39,7 @@ impl StoredPair {
     }
 
     /// Its private key, if that is here.
-    pub fn key(&self) -> Option<&PrivateKey> {
+    pub(crate) fn key(&self) -> Option<&PrivateKey> {
         match &self.pair {
             Pair::Whole(_, key) => Some(key),
             Pair::Missing | Pair::Certificate(_) | Pair::Broken => None,
@@ -47,12 +47,12 @@ impl StoredPair {
     }
 
     /// The fingerprint of its public key.
-    pub fn fingerprint(&self) -> Option<String> {
+    pub(crate) fn fingerprint(&self) -> Option<String> {
         Some(self.certificate()?.key_fingerprint.clone())
     }
 
     /// A pair without other keys in its folder.
-    pub fn new(path: PathBuf, pair: Pair) -> Self {
+    pub(crate) fn new(path: PathBuf, pair: Pair) -> Self {
         Self {
             path,
             pair,
@@ -61,18 +61,18 @@ impl StoredPair {
         }
     }
 
-    pub fn is_broken(&self) -> bool {
+    pub(crate) fn is_broken(&self) -> bool {
         matches!(self.pair, Pair::Broken)
     }
 
     /// Whether a certificate has to be generated.
-    pub fn lacks_certificate(&self) -> bool {
+    pub(crate) fn lacks_certificate(&self) -> bool {
         matches!(self.pair, Pair::Missing)
     }
 }
 
 /// A file in a folder of private keys.
-pub struct KeyFile {
+pub(super) struct KeyFile {
     pub path: PathBuf,
     /// `None` if it cannot be read as a key.
     key: Option<PrivateKey>,
@@ -81,7 +81,7 @@ pub struct KeyFile {
 }
 
 impl KeyFile {
-    pub fn read(path: PathBuf, bytes: &SecretBytes) -> Self {
+    pub(super) fn read(path: PathBuf, bytes: &SecretBytes) -> Self {
         let key = PrivateKey::parse(bytes.expose());
         Self {
             path,
@@ -91,7 +91,7 @@ impl KeyFile {
     }
 
     /// Whether it certainly matches this certificate.
-    pub fn fits(&self, file: &CertificateFile) -> bool {
+    pub(super) fn fits(&self, file: &CertificateFile) -> bool {
         match (&self.key, file) {
             (Some(key), (_, Ok(certificate))) => key.fits(certificate) == Fit::Yes,
             _ => false,
@@ -100,14 +100,14 @@ impl KeyFile {
 }
 
 /// The path of a certificate, and the certificate or the reason why it cannot be read.
-pub type CertificateFile = (PathBuf, Result<Certificate, String>);
+pub(super) type CertificateFile = (PathBuf, Result<Certificate, String>);
 
-pub fn read_file(file: &PemFile) -> Result<Certificate, String> {
+pub(super) fn read_file(file: &PemFile) -> Result<Certificate, String> {
     file.certificate().cloned().map_err(str::to_owned)
 }
 
 /// The files of a pair.
-pub struct Parts {
+pub(super) struct Parts {
     pub certificate: Option<CertificateFile>,
     /// All files that may be its key.
     pub keys: Vec<KeyFile>,
@@ -118,7 +118,7 @@ pub struct Parts {
 
 impl Parts {
     /// Finds the pair, and reports its problems.
-    pub fn pair(self, reader: &mut Reader<'_>) -> StoredPair {
+    pub(super) fn pair(self, reader: &mut Reader<'_>) -> StoredPair {
         match self.certificate {
             Some((path, Ok(certificate))) => with_key(path, certificate, self.keys),
             Some((path, Err(reason))) => {
@@ -166,7 +166,7 @@ fn with_key(path: PathBuf, certificate: Certificate, files: Vec<KeyFile>) -> Sto
 }
 
 /// The remedy for an encrypted key: neither fabkube nor Fabric asks for passwords.
-pub fn decryption_help(path: &Path) -> String {
+pub(crate) fn decryption_help(path: &Path) -> String {
     let mut plain = path.with_file_name(layout::KEY);
     if plain == path {
         plain.set_file_name("plain.key");

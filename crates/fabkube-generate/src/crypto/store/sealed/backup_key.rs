@@ -16,10 +16,8 @@ use crate::crypto::x509::profile::Member;
 use crate::crypto::x509::secret::Secret;
 use age::secrecy::ExposeSecret;
 use age::x25519;
-use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::SecretBytes;
-use fabkube_model::network::{Network, Org};
-use fabkube_model::store::Store;
+use fabkube_model::{Code, Network, Org, Problem, Stop, Store};
 use hkdf::Hkdf;
 use ring::hmac;
 use sha2::Sha256;
@@ -139,7 +137,7 @@ impl PublicFile {
     }
 
     /// `None` if it is missing, or has no public key.
-    pub fn read(store: &Store) -> Result<Option<Self>, Stop> {
+    pub(crate) fn read(store: &Store) -> Result<Option<Self>, Stop> {
         let bytes = store.read(layout::BACKUP_PUBLIC.as_ref())?;
         let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
         let mut keys = encryption::lines(&text).flat_map(str::parse::<x25519::Recipient>);
@@ -177,7 +175,12 @@ impl PublicFile {
     }
 
     /// Warns, without private keys, if a merge has left an org's administrator without a proof.
-    pub fn lacks_proof(&self, store: &Store, org: &Org, found: &StoredOrg) -> Option<Problem> {
+    pub(crate) fn lacks_proof(
+        &self,
+        store: &Store,
+        org: &Org,
+        found: &StoredOrg,
+    ) -> Option<Problem> {
         let (admin, found) = found
             .members_of(org)
             .find(|(member, _)| member.is_admin())?;
@@ -221,7 +224,7 @@ impl PublicFile {
     }
 
     /// Fails unless it is proven.
-    pub fn check(&self, network: &Network, store: &Store) -> Result<(), Stop> {
+    pub(crate) fn check(&self, network: &Network, store: &Store) -> Result<(), Stop> {
         if !self.is_proven(network, store)? {
             return Err(untrusted(store));
         }
@@ -299,7 +302,7 @@ fn read(network: &Network, store: &Store) -> Result<Option<x25519::Identity>, St
 }
 
 /// The project's key; `None` if it has never had one. Fails if it is missing or not proven.
-pub fn backup_key(network: &Network, store: &Store) -> Result<Option<BackupKey>, Stop> {
+pub(crate) fn backup_key(network: &Network, store: &Store) -> Result<Option<BackupKey>, Stop> {
     Ok(read(network, store)?.map(BackupKey::of))
 }
 
@@ -309,7 +312,7 @@ pub fn backup_recipient(store: &Store) -> Result<Option<String>, Stop> {
 }
 
 /// Generates the key of a project that has none.
-pub fn generate_backup_key(network: &Network, store: &Store) -> Result<BackupKey, Stop> {
+pub(crate) fn generate_backup_key(network: &Network, store: &Store) -> Result<BackupKey, Stop> {
     generate(network, store).map(BackupKey::of)
 }
 
@@ -391,7 +394,7 @@ fn has_admin_key(network: &Network, store: &Store) -> Result<bool, Stop> {
 
 /// Runs something that may give administrators new keys. These confirm the key for backups if the
 /// old ones did.
-pub fn keeping_proofs<T>(
+pub(crate) fn keeping_proofs<T>(
     network: &Network,
     store: &Store,
     change: impl FnOnce() -> Result<T, Stop>,
@@ -408,7 +411,11 @@ pub fn keeping_proofs<T>(
 }
 
 /// Lets the administrators confirm `backup.key`, if it belongs to this public key.
-pub fn trust_backup_key(network: &Network, store: &Store, key: &Recipient) -> Result<(), Stop> {
+pub(crate) fn trust_backup_key(
+    network: &Network,
+    store: &Store,
+    key: &Recipient,
+) -> Result<(), Stop> {
     let file = store.read_secret(layout::BACKUP_KEY.as_ref())?;
     let recipient = key.to_string();
     let public = PublicFile::read(store)?.filter(|public| public.recipient == recipient);

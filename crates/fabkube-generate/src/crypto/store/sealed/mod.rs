@@ -9,8 +9,9 @@ pub(crate) mod backup_key;
 mod review;
 mod unseal;
 
-pub use review::warn_of_undeployable;
-pub use unseal::{Unsealed, unseal};
+pub(crate) use review::warn_of_undeployable;
+pub use unseal::Unsealed;
+pub(crate) use unseal::unseal;
 
 use super::layout;
 use crate::crypto::msp::folder::files_with_keys;
@@ -18,10 +19,8 @@ use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::key::{Fit, PrivateKey};
 use backup_key::PublicFile;
 use encryption::Recipient;
-use fabkube_model::diag::{Code, Problem, Problems, Stop, count};
 use fabkube_model::fs::{self, SecretBytes};
-use fabkube_model::input::environments;
-use fabkube_model::store::Store;
+use fabkube_model::{Code, Problem, Problems, Stop, Store, count, environments};
 use rayon::prelude::*;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
@@ -209,7 +208,7 @@ fn distinct(lists: &[&[Recipient]]) -> (Vec<Recipient>, String) {
 
 /// Seals all keys in the store for exactly this audience. Files that already have it stay
 /// unchanged.
-pub fn seal(store: &Store, audience: Audience<'_>) -> Result<Sealed, Stop> {
+pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<Sealed, Stop> {
     let keys = keys(store)?;
     let before = names(store)?;
     let owners = distinct(&[audience.owners]);

@@ -5,16 +5,13 @@ use super::{Name, digest, names, not_sealed, warn_of_ignored};
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::{self, StoredOrg};
 use crate::crypto::x509::profile::Usage;
-use fabkube_model::diag::{Code, Problem, Problems, Stop, count};
-use fabkube_model::fs;
-use fabkube_model::network::{Network, Org};
-use fabkube_model::store::Store;
+use fabkube_model::{Code, Network, Org, Problem, Problems, Stop, Store, count, fs};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 /// Warns of what would stop a deployer, if the project seals its keys. `ungenerated` names the
 /// keys, blocks and ports that the project still lacks.
-pub fn warn_of_undeployable(
+pub(crate) fn warn_of_undeployable(
     network: &Network,
     store: &Store,
     ungenerated: &[String],

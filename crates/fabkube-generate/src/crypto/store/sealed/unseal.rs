@@ -4,11 +4,8 @@ use super::backup_key::PublicFile;
 use super::encryption::{Identities, Unopened};
 use super::{Key, Name, first_line, identify, keys, names};
 use crate::crypto::store::{layout, spare_keys};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::SecretBytes;
-use fabkube_model::guard;
-use fabkube_model::network::Network;
-use fabkube_model::store::Store;
+use fabkube_model::{Code, Network, Problem, Problems, Stop, Store, guard};
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -24,7 +21,7 @@ pub struct Unsealed {
 
 /// Restores the keys that are missing, and that these identities can open. Checks all against
 /// their certificates before it writes the first. Other keys in their places are set aside.
-pub fn unseal(
+pub(crate) fn unseal(
     network: &Network,
     store: &Store,
     identities: &Identities,

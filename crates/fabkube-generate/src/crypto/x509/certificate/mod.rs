@@ -124,7 +124,7 @@ pub(crate) struct Attributes {
 }
 
 impl Attributes {
-    pub const OID: [u64; 9] = [1, 2, 3, 4, 5, 6, 7, 8, 1];
+    pub(crate) const OID: [u64; 9] = [1, 2, 3, 4, 5, 6, 7, 8, 1];
 }
 
 /// The type of a certificate's key.

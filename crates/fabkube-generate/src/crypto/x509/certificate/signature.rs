@@ -35,7 +35,7 @@ const RSA: &str = "1.2.840.113549.1.1.";
 const ED25519_KEY: &str = "1.3.101.112";
 
 impl Signature {
-    pub fn new(message: &[u8], algorithm: &AlgorithmIdentifier<'_>, bytes: &[u8]) -> Self {
+    pub(crate) fn new(message: &[u8], algorithm: &AlgorithmIdentifier<'_>, bytes: &[u8]) -> Self {
         Self {
             message: message.to_vec(),
             algorithm: algorithm.algorithm.to_id_string(),
@@ -45,7 +45,7 @@ impl Signature {
     }
 
     /// The signature of one of Fabric's messages, by a key of this type.
-    pub fn of_message(message: &[u8], key: &KeyKind, bytes: &[u8]) -> Self {
+    pub(crate) fn of_message(message: &[u8], key: &KeyKind, bytes: &[u8]) -> Self {
         let algorithm = match key {
             KeyKind::Ed25519 => ED25519_KEY,
             _ => "1.2.840.10045.4.3.2",
@@ -59,12 +59,12 @@ impl Signature {
     }
 
     /// Whether an ECDSA key made it.
-    pub fn is_ecdsa(&self) -> bool {
+    pub(crate) fn is_ecdsa(&self) -> bool {
         self.algorithm.starts_with(ECDSA)
     }
 
     /// Whether the key of this certificate made it.
-    pub fn made_by(&self, signer: &Certificate) -> Signed {
+    pub(crate) fn made_by(&self, signer: &Certificate) -> Signed {
         if self.signer.get() == Some(&signer.key_fingerprint) {
             return Signed::Yes;
         }
@@ -92,7 +92,7 @@ impl Signature {
 
     /// Records that the key of this certificate signed, so that [`Signature::made_by`] does not
     /// verify it. The caller must be sure.
-    pub fn mark_valid(&self, signer: &Certificate) {
+    pub(crate) fn mark_valid(&self, signer: &Certificate) {
         self.signer.get_or_init(|| signer.key_fingerprint.clone());
     }
 

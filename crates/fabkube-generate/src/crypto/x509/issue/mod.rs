@@ -5,7 +5,7 @@ use super::key::signer::{Signer, random};
 use super::key::{PrivateKey, PublicKey};
 use super::profile::{CA_LIFETIME, Profile, Purpose};
 use super::{armor, der};
-use fabkube_model::diag::Stop;
+use fabkube_model::Stop;
 use rcgen::string::{Ia5String, PrintableString};
 use rcgen::{
     BasicConstraints, CertificateParams, CertificateRevocationListParams, CustomExtension,
@@ -58,7 +58,7 @@ pub(crate) struct Issuer {
 
 impl Issuer {
     /// Opens a CA, or returns the reason why it cannot issue.
-    pub fn open(certificate: &Certificate, key: &PrivateKey) -> Result<Self, String> {
+    pub(crate) fn open(certificate: &Certificate, key: &PrivateKey) -> Result<Self, String> {
         let (signer, public) = Signer::open(key).zip(key.public()).ok_or(
             "the CA's key is not ECDSA (P-256, P-384), Ed25519 or RSA (2048 to 4096 bits)",
         )?;
@@ -76,7 +76,7 @@ impl Issuer {
     }
 
     /// A certificate for this key, as PEM.
-    pub fn issue(
+    pub(crate) fn issue(
         &self,
         profile: &Profile,
         key: &PublicKey,
@@ -89,7 +89,7 @@ impl Issuer {
     }
 
     /// A revocation list with these certificates, as PEM.
-    pub fn revoke(
+    pub(crate) fn revoke(
         &self,
         certificates: &[&Certificate],
         now: OffsetDateTime,

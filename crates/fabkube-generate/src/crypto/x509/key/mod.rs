@@ -61,7 +61,7 @@ pub(crate) enum Fit {
 impl PrivateKey {
     /// The first private key of a PEM file, in PKCS#8, SEC1 or PKCS#1; `None` if it has none, or
     /// only an encrypted one.
-    pub fn parse(bytes: &[u8]) -> Option<Self> {
+    pub(crate) fn parse(bytes: &[u8]) -> Option<Self> {
         let mut key = Self::without_public(bytes)?;
         key.public = signer::public_key(&key.der, key.encoding);
         Some(key)
@@ -91,7 +91,7 @@ impl PrivateKey {
     }
 
     /// A new key, from its PKCS#8.
-    pub fn new(der: Zeroizing<Vec<u8>>, public: PublicKey) -> Self {
+    pub(crate) fn new(der: Zeroizing<Vec<u8>>, public: PublicKey) -> Self {
         let text = Zeroizing::new(armor::write("PRIVATE KEY", &der));
         Self {
             text,
@@ -102,31 +102,31 @@ impl PrivateKey {
     }
 
     /// The file's text.
-    pub fn pem(&self) -> &str {
+    pub(crate) fn pem(&self) -> &str {
         &self.text
     }
 
-    pub fn into_pem(self) -> Zeroizing<String> {
+    pub(crate) fn into_pem(self) -> Zeroizing<String> {
         self.text
     }
 
-    pub fn der(&self) -> (&[u8], Encoding) {
+    pub(crate) fn der(&self) -> (&[u8], Encoding) {
         (&self.der, self.encoding)
     }
 
     /// Its public key; `None` if fabkube cannot sign with keys of this type.
-    pub fn public(&self) -> Option<&PublicKey> {
+    pub(crate) fn public(&self) -> Option<&PublicKey> {
         self.public.as_ref()
     }
 
     /// The fingerprint of its public key, if that is known.
-    pub fn fingerprint(&self) -> Option<String> {
+    pub(crate) fn fingerprint(&self) -> Option<String> {
         let spki = self.public()?.subject_public_key_info();
         Some(certificate::fingerprint(&spki))
     }
 
     /// Whether it belongs to the certificate.
-    pub fn fits(&self, certificate: &Certificate) -> Fit {
+    pub(crate) fn fits(&self, certificate: &Certificate) -> Fit {
         match &self.public {
             Some(own) if own.bytes == certificate.public_key => Fit::Yes,
             Some(_) => Fit::No,
@@ -136,7 +136,7 @@ impl PrivateKey {
     }
 
     /// A value that can be published, and that only this key can derive for `purpose`.
-    pub fn proof(&self, purpose: &str) -> Option<String> {
+    pub(crate) fn proof(&self, purpose: &str) -> Option<String> {
         let kind = match self.public()?.algorithm {
             Algorithm::EcdsaP256 => KeyKind::Ecdsa("P-256".to_owned()),
             _ => KeyKind::Other(String::new()),
@@ -185,7 +185,7 @@ impl fmt::Debug for PrivateKey {
 
 /// Derives a password, so that it need not be stored: HKDF-SHA256 over the private scalar of an
 /// identity's key, with `purpose` as info; 32 hex digits. Its digest is known without the key.
-pub fn password(identity: &Certificate, key: &Secret, purpose: &str) -> Secret {
+pub(crate) fn password(identity: &Certificate, key: &Secret, purpose: &str) -> Secret {
     let value = key
         .expose()
         .and_then(|text| PrivateKey::without_public(text.as_bytes()))

@@ -6,8 +6,7 @@
 
 use super::{Algorithm, Encoding, PrivateKey, PublicKey};
 use crate::crypto::x509::der;
-use fabkube_model::diag::Stop;
-use fabkube_model::network::KeyAlgorithm;
+use fabkube_model::{KeyAlgorithm, Stop};
 use p256::ecdsa::Signature;
 use p256::ecdsa::signature::hazmat::PrehashSigner;
 use p256::pkcs8::{DecodePrivateKey, EncodePrivateKey};
@@ -59,7 +58,7 @@ pub(crate) enum Signer {
 
 impl Signer {
     /// `None` if fabkube cannot sign with keys of this type.
-    pub fn open(key: &PrivateKey) -> Option<Self> {
+    pub(crate) fn open(key: &PrivateKey) -> Option<Self> {
         let (der, encoding) = key.der();
         Self::of_der(der, encoding)
     }
@@ -106,7 +105,7 @@ impl Signer {
     }
 
     /// A signature for a certificate. ECDSA signatures are low-S, as Fabric requires.
-    pub fn sign(&self, message: &[u8]) -> Result<Vec<u8>, Stop> {
+    pub(crate) fn sign(&self, message: &[u8]) -> Result<Vec<u8>, Stop> {
         let failed = |_| Stop::Internal("could not sign a certificate".to_owned());
         let random = SystemRandom::new();
         match self {
@@ -136,7 +135,7 @@ pub(crate) enum MessageSigner {
 
 impl MessageSigner {
     /// `None` if Fabric does not accept signatures with keys of this type.
-    pub fn open(key: &PrivateKey) -> Option<Self> {
+    pub(crate) fn open(key: &PrivateKey) -> Option<Self> {
         match key.public()?.algorithm {
             Algorithm::EcdsaP256 | Algorithm::Ed25519 => Some(Self::Ring(Signer::open(key)?)),
             Algorithm::EcdsaP384 => {
@@ -154,7 +153,7 @@ impl MessageSigner {
     }
 
     /// ECDSA signatures are low-S, as Fabric requires.
-    pub fn sign(&self, message: &[u8]) -> Result<Vec<u8>, Stop> {
+    pub(crate) fn sign(&self, message: &[u8]) -> Result<Vec<u8>, Stop> {
         match self {
             Self::Ring(signer) => signer.sign(message),
             Self::P384(key) => {

@@ -6,7 +6,7 @@ use super::key::PrivateKey;
 use super::key::signer::Signer;
 use super::profile::Profile;
 use super::{armor, der};
-use fabkube_model::diag::Stop;
+use fabkube_model::Stop;
 use time::OffsetDateTime;
 
 /// Indexes of the fields in a TBSCertificate with a version, which every certificate with
@@ -46,7 +46,7 @@ pub enum OldNames {
 impl Issuer {
     /// A new certificate to replace `old`, without its private key. A `role` is added to the
     /// subject.
-    pub fn reissue(
+    pub(crate) fn reissue(
         &self,
         old: &Certificate,
         profile: &Profile,
@@ -133,7 +133,7 @@ pub(crate) fn namesake(
 
 impl Issuer {
     /// A CA certificate for the key of another CA with the same name.
-    pub fn certify_namesake(
+    pub(crate) fn certify_namesake(
         &self,
         profile: &Profile,
         other: &Self,

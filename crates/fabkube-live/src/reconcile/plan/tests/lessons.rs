@@ -3,10 +3,10 @@
 use super::*;
 use crate::reconcile::action::Call;
 use crate::reconcile::observed::{Ledger, PodState};
-use fabkube_model::network::Lifecycle;
+use fabkube_model::Lifecycle;
 
 impl Case {
-    pub fn ledger(&mut self, node: &str) -> &mut Ledger {
+    pub(crate) fn ledger(&mut self, node: &str) -> &mut Ledger {
         let node = self.observed.nodes.get_mut(&key(node)).unwrap();
         let ledgers = node.ledgers.as_mut().unwrap();
         ledgers.get_mut("one").unwrap().as_mut().unwrap()
@@ -21,13 +21,13 @@ impl Case {
     }
 
     /// The first step that changes the network.
-    pub fn first(&mut self) -> Step {
+    pub(crate) fn first(&mut self) -> Step {
         self.plan().changes().next().unwrap().clone()
     }
 }
 
 /// Deploys the servers of version 2, and installs their packages.
-pub fn upgrade(world: &mut World) {
+pub(super) fn upgrade(world: &mut World) {
     world.files.version = 2;
     let prepares = |step: &&Step| matches!(step.action, Action::Apply(_) | Action::Install { .. });
     for _ in 0..3 {
@@ -39,7 +39,7 @@ pub fn upgrade(world: &mut World) {
 }
 
 /// Approves version 2 for some orgs.
-pub fn approve(world: &mut World, orgs: &[&str]) {
+pub(super) fn approve(world: &mut World, orgs: &[&str]) {
     upgrade(world);
     for step in world.plan().steps {
         if step.title.starts_with("approve") && orgs.contains(&&*step.subject) {

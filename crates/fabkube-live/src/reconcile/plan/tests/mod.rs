@@ -16,22 +16,21 @@ use crate::reconcile::observed::{self, Claim};
 use crate::reconcile::record::Migration;
 use crate::simulation::files::{self, key};
 use crate::simulation::{Consent, World};
-use fabkube_generate::channel::{Comparison, ConsensusState, Edit, Part, SettingKey};
 use fabkube_generate::desired::{Desired, Mode, ObjectKey, Volume};
-use fabkube_model::diag::Code;
-use fabkube_model::network::{FabricVersion, JoinBy, Storage};
+use fabkube_generate::{Comparison, ConsensusState, Edit, Part, SettingKey};
+use fabkube_model::{Code, FabricVersion, JoinBy, Storage};
 use fabric_client::Error;
 use fabric_proto::rpc::lifecycle::StaticCollectionConfig;
 use std::collections::BTreeSet;
 
 /// A running network, whose files and observation a test changes.
-pub struct Case {
+pub(crate) struct Case {
     pub desired: Desired,
     pub observed: Observed,
 }
 
 impl Case {
-    pub fn running() -> Self {
+    pub(crate) fn running() -> Self {
         Self::new(|_| {})
     }
 
@@ -77,7 +76,7 @@ impl Case {
             .collect()
     }
 
-    pub fn ready(&mut self) -> Vec<String> {
+    pub(crate) fn ready(&mut self) -> Vec<String> {
         self.plan().ready().map(Step::label).collect()
     }
 

@@ -11,7 +11,7 @@ use crate::network::{Collection, Endorsement, Policy, Rule};
 use crate::yaml::{Mapping, Spanned, Value};
 
 /// The collections of a chaincode; `members` are the MSP IDs in its channels.
-pub fn collections(
+pub(super) fn collections(
     cx: &Context<'_>,
     entries: &[Spanned<CollectionEntry>],
     members: &[&str],

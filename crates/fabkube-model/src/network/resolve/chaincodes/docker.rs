@@ -20,7 +20,7 @@ use crate::network::{
 const SHARED_SIZE: &str = "10Gi";
 
 /// A Docker in the cluster: one beside each peer, or one for the org.
-pub fn dind(cx: &Context<'_>, org: &OrgDraft, own: &DindSettings) -> Docker {
+pub(crate) fn dind(cx: &Context<'_>, org: &OrgDraft, own: &DindSettings) -> Docker {
     if settings::choice(cx, &own.servers, "Docker sharing mode") == Some(Sharing::Org) {
         let host = cx.service_fqdn(&names::docker(&org.name), &org.namespace);
         return Docker {
@@ -40,7 +40,7 @@ pub fn dind(cx: &Context<'_>, org: &OrgDraft, own: &DindSettings) -> Docker {
 }
 
 /// The Docker that all peers of an org share, if they share one.
-pub fn server(
+pub(crate) fn server(
     cx: &Context<'_>,
     org: &OrgDraft,
     runtime: Option<&ChaincodeRuntime>,
@@ -76,7 +76,7 @@ pub fn server(
 }
 
 /// The Docker of the machine on which a peer runs.
-pub fn of_machine(cx: &Context<'_>, own: &DockerSocketSettings) -> Docker {
+pub(crate) fn of_machine(cx: &Context<'_>, own: &DockerSocketSettings) -> Docker {
     let DockerSocketSettings { path, group } = own;
     if !path.starts_with('/') || path.split('/').any(|part| part == "..") {
         let message = format!("invalid socket path `{path}`");

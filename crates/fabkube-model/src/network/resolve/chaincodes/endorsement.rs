@@ -6,7 +6,7 @@ use crate::network::{Channel, Endorsement, Policy};
 use crate::yaml::Spanned;
 
 /// Reads an endorsement policy; `None` if it is invalid, which is reported.
-pub fn endorsement(
+pub(super) fn endorsement(
     cx: &Context<'_>,
     text: &Spanned<String>,
     channel: &Channel,
@@ -25,7 +25,11 @@ pub fn endorsement(
 }
 
 /// Reads a signature rule and reports principals whose MSP is not one of `members`.
-pub fn signature(cx: &Context<'_>, text: &Spanned<String>, members: &[&str]) -> Option<Policy> {
+pub(super) fn signature(
+    cx: &Context<'_>,
+    text: &Spanned<String>,
+    members: &[&str],
+) -> Option<Policy> {
     let policy = match Policy::parse("Signature", text) {
         Ok(policy) => policy,
         Err(reason) => {

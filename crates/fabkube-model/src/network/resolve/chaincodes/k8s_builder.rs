@@ -12,7 +12,7 @@ use crate::network::resolve::roster::placement::is_system_namespace;
 use crate::network::{K8sBuilder, Org, Tls, names};
 
 /// The builder of an org's peers.
-pub fn k8s_builder(cx: &Context<'_>, org: &OrgDraft, own: &ChaincodeSettings) -> K8sBuilder {
+pub(crate) fn k8s_builder(cx: &Context<'_>, org: &OrgDraft, own: &ChaincodeSettings) -> K8sBuilder {
     check_peers(cx, own);
     let name = names::chaincodes_of_k8s(&org.name);
     let mut image = own.k8s.image.clone();
@@ -78,7 +78,7 @@ fn namespace(cx: &Context<'_>, org: &OrgDraft, own: &ChaincodeSettings) -> Strin
 }
 
 /// Warns of chaincodes that run in a namespace with the keys of an org.
-pub fn check_namespaces(cx: &Context<'_>, orgs: &[Org]) {
+pub(crate) fn check_namespaces(cx: &Context<'_>, orgs: &[Org]) {
     for org in orgs {
         let Some(builder) = org.k8s_builder() else {
             continue;

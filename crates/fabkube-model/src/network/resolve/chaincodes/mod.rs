@@ -4,12 +4,12 @@
 
 mod channels;
 mod collections;
-pub mod docker;
+pub(super) mod docker;
 mod endorsement;
 mod install;
-pub mod k8s_builder;
+pub(super) mod k8s_builder;
 mod names;
-pub mod runtime;
+pub(super) mod runtime;
 mod servers;
 
 use crate::diag::{Code, names_or};
@@ -33,7 +33,7 @@ const DEFAULT_ARGUMENT: &str = "init";
 
 /// The chaincodes of a network, and their servers.
 #[derive(Debug, Default)]
-pub struct Chaincodes {
+pub(super) struct Chaincodes {
     /// In the user's order.
     pub list: Vec<Chaincode>,
     servers: BTreeMap<OrgId, Vec<ChaincodeServer>>,
@@ -41,13 +41,13 @@ pub struct Chaincodes {
 
 impl Chaincodes {
     /// The servers that an org runs.
-    pub fn servers_of(&self, org: OrgId) -> &[ChaincodeServer] {
+    pub(super) fn servers_of(&self, org: OrgId) -> &[ChaincodeServer] {
         self.servers.get(&org).map_or(&[], Vec::as_slice)
     }
 }
 
 /// Reads `network.chaincodes` of network.yaml.
-pub fn build(
+pub(super) fn build(
     cx: &Context<'_>,
     orgs: &[OrgDraft],
     runtimes: &Runtimes,

@@ -10,7 +10,7 @@ use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{ChaincodeRuntime, DockerHost, OrgId, PodSecurity};
 
 /// Warns of the consequences that Docker has for the namespaces and machines of an org's peers.
-pub fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) {
+pub(crate) fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) {
     let wanted = &cx.inputs.values.chaincode(domain).runtime;
     let peers = format!("peers of Fabric {}", cx.version);
     let level = "the Pod Security level `privileged`";
@@ -59,18 +59,18 @@ pub fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) {
 
 /// The runtime of each org's peers; `None` for an org without peers.
 #[derive(Debug)]
-pub struct Runtimes(Vec<Option<ChaincodeRuntime>>);
+pub(crate) struct Runtimes(Vec<Option<ChaincodeRuntime>>);
 
 impl Runtimes {
     /// The runtimes that values.yaml sets for these orgs.
-    pub fn new(cx: &Context<'_>, orgs: &[OrgDraft]) -> Self {
+    pub(crate) fn new(cx: &Context<'_>, orgs: &[OrgDraft]) -> Self {
         let runtimes = orgs
             .iter()
             .map(|org| org.has_peers().then(|| runtime(cx, org)));
         Self(runtimes.collect())
     }
 
-    pub fn of(&self, org: OrgId) -> Option<&ChaincodeRuntime> {
+    pub(crate) fn of(&self, org: OrgId) -> Option<&ChaincodeRuntime> {
         self.0[org.index()].as_ref()
     }
 }
@@ -114,7 +114,7 @@ fn runtime(cx: &Context<'_>, org: &OrgDraft) -> ChaincodeRuntime {
 }
 
 /// The Pod Security level that a peer's pod needs with this runtime.
-pub fn security(runtime: &ChaincodeRuntime) -> PodSecurity {
+pub(crate) fn security(runtime: &ChaincodeRuntime) -> PodSecurity {
     match runtime.docker().map(|docker| &docker.host) {
         Some(DockerHost::Pod(_) | DockerHost::Machine(_)) => PodSecurity::Privileged,
         Some(DockerHost::Org) | None => PodSecurity::Restricted,

@@ -13,7 +13,7 @@ use crate::network::{BftConsenter, BftOptions, Consensus, LeaderRotation};
 use crate::yaml::Spanned;
 
 impl Reader<'_> {
-    pub fn bft(&self, section: &Spanned<configtx::Orderer>) -> Option<Consensus> {
+    pub(super) fn bft(&self, section: &Spanned<configtx::Orderer>) -> Option<Consensus> {
         let Some(mapping) = section
             .consenter_mapping
             .as_ref()

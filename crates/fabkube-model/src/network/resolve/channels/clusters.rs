@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 /// Consenters always use TLS, so in a network without TLS they need a separate port. A consenter
 /// whose port is also used by clients gets another one.
-pub fn separate_ports(
+pub(super) fn separate_ports(
     cx: &Context<'_>,
     exposures: &Exposures,
     mut channels: Vec<Channel>,

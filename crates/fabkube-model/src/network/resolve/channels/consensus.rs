@@ -16,7 +16,7 @@ use crate::yaml::Spanned;
 
 impl Reader<'_> {
     /// The consensus, or `None` if too much is missing to read it.
-    pub fn consensus(&self, section: &Spanned<configtx::Orderer>) -> Option<Consensus> {
+    pub(super) fn consensus(&self, section: &Spanned<configtx::Orderer>) -> Option<Consensus> {
         let (kind, place) = match &section.orderer_type {
             Some(kind) if given(kind) => (kind.value.as_str(), &kind.place),
             _ => ("solo", &section.place),

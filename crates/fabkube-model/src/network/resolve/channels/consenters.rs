@@ -14,7 +14,7 @@ use crate::yaml::Spanned;
 impl Reader<'_> {
     /// A Raft or BFT consenter. `more` has the additional keys that its type requires, and whether
     /// each is set.
-    pub fn consenter(
+    pub(super) fn consenter(
         &self,
         entry: &Spanned<configtx::Consenter>,
         more: &[(&'static str, bool)],
@@ -139,7 +139,7 @@ impl Reader<'_> {
     }
 
     /// Checks that another certificate of a consenter belongs to the same node.
-    pub fn check_other_certificate(
+    pub(super) fn check_other_certificate(
         &self,
         key: &str,
         source: &CertificateSource,
@@ -174,7 +174,7 @@ impl Reader<'_> {
     }
 
     /// The node whose TLS certificate has this path.
-    pub fn node_of_certificate(&self, path: &str) -> Option<NodeId> {
+    pub(super) fn node_of_certificate(&self, path: &str) -> Option<NodeId> {
         let InStore { org, rest } = self.in_store(path)?;
         let common_name = rest
             .strip_prefix("orderers/")?
@@ -184,7 +184,7 @@ impl Reader<'_> {
 
     /// The node whose signing certificate has this path. A folder `signcerts` holds one
     /// certificate, under any name.
-    pub fn node_of_identity(&self, path: &str) -> Option<NodeId> {
+    pub(super) fn node_of_identity(&self, path: &str) -> Option<NodeId> {
         let InStore { org, rest } = self.in_store(path)?;
         let (common_name, file) = rest
             .strip_prefix("orderers/")?
@@ -204,7 +204,7 @@ impl Reader<'_> {
     }
 
     /// The source of a consenter's signing certificate.
-    pub fn identity(&self, path: &Spanned<String>) -> Option<CertificateSource> {
+    pub(super) fn identity(&self, path: &Spanned<String>) -> Option<CertificateSource> {
         self.node_of_identity(path)
             .map(CertificateSource::NodeSigning)
             .or_else(|| self.certificate_elsewhere(path))
@@ -223,7 +223,7 @@ impl Reader<'_> {
 
     /// Each consenter's org must be an ordering org of the channel: otherwise the channel has no
     /// root for its certificate.
-    pub fn check_consenters_orgs(&self, config: &OrdererConfig) {
+    pub(super) fn check_consenters_orgs(&self, config: &OrdererConfig) {
         for consenter in config.consensus.consenters() {
             let Some(node) = consenter.node() else {
                 continue;
@@ -249,7 +249,7 @@ impl Reader<'_> {
 }
 
 /// Orderers refuse two consenters with one certificate or one address.
-pub fn check_duplicate<'a>(
+pub(super) fn check_duplicate<'a>(
     cx: &Context<'_>,
     consenter: &Consenter,
     mut known: impl Iterator<Item = &'a Consenter>,
@@ -269,7 +269,7 @@ pub fn check_duplicate<'a>(
 }
 
 /// `A, B and C`.
-pub fn and(words: &[&str]) -> String {
+pub(super) fn and(words: &[&str]) -> String {
     match words {
         [] => String::new(),
         [only] => (*only).to_owned(),

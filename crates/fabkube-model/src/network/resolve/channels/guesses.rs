@@ -18,7 +18,7 @@ const LETTERS: usize = 4;
 
 impl Reader<'_> {
     /// Reports a host that looks like the misspelt name of a node of `orgs`.
-    pub fn is_misspelt(
+    pub(super) fn is_misspelt(
         &self,
         host: &str,
         role: Role,
@@ -50,7 +50,7 @@ impl Reader<'_> {
 
     /// Reports an MSPDir that looks like the misspelt folder of an org of this network, if no other
     /// organization uses that folder.
-    pub fn is_misspelt_dir(&self, organization: &Organization) -> bool {
+    pub(super) fn is_misspelt_dir(&self, organization: &Organization) -> bool {
         let dir = &organization.msp_dir;
         if self.known == Known::Some || self.in_store(dir).is_some_and(|found| found.is_msp()) {
             return false;
@@ -91,7 +91,7 @@ impl Reader<'_> {
     }
 
     /// Reports an orderer that is listed under `PeerOrgs`, if no org has orderers.
-    pub fn is_orderer_among_peers(&self, name: &str) -> bool {
+    pub(super) fn is_orderer_among_peers(&self, name: &str) -> bool {
         let nodes = || self.orgs.iter().flat_map(|org| &org.nodes);
         let Some(node) = nodes().find(|node| node.cryptogen_sans.iter().any(|san| san == name))
         else {
@@ -124,7 +124,7 @@ impl Reader<'_> {
 
     /// Whether a ClientTLSCert is the CA certificate beside the node's own one, which is used
     /// instead.
-    pub fn is_ca_beside(&self, client: &Spanned<String>, server: &Spanned<String>) -> bool {
+    pub(super) fn is_ca_beside(&self, client: &Spanned<String>, server: &Spanned<String>) -> bool {
         let is_ca = client
             .strip_suffix("/ca.crt")
             .is_some_and(|dir| server.strip_suffix("/server.crt") == Some(dir))
@@ -145,7 +145,7 @@ impl Reader<'_> {
     /// Finds endpoints with another deployment's Service name or a loopback address that can mean
     /// only one orderer: either the profile's orgs have no other, or the name contains its
     /// Hostname.
-    pub fn learn_endpoints(&mut self, channel: &Wanted<'_>) {
+    pub(super) fn learn_endpoints(&mut self, channel: &Wanted<'_>) {
         let Some(section) = &channel.profile.orderer else {
             return;
         };

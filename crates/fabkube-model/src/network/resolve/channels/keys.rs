@@ -6,7 +6,7 @@ use crate::yaml::Spanned;
 
 /// Checks the name of a group, value or policy (fabric `common/configtx/validator.go`). configtxgen
 /// accepts all names, orderers do not.
-pub fn check_key(cx: &Context<'_>, key: &Spanned<String>, what: &str) {
+pub(super) fn check_key(cx: &Context<'_>, key: &Spanned<String>, what: &str) {
     let has_valid_chars = key
         .chars()
         .all(|c| c.is_ascii_alphanumeric() || c == '.' || c == '-');

@@ -9,7 +9,7 @@ use crate::network::{HostPort, NodeId, Role};
 
 impl Reader<'_> {
     /// Learns consenters' addresses from the paths of their certificates.
-    pub fn learn_consenters(&mut self, profile: &Profile) {
+    pub(super) fn learn_consenters(&mut self, profile: &Profile) {
         let Some(orderer) = &profile.orderer else {
             return;
         };
@@ -33,7 +33,7 @@ impl Reader<'_> {
     }
 
     /// Learns which organizations order for the consortiums of a system channel.
-    pub fn learn_ordering(&mut self, profile: &Profile) {
+    pub(super) fn learn_ordering(&mut self, profile: &Profile) {
         let orderers = profile
             .orderer
             .iter()
@@ -53,7 +53,7 @@ impl Reader<'_> {
 
     /// Assigns loopback endpoints that no consenter has to the next orderers of their org without
     /// such an address: orderers that follow the channel without being consenters.
-    pub fn learn_loopback_endpoints(&mut self, profile: &Profile) {
+    pub(super) fn learn_loopback_endpoints(&mut self, profile: &Profile) {
         for org in profile
             .orderer
             .iter()
@@ -96,7 +96,7 @@ impl Reader<'_> {
     /// Finds endpoints with the names of our orderers' Services in other namespaces, as in files
     /// that were written for one of these. The channel's own addresses are ours only if all its
     /// ordering orgs are; an external organization's endpoints are not.
-    pub fn learn_other_namespaces(&mut self, profile: &Profile) {
+    pub(super) fn learn_other_namespaces(&mut self, profile: &Profile) {
         if self.cx.is_as_written() {
             return;
         }

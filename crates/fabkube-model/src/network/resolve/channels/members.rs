@@ -17,7 +17,7 @@ use crate::yaml::Spanned;
 
 /// The section of a profile that lists orgs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Section {
+pub(super) enum Section {
     Orderer,
     /// With the way in which the channel begins.
     Application(CreatedBy),
@@ -27,7 +27,11 @@ pub enum Section {
 impl Reader<'_> {
     /// The orgs of a section, in its order. Two with the same name are an error, although Fabric
     /// silently uses the last one.
-    pub fn member_orgs(&self, orgs: &[Spanned<Organization>], section: Section) -> Vec<MemberOrg> {
+    pub(super) fn member_orgs(
+        &self,
+        orgs: &[Spanned<Organization>],
+        section: Section,
+    ) -> Vec<MemberOrg> {
         let mut members: Vec<MemberOrg> = Vec::new();
         for org in orgs {
             let Some(member) = self.member(org, section) else {
@@ -67,7 +71,11 @@ impl Reader<'_> {
         members
     }
 
-    pub fn member(&self, org: &Spanned<Organization>, section: Section) -> Option<MemberOrg> {
+    pub(super) fn member(
+        &self,
+        org: &Spanned<Organization>,
+        section: Section,
+    ) -> Option<MemberOrg> {
         let name_or_id = if given(&org.name) { &org.name } else { &org.id };
         let place = place_or(name_or_id, &org.place);
         let foreign = Self::foreign(org);
@@ -135,7 +143,7 @@ impl Reader<'_> {
 
     /// Where `SkipAsForeign` is set, if it is. It leaves out the org's definition: an update keeps
     /// the one of the channel, a transaction needs none, but a genesis block does.
-    pub fn foreign(org: &Organization) -> Option<Place> {
+    pub(super) fn foreign(org: &Organization) -> Option<Place> {
         org.skip_as_foreign
             .as_ref()
             .filter(|foreign| foreign.value)
@@ -164,7 +172,7 @@ impl Reader<'_> {
 
     /// Reports a company with orderers and peers whose only organization in a profile has the MSP
     /// of its orderers: the peers' certificates come from other CAs.
-    pub fn has_peers_of_other_cas(&self, application: &[MemberOrg]) -> bool {
+    pub(super) fn has_peers_of_other_cas(&self, application: &[MemberOrg]) -> bool {
         let before = self.cx.mark();
         for member in application {
             let draft = member.org().map(|id| &self.orgs[id.index()]);
@@ -279,7 +287,7 @@ impl Reader<'_> {
     }
 
     /// Whether a node belongs to this organization.
-    pub fn is_of(&self, org: &Organization, node: NodeId) -> bool {
+    pub(super) fn is_of(&self, org: &Organization, node: NodeId) -> bool {
         self.in_store(&org.msp_dir)
             .is_some_and(|found| found.org.id == node.org())
     }
@@ -303,7 +311,7 @@ impl Reader<'_> {
 
 /// An MSP ID in two sections must mean the same MSP ("Attempted to define two different versions of
 /// MSP").
-pub fn check_same_msps(cx: &Context<'_>, config: &ChannelConfig) {
+pub(super) fn check_same_msps(cx: &Context<'_>, config: &ChannelConfig) {
     let orgs: Vec<&MemberOrg> = config
         .orgs()
         .map(|(_, org)| org)

@@ -56,7 +56,7 @@ struct Reader<'a> {
 }
 
 /// Every channel, in the user's order, the system channel first.
-pub fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures) -> Vec<Channel> {
+pub(super) fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures) -> Vec<Channel> {
     let Some(configtx) = &cx.inputs.configtx else {
         let network = cx.inputs.network.iter();
         for entry in network.flat_map(|network| &network.content.network.channels) {
@@ -97,7 +97,7 @@ pub fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures) -> Ve
 }
 
 /// One organization of configtx.yaml, without a channel.
-pub fn organization(
+pub(super) fn organization(
     cx: &Context<'_>,
     roster: &Roster<'_>,
     exposures: &Exposures,
@@ -162,7 +162,7 @@ impl<'a> Reader<'a> {
 
 impl Reader<'_> {
     /// configtxgen refuses a file with an unknown key, wherever the key is.
-    pub fn check_keys_of_version(&self, configtx: &ConfigTx) {
+    pub(crate) fn check_keys_of_version(&self, configtx: &ConfigTx) {
         for (key, place) in keys_of_versions(configtx) {
             let version = self.cx.version;
             if versions::with_key(key).is_none_or(|span| span.has(version)) {

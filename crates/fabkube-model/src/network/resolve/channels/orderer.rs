@@ -14,7 +14,7 @@ use crate::yaml::Spanned;
 
 impl Reader<'_> {
     /// The Orderer group, or `None` if its consensus cannot be read.
-    pub fn orderer(
+    pub(super) fn orderer(
         &self,
         section: &Spanned<configtx::Orderer>,
         profile: &str,
@@ -62,7 +62,7 @@ impl Reader<'_> {
 
     /// A list, if this version's configtxgen uses it: before Fabric 2.2, an empty list counts as
     /// missing.
-    pub fn given_list<'a>(
+    pub(super) fn given_list<'a>(
         &self,
         list: Option<&'a [Spanned<String>]>,
     ) -> Option<&'a [Spanned<String>]> {
@@ -71,7 +71,7 @@ impl Reader<'_> {
     }
 
     /// Reads the `host:port` of an ordering endpoint. Its node belongs to one of `orgs`.
-    pub fn endpoint(
+    pub(super) fn endpoint(
         &self,
         text: &Spanned<String>,
         orgs: &[Spanned<configtx::Organization>],
@@ -96,7 +96,7 @@ impl Reader<'_> {
     /// Without any address, peers find no orderer, and orderers refuse the block ("Must set some
     /// OrdererAddresses"). The channel's capabilities decide which kind of address it can have
     /// (fabric `common/channelconfig/{channel,orderer}.go`).
-    pub fn check_endpoints(
+    pub(super) fn check_endpoints(
         &self,
         section: &Spanned<configtx::Orderer>,
         channel: &Capabilities,
@@ -169,7 +169,7 @@ impl Reader<'_> {
 }
 
 /// A whole number, or 0 if it is missing.
-pub fn number(cx: &Context<'_>, given: Option<&Spanned<String>>) -> u64 {
+pub(super) fn number(cx: &Context<'_>, given: Option<&Spanned<String>>) -> u64 {
     let Some(text) = given.filter(|text| !text.is_empty()) else {
         return 0;
     };
@@ -181,7 +181,12 @@ pub fn number(cx: &Context<'_>, given: Option<&Spanned<String>>) -> u64 {
 }
 
 /// A duration as written. It must have a unit. `example` is for the help.
-pub fn duration(cx: &Context<'_>, key: &str, text: &Spanned<String>, example: &str) -> String {
+pub(super) fn duration(
+    cx: &Context<'_>,
+    key: &str,
+    text: &Spanned<String>,
+    example: &str,
+) -> String {
     if !units::duration(text).is_ok_and(|time| time > 0) || units::integer(text).is_some() {
         let message = format!("invalid {key} `{text}`");
         let help = format!("write a duration such as {example}");
@@ -191,7 +196,7 @@ pub fn duration(cx: &Context<'_>, key: &str, text: &Spanned<String>, example: &s
 }
 
 /// A size, or the default if it is missing or 0.
-pub fn size(cx: &Context<'_>, given: Option<&Spanned<String>>, default: u32) -> u32 {
+pub(super) fn size(cx: &Context<'_>, given: Option<&Spanned<String>>, default: u32) -> u32 {
     let Some(text) = given.filter(|text| !text.is_empty()) else {
         return default;
     };

@@ -11,7 +11,7 @@ impl Reader<'_> {
     /// Finds an organization by its `Name` or `ID` in configtx.yaml, or by the name or domain of
     /// the org in crypto-config.yaml to which its `MSPDir` belongs. Searches the given profile;
     /// without one, `Organizations` and then every profile.
-    pub fn organization(
+    pub(super) fn organization(
         &mut self,
         wanted: &str,
         profile: Option<&str>,

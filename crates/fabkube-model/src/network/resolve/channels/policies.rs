@@ -11,7 +11,7 @@ use crate::yaml::Ordered;
 
 /// The group to which policies belong.
 #[derive(Clone, Copy, Debug)]
-pub enum Group<'a> {
+pub(super) enum Group<'a> {
     /// `/Channel` and `/Channel/Application`.
     Section,
     /// `/Channel/Orderer`.
@@ -90,7 +90,7 @@ fn signed_by(name: &str, msp_id: &str, role: PrincipalRole) -> (String, Policy) 
 
 impl Reader<'_> {
     /// Reads the policies of the group `whose`, and reports missing and invalid ones.
-    pub fn policies(
+    pub(super) fn policies(
         &self,
         specs: Option<&Ordered<PolicySpec>>,
         whose: &str,

@@ -19,7 +19,7 @@ use crate::yaml::{Ordered, Spanned};
 
 impl Reader<'_> {
     /// The channel, or `None` if too much is missing to read it.
-    pub fn channel(&self, wanted: &Wanted) -> Option<Channel> {
+    pub(super) fn channel(&self, wanted: &Wanted) -> Option<Channel> {
         let Wanted {
             name,
             profile_name,
@@ -232,7 +232,7 @@ impl Reader<'_> {
     }
 
     /// The enabled capabilities. Reports those that the Fabric version does not have.
-    pub fn capabilities(&self, level: Level, given: Option<&Ordered<bool>>) -> Capabilities {
+    pub(super) fn capabilities(&self, level: Level, given: Option<&Ordered<bool>>) -> Capabilities {
         let given = given.filter(|map| !map.is_empty())?;
         let version = self.cx.version;
         let known = if version.major < 2 { "V1_4_2" } else { "V2_0" };

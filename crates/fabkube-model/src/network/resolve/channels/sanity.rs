@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 
 impl Reader<'_> {
     /// Checks a configuration without other errors.
-    pub fn check_sanity(&self, config: &ChannelConfig, profile: &Spanned<Profile>) {
+    pub(super) fn check_sanity(&self, config: &ChannelConfig, profile: &Spanned<Profile>) {
         // Without an Orderer section, the ordering orgs are those of the system channel, which
         // other files may define.
         let own = BTreeSet::new();

@@ -5,7 +5,7 @@ use crate::network::Network;
 use crate::network::resolve::context::Context;
 
 /// Reports collections that the clients of all orgs can read.
-pub fn check(cx: &Context<'_>, network: &Network) {
+pub(super) fn check(cx: &Context<'_>, network: &Network) {
     for chaincode in &network.chaincodes {
         for collection in &chaincode.collections {
             if collection.member_only_read.is_none() {

@@ -6,7 +6,7 @@ use crate::network::{Channel, Consensus, ExposedBy, MemberOrg, Network, Node, is
 use crate::yaml;
 use std::collections::BTreeMap;
 
-pub fn check(cx: &Context<'_>, network: &Network) {
+pub(super) fn check(cx: &Context<'_>, network: &Network) {
     let channels = &network.channels;
     if let Some(warning) = channels
         .iter()

@@ -12,7 +12,7 @@ use crate::network::{
 };
 
 /// Checks all nodes. Messages name settings and not nodes, so that each mistake is reported once.
-pub fn check(cx: &Context<'_>, network: &Network) {
+pub(super) fn check(cx: &Context<'_>, network: &Network) {
     for pair in PAIRS {
         check_pair(cx, network, pair);
     }

@@ -11,7 +11,7 @@ use crate::network::resolve::wanted;
 use crate::network::resolve::workloads::cli;
 use crate::network::{ChaincodeRuntime, Channel, Org};
 
-pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
+pub(super) fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
     if cx.version < versions::OLDEST_DEPLOYED {
         let wanted = wanted::wanted_version(cx.inputs);
         let oldest = versions::OLDEST_DEPLOYED;

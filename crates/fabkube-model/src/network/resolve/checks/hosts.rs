@@ -6,7 +6,7 @@ use crate::network::{Addressing, Node, Org};
 use std::collections::BTreeMap;
 
 /// DNS resolves a host to one Service, whatever the port, so two nodes cannot share a host.
-pub fn check_one_node_each(cx: &Context<'_>, orgs: &[Org]) {
+pub(super) fn check_one_node_each(cx: &Context<'_>, orgs: &[Org]) {
     if cx.addressing == Addressing::Service {
         return;
     }
@@ -35,7 +35,7 @@ pub fn check_one_node_each(cx: &Context<'_>, orgs: &[Org]) {
 
 /// A host alias for a node of this network bypasses its Service, and its IP address is wrong in
 /// another cluster.
-pub fn check_aliases(cx: &Context<'_>, orgs: &[Org]) {
+pub(super) fn check_aliases(cx: &Context<'_>, orgs: &[Org]) {
     let nodes = || orgs.iter().flat_map(|org| &org.nodes);
     let dialled: BTreeMap<&str, &Node> = nodes()
         .flat_map(|node| {

@@ -20,7 +20,7 @@ use crate::network::Network;
 use crate::network::Stage;
 
 /// Reports errors in a network. If there are none, reports possible improvements.
-pub fn run(cx: &Context<'_>, roster: &Roster<'_>, network: &Network) -> Result<(), Stop> {
+pub(super) fn run(cx: &Context<'_>, roster: &Roster<'_>, network: &Network) -> Result<(), Stop> {
     let Network {
         orgs,
         channels,

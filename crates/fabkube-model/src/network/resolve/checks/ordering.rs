@@ -7,7 +7,7 @@ use crate::network::{Channel, Consensus, CreatedBy, Node, Org, Role};
 
 /// Reports orderers that would not start, or would not serve their channels. The channels must have
 /// no other errors.
-pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
+pub(super) fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
     let orderers: Vec<&Org> = orgs
         .iter()
         .filter(|org| org.nodes.iter().any(|node| node.role == Role::Orderer))

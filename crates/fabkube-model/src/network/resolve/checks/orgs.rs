@@ -7,7 +7,7 @@ use crate::network::{Channel, MspSource, Org, OrgKind};
 use std::collections::BTreeSet;
 
 /// Settings for an unknown org or node would silently have no effect.
-pub fn check_settings(cx: &Context<'_>, orgs: &[Org]) {
+pub(super) fn check_settings(cx: &Context<'_>, orgs: &[Org]) {
     for (domain, settings) in cx.inputs.values.settings.orgs.iter() {
         let of_domain: Vec<&Org> = orgs
             .iter()
@@ -78,7 +78,7 @@ fn check_kind_of_org(cx: &Context<'_>, domain: &str, orgs: &[&Org], settings: &O
 }
 
 /// Reports an MSP folder that is used with two IDs, and IDs that look alike.
-pub fn check_msp_ids(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
+pub(super) fn check_msp_ids(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
     let members = channels.iter().flat_map(|channel| channel.config.orgs());
     let mut known = BTreeSet::new();
     for (_, member) in members {

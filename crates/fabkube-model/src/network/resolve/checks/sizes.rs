@@ -21,7 +21,7 @@ struct Largest<'a> {
 }
 
 /// Compares the limits of each node with its channels.
-pub fn check(cx: &Context<'_>, network: &Network) {
+pub(super) fn check(cx: &Context<'_>, network: &Network) {
     // A channel without an Orderer section has that of the system channel.
     let inherited = network
         .channels

@@ -19,7 +19,7 @@ enum Kind {
 /// Checks that every (kind, namespace, name) is unique. Two orgs can have the same slug, and a
 /// hostname can lead to the name of another object. Services in `namespaces` can belong to external
 /// nodes.
-pub fn check(cx: &Context<'_>, orgs: &[Org], namespaces: &[Namespace]) {
+pub(super) fn check(cx: &Context<'_>, orgs: &[Org], namespaces: &[Namespace]) {
     let mut taken: BTreeMap<(Kind, &str, String), (&Place, String)> = BTreeMap::new();
     let mut clashes = Vec::new();
     for org in orgs {

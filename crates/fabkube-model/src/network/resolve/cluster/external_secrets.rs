@@ -6,7 +6,7 @@ use crate::network::ExternalSecrets;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 
-pub fn external_secrets(cx: &Context<'_>) -> ExternalSecrets {
+pub(crate) fn external_secrets(cx: &Context<'_>) -> ExternalSecrets {
     let ExternalSecretsSettings {
         store,
         kind,

@@ -19,7 +19,7 @@ const OWN_LABELS: &[&str] = &[
 ];
 
 /// The labels for all objects.
-pub fn labels(cx: &Context<'_>) -> Labels {
+pub(crate) fn labels(cx: &Context<'_>) -> Labels {
     let labels = &cx.inputs.values.settings.common_labels;
     for (key, _) in labels.iter() {
         check_key(cx, key, "label", OWN_LABELS);
@@ -28,7 +28,7 @@ pub fn labels(cx: &Context<'_>) -> Labels {
 }
 
 /// The annotations for all objects.
-pub fn annotations(cx: &Context<'_>) -> BTreeMap<String, String> {
+pub(crate) fn annotations(cx: &Context<'_>) -> BTreeMap<String, String> {
     let annotations = &cx.inputs.values.settings.common_annotations;
     for (key, _) in annotations.iter() {
         check_key(cx, key, "annotation", &[]);

@@ -1,6 +1,6 @@
 //! Namespaces and network policies.
 
-pub mod external_secrets;
-pub mod metadata;
-pub mod namespaces;
-pub mod network_policies;
+pub(super) mod external_secrets;
+pub(super) mod metadata;
+pub(super) mod namespaces;
+pub(super) mod network_policies;

@@ -15,7 +15,7 @@ use crate::network::{
 use std::cmp::Reverse;
 
 /// Every namespace with objects of the network. Those of orgs come first, in their order.
-pub fn build(cx: &Context<'_>, plan: &Plan<'_>, orgs: &[Org]) -> Vec<Namespace> {
+pub(crate) fn build(cx: &Context<'_>, plan: &Plan<'_>, orgs: &[Org]) -> Vec<Namespace> {
     let mut namespaces = of_orgs(cx, plan, orgs);
     namespaces.extend(of_chaincodes(cx, orgs, &namespaces));
     if let Some(kafka) = &plan.kafka
@@ -94,7 +94,7 @@ fn of_orgs(cx: &Context<'_>, plan: &Plan<'_>, all: &[Org]) -> Vec<Namespace> {
 }
 
 /// The namespace of Kafka, if no org is in it.
-pub fn of_kafka(cx: &Context<'_>, kafka: &Kafka) -> Namespace {
+pub(crate) fn of_kafka(cx: &Context<'_>, kafka: &Kafka) -> Namespace {
     let Kafka {
         pods, zookeeper, ..
     } = kafka;
@@ -145,7 +145,7 @@ fn is_created(cx: &Context<'_>, name: &str) -> bool {
 
 /// fabkube does not label namespaces that it does not create. If pods need more than the strictest
 /// level, the owner of the namespace must allow it.
-pub fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
+pub(crate) fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
     let NamespaceSettings { create, name, .. } = &cx.inputs.values.settings.namespaces;
     for namespace in namespaces
         .iter()

@@ -11,7 +11,7 @@ use crate::yaml::{Free, Spanned};
 use std::collections::BTreeMap;
 
 /// The differences between the two StatefulSets.
-pub struct Set<'a> {
+pub(super) struct Set<'a> {
     pub component: &'static str,
     pub name: &'a str,
     pub headless: &'a str,
@@ -22,7 +22,7 @@ pub struct Set<'a> {
 
 impl Set<'_> {
     /// The pods, in the namespace of the brokers.
-    pub fn pods(
+    pub(super) fn pods(
         &self,
         cx: &Context<'_>,
         asked: &KafkaLayout,
@@ -55,7 +55,7 @@ impl Set<'_> {
 }
 
 /// The number of pods of one of these StatefulSets.
-pub fn number(cx: &Context<'_>, given: &Spanned<i64>, what: &str) -> usize {
+pub(super) fn number(cx: &Context<'_>, given: &Spanned<i64>, what: &str) -> usize {
     if let Ok(number @ 1..=99) = usize::try_from(given.value) {
         return number;
     }
@@ -66,7 +66,7 @@ pub fn number(cx: &Context<'_>, given: &Spanned<i64>, what: &str) -> usize {
 }
 
 /// The host of each pod.
-pub fn hosts(cx: &Context<'_>, pods: &PodSet) -> Vec<String> {
+pub(super) fn hosts(cx: &Context<'_>, pods: &PodSet) -> Vec<String> {
     let domain = cx.service_fqdn(&pods.headless, &pods.namespace);
     (0..pods.replicas)
         .map(|i| format!("{}-{i}.{domain}", pods.name))
@@ -74,7 +74,7 @@ pub fn hosts(cx: &Context<'_>, pods: &PodSet) -> Vec<String> {
 }
 
 /// The properties that fabkube sets, and the user's own. Users cannot set those in `reserved`.
-pub fn properties(
+pub(super) fn properties(
     cx: &Context<'_>,
     mut base: BTreeMap<String, String>,
     component: &str,

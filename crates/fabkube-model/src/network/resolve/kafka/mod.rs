@@ -39,7 +39,7 @@ const KAFKA_ONLY: &[&str] = &[
 ];
 
 /// The Kafka cluster that the channels use; `None` if fabkube runs none.
-pub fn kafka(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft]) -> Option<Kafka> {
+pub(super) fn kafka(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft]) -> Option<Kafka> {
     let (named, largest) = brokers_of_channels(cx, channels);
     let given = &cx.inputs.values.settings.kafka;
     if !given.create {
@@ -225,6 +225,6 @@ fn message_bytes(largest_block: u32) -> u32 {
 const TOPIC_REPLICAS: usize = 3;
 
 /// The number of replicas that orderers request for a channel's topic.
-pub fn topic_replicas(kafka: Option<&Kafka>) -> usize {
+pub(super) fn topic_replicas(kafka: Option<&Kafka>) -> usize {
     kafka.map_or(TOPIC_REPLICAS, |kafka| kafka.replication_factor)
 }

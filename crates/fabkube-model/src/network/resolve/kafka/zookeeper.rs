@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 const ZOOKEEPER_ONLY: &[&str] = &["dataLogDir"];
 
 /// The ZooKeeper ensemble, in the namespace of the brokers.
-pub fn zookeeper(cx: &Context<'_>, asked: &KafkaLayout) -> ZooKeeper {
+pub(super) fn zookeeper(cx: &Context<'_>, asked: &KafkaLayout) -> ZooKeeper {
     let given = &cx.inputs.values.settings.zookeeper;
     let replicas = replicas(cx, &given.replicas);
     let name = format!("{}-zookeeper", asked.name);

@@ -7,7 +7,7 @@ use crate::yaml::Spanned;
 use std::collections::BTreeMap;
 
 /// The user's aliases, and the hosts in `known` (IP address by host) that the user does not set.
-pub fn host_aliases(
+pub(crate) fn host_aliases(
     settings: &[Spanned<HostAliasSettings>],
     known: Option<&BTreeMap<String, String>>,
 ) -> Vec<HostAlias> {

@@ -11,7 +11,7 @@ const FORM: &str = "use at most 63 letters, digits, `-`, `_` and `.`, with a let
                     both ends";
 
 /// Labels or a selector. Reports the entries that Kubernetes refuses.
-pub fn checked_labels(cx: &Context<'_>, labels: &Ordered<Spanned<String>>) -> Labels {
+pub(crate) fn checked_labels(cx: &Context<'_>, labels: &Ordered<Spanned<String>>) -> Labels {
     for (key, value) in labels.iter() {
         check_label(cx, key, value);
     }
@@ -19,7 +19,7 @@ pub fn checked_labels(cx: &Context<'_>, labels: &Ordered<Spanned<String>>) -> La
 }
 
 /// Annotations. Reports the keys that Kubernetes refuses.
-pub fn checked_annotations(
+pub(crate) fn checked_annotations(
     cx: &Context<'_>,
     annotations: &Ordered<Spanned<String>>,
 ) -> BTreeMap<String, String> {

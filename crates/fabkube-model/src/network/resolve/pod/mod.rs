@@ -2,13 +2,13 @@
 //! conflict with something that fabkube adds to the pod. `pod_security` finds their Pod Security
 //! level.
 
-pub mod host_aliases;
-pub mod labels;
-pub mod own;
+pub(super) mod host_aliases;
+pub(super) mod labels;
+pub(super) mod own;
 mod references;
-pub mod pod_security;
-pub mod settings;
-pub mod structures;
+pub(super) mod pod_security;
+pub(super) mod settings;
+pub(super) mod structures;
 
 use crate::diag::Code;
 use crate::input::choices::PodAntiAffinity;
@@ -25,7 +25,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// The parts of a pod that fabkube sets.
-pub struct Base<'a> {
+pub(super) struct Base<'a> {
     /// For all objects that belong to the pod.
     pub labels: Labels,
     pub image: Image,
@@ -40,14 +40,14 @@ pub struct Base<'a> {
 }
 
 /// Selects pods of the same kind.
-pub struct Siblings {
+pub(super) struct Siblings {
     pub selector: Labels,
     pub reach: AffinityNamespaces,
 }
 
 impl Base<'_> {
     /// A single pod without special needs.
-    pub fn new(labels: Labels, image: Image) -> Self {
+    pub(super) fn new(labels: Labels, image: Image) -> Self {
         Self {
             labels,
             image,
@@ -60,7 +60,7 @@ impl Base<'_> {
 }
 
 /// A workload with its own name and selector.
-pub fn workload(
+pub(super) fn workload(
     cx: &Context<'_>,
     name: &str,
     namespace: &str,
@@ -78,7 +78,7 @@ pub fn workload(
 }
 
 /// A pod with fabkube's parts and the user's additions.
-pub fn template(cx: &Context<'_>, settings: &NodeSettings, base: Base<'_>) -> PodTemplate {
+pub(super) fn template(cx: &Context<'_>, settings: &NodeSettings, base: Base<'_>) -> PodTemplate {
     let pod = pod(cx, settings, &base);
     settings::check_machines(cx, &settings.node_selector, &base.image);
     PodTemplate {
@@ -219,7 +219,7 @@ fn data(list: &[Spanned<FreeMap>]) -> Vec<Value> {
 }
 
 /// The user's variables for a node's main container; `base` are those that fabkube sets.
-pub fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], base: &[EnvVar]) -> Vec<EnvVar> {
+pub(super) fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], base: &[EnvVar]) -> Vec<EnvVar> {
     let names = list.iter().map(|variable| variable.name.clone());
     references::check_unique(cx, "variable", names);
     let mut env = Vec::new();
@@ -248,7 +248,11 @@ pub fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], base: &[EnvVar]) -> 
 }
 
 /// The user's labels. Reports those that fabkube sets itself.
-pub fn own_labels(cx: &Context<'_>, settings: &Ordered<Spanned<String>>, base: &Labels) -> Labels {
+pub(super) fn own_labels(
+    cx: &Context<'_>,
+    settings: &Ordered<Spanned<String>>,
+    base: &Labels,
+) -> Labels {
     let own: Vec<&str> = base.keys().map(String::as_str).collect();
     for (key, _) in settings.iter() {
         check_name(cx, key, "label", &own);
@@ -257,7 +261,7 @@ pub fn own_labels(cx: &Context<'_>, settings: &Ordered<Spanned<String>>, base: &
 }
 
 /// The keys and values of labels or annotations.
-pub fn texts(map: &Ordered<Spanned<String>>) -> BTreeMap<String, String> {
+pub(super) fn texts(map: &Ordered<Spanned<String>>) -> BTreeMap<String, String> {
     map.iter()
         .map(|(key, value)| (key.value.clone(), value.value.clone()))
         .collect()

@@ -95,7 +95,7 @@ const YIELDING: &[&str] = &[
 
 /// Why the user cannot set a variable or its key in `config`, and what to do; `None` if it can be
 /// set. `made` are the variables that fabkube sets for this node.
-pub fn remedy(variable: &str, made: &[EnvVar]) -> Option<String> {
+pub(crate) fn remedy(variable: &str, made: &[EnvVar]) -> Option<String> {
     if let Some(&(_, instead)) = ELSEWHERE.iter().find(|(name, _)| *name == variable) {
         return Some(instead.to_owned());
     }
@@ -110,7 +110,7 @@ pub fn remedy(variable: &str, made: &[EnvVar]) -> Option<String> {
 
 /// The remedy for a variable with a secret, which must not be in a ConfigMap or in plain text in a
 /// pod.
-pub fn from_secret(variable: &str) -> Option<String> {
+pub(crate) fn from_secret(variable: &str) -> Option<String> {
     (variable == "ORDERER_KAFKA_SASLPLAIN_PASSWORD").then(|| {
         format!(
             "it is a secret: use `extraEnv: [{{name: {variable}, valueFrom: {{secretKeyRef: …}}}}]`"
@@ -119,6 +119,6 @@ pub fn from_secret(variable: &str) -> Option<String> {
 }
 
 /// Whether `config` may override the variable that fabkube sets.
-pub fn yields(variable: &str) -> bool {
+pub(crate) fn yields(variable: &str) -> bool {
     YIELDING.contains(&variable)
 }

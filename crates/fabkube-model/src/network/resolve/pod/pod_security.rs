@@ -9,7 +9,7 @@ use crate::network::resolve::context::Context;
 use crate::yaml::{FreeMap, Ordered, Spanned};
 
 /// The level of a container in a pod that itself meets `restricted`. Warns if it is lower.
-pub fn of_container(cx: &Context<'_>, container: &Spanned<FreeMap>) -> PodSecurity {
+pub(crate) fn of_container(cx: &Context<'_>, container: &Spanned<FreeMap>) -> PodSecurity {
     let found = pod_security::of_container(container);
     let what = format!("the container `{}`", name(container));
     let help = "set `securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: \
@@ -18,7 +18,10 @@ pub fn of_container(cx: &Context<'_>, container: &Spanned<FreeMap>) -> PodSecuri
 }
 
 /// The level of a pod with the user's annotations. Warns if it is lower than `restricted`.
-pub fn of_annotations(cx: &Context<'_>, annotations: &Ordered<Spanned<String>>) -> PodSecurity {
+pub(crate) fn of_annotations(
+    cx: &Context<'_>,
+    annotations: &Ordered<Spanned<String>>,
+) -> PodSecurity {
     let mut level = PodSecurity::Restricted;
     for (key, profile) in annotations
         .iter()
@@ -33,7 +36,7 @@ pub fn of_annotations(cx: &Context<'_>, annotations: &Ordered<Spanned<String>>) 
 }
 
 /// The level of a volume. Warns if it is lower than `restricted`.
-pub fn of_volume(cx: &Context<'_>, volume: &Spanned<FreeMap>) -> PodSecurity {
+pub(crate) fn of_volume(cx: &Context<'_>, volume: &Spanned<FreeMap>) -> PodSecurity {
     let found = pod_security::of_volume(volume);
     let what = format!("the volume `{}`", name(volume));
     let help = pod_security::plain_volumes();

@@ -8,7 +8,7 @@ use crate::yaml::{Free, FreeMap, Spanned};
 use std::collections::BTreeMap;
 
 /// Checks the user's containers, volumes and mounts.
-pub fn check(cx: &Context<'_>, settings: &NodeSettings) {
+pub(super) fn check(cx: &Context<'_>, settings: &NodeSettings) {
     let mut containers = maps(&settings.extra_init_containers);
     containers.extend(maps(&settings.extra_containers));
     check_unique(cx, "container", values(&containers, "name"));
@@ -23,7 +23,7 @@ pub fn check(cx: &Context<'_>, settings: &NodeSettings) {
 }
 
 /// Reports each name that repeats an earlier one.
-pub fn check_unique(
+pub(super) fn check_unique(
     cx: &Context<'_>,
     what: &str,
     names: impl IntoIterator<Item = Spanned<String>>,
@@ -43,7 +43,7 @@ pub fn check_unique(
 }
 
 /// The volumes that the user mounts without adding them.
-pub fn expected_volumes(settings: &NodeSettings) -> Vec<Spanned<String>> {
+pub(super) fn expected_volumes(settings: &NodeSettings) -> Vec<Spanned<String>> {
     let added = values(&maps(&settings.extra_volumes), "name");
     let mut names = values(&mounts(settings).concat(), "name");
     names.retain(|name| !added.contains(name));

@@ -14,7 +14,7 @@ use crate::yaml::{Choice, Ordered, Spanned, Variants};
 use std::collections::BTreeMap;
 
 /// Reports a required setting that is empty.
-pub fn needed(cx: &Context<'_>, setting: &Spanned<String>, path: &str) -> String {
+pub(crate) fn needed(cx: &Context<'_>, setting: &Spanned<String>, path: &str) -> String {
     if !given(setting) {
         let message = format!("`{path}` cannot be empty");
         let help = "remove it to use the default";
@@ -24,7 +24,7 @@ pub fn needed(cx: &Context<'_>, setting: &Spanned<String>, path: &str) -> String
 }
 
 /// Checks the name of an object that fabkube does not create, if it is set.
-pub fn check_name(cx: &Context<'_>, name: &Spanned<String>, what: &str, help: &str) {
+pub(crate) fn check_name(cx: &Context<'_>, name: &Spanned<String>, what: &str, help: &str) {
     if given(name)
         && let Err(reason) = names::check_subdomain(name)
     {
@@ -34,7 +34,7 @@ pub fn check_name(cx: &Context<'_>, name: &Spanned<String>, what: &str, help: &s
 }
 
 /// The variant that a setting names. Reports an empty or unknown name.
-pub fn choice<T: Variants>(
+pub(crate) fn choice<T: Variants>(
     cx: &Context<'_>,
     setting: &Spanned<Choice<T>>,
     what: &str,
@@ -53,7 +53,7 @@ fn pull_policy(cx: &Context<'_>) -> PullPolicy {
 }
 
 /// Builds an image from its own settings, those of all images, and the default tag.
-pub fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) -> Image {
+pub(crate) fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) -> Image {
     let everywhere = &cx.inputs.values.settings.image;
     let registry = if given(&image.registry) {
         &image.registry
@@ -97,7 +97,7 @@ pub fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) -> Imag
 }
 
 /// An image that is written as one text, with or without its registry.
-pub fn named_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
+pub(crate) fn named_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
     let (name, digest) = match text.split_once('@') {
         Some((name, digest)) => (name, Some(digest)),
         None => (text.as_str(), None),
@@ -129,13 +129,13 @@ pub fn named_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
 }
 
 /// `image.registry`, which applies to all images.
-pub fn registry<'a>(cx: &Context<'a>) -> &'a str {
+pub(crate) fn registry<'a>(cx: &Context<'a>) -> &'a str {
     let image = &cx.inputs.values.settings.image;
     image.registry.trim_end_matches('/')
 }
 
 /// An image in `image.registry`, unless it names a registry itself.
-pub fn with_registry(cx: &Context<'_>, image: &str) -> String {
+pub(crate) fn with_registry(cx: &Context<'_>, image: &str) -> String {
     let registry = registry(cx);
     if registry.is_empty() || image_reference::has_registry(image) {
         image.to_owned()
@@ -146,7 +146,7 @@ pub fn with_registry(cx: &Context<'_>, image: &str) -> String {
 
 /// Refuses a user or password before a registry's host: it would be in every manifest, without any
 /// effect.
-pub fn check_registry(cx: &Context<'_>, registry: &str, place: &Place) {
+pub(crate) fn check_registry(cx: &Context<'_>, registry: &str, place: &Place) {
     if registry.contains("://") || registry.contains('@') {
         let message = format!(
             "invalid registry `{}`: it has a scheme or a user before its host",
@@ -160,7 +160,7 @@ pub fn check_registry(cx: &Context<'_>, registry: &str, place: &Place) {
 
 /// Reports an official Fabric image whose tag belongs to another release line than the network.
 /// Custom tags are accepted.
-pub fn check_release(cx: &Context<'_>, image: &ImageSettings) {
+pub(crate) fn check_release(cx: &Context<'_>, image: &ImageSettings) {
     let version = cx.version;
     if !given(&image.digest)
         && let Some(text) = image_reference::release(&image.repository, &image.tag)
@@ -181,7 +181,7 @@ pub fn check_release(cx: &Context<'_>, image: &ImageSettings) {
 }
 
 /// Warns of pods on ARM machines whose Fabric image exists only for other machines.
-pub fn check_machines(cx: &Context<'_>, selector: &Ordered<Spanned<String>>, image: &Image) {
+pub(crate) fn check_machines(cx: &Context<'_>, selector: &Ordered<Spanned<String>>, image: &Image) {
     let mut labels = selector.iter();
     let Some((_, arm)) =
         labels.find(|(key, value)| key.value == "kubernetes.io/arch" && value.value == "arm64")
@@ -203,7 +203,7 @@ pub fn check_machines(cx: &Context<'_>, selector: &Ordered<Spanned<String>>, ima
 const SMALLEST_VOLUME: f64 = 1_048_576.0;
 
 /// A volume claim.
-pub fn storage(cx: &Context<'_>, settings: &StorageSettings) -> Storage {
+pub(crate) fn storage(cx: &Context<'_>, settings: &StorageSettings) -> Storage {
     let size = &settings.size;
     let class = &settings.class_name;
     match quantity(size) {
@@ -228,7 +228,7 @@ pub fn storage(cx: &Context<'_>, settings: &StorageSettings) -> Storage {
 }
 
 /// Requests and limits.
-pub fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resources {
+pub(crate) fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resources {
     // Requests and limits can come from different levels. The last entry for a resource wins.
     let requests: BTreeMap<_, _> = settings
         .requests
@@ -262,7 +262,7 @@ pub fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resources {
 }
 
 /// Names of Secrets with a registry's credentials.
-pub fn pull_secrets(cx: &Context<'_>) -> Vec<String> {
+pub(crate) fn pull_secrets(cx: &Context<'_>) -> Vec<String> {
     cx.inputs
         .values
         .settings
@@ -273,7 +273,7 @@ pub fn pull_secrets(cx: &Context<'_>) -> Vec<String> {
         .collect()
 }
 
-pub fn tolerations(settings: &[Spanned<TolerationSettings>]) -> Vec<Toleration> {
+pub(crate) fn tolerations(settings: &[Spanned<TolerationSettings>]) -> Vec<Toleration> {
     settings
         .iter()
         .map(|toleration| Toleration {

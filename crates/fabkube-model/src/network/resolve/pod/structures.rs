@@ -9,7 +9,7 @@ const STRUCTURES: &str = include_str!("structures.txt");
 const BRACKETS: [char; 4] = ['[', ']', '{', '}'];
 
 /// Reports misspelt fields and wrong types in a structure and in its nested structures.
-pub fn check(cx: &Context<'_>, structure: &str, entries: &FreeMap) {
+pub(crate) fn check(cx: &Context<'_>, structure: &str, entries: &FreeMap) {
     if entries.is_empty() {
         return;
     }

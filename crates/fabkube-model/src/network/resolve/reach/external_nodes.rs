@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The external nodes, with the Services and hosts file entries for them.
 #[derive(Debug, Default)]
-pub struct ExternalNodes {
+pub(crate) struct ExternalNodes {
     pub nodes: Vec<ExternalNode>,
     /// Each with its namespace.
     pub services: Vec<(String, ExternalService)>,
@@ -22,7 +22,7 @@ pub struct ExternalNodes {
 
 impl ExternalNodes {
     /// Reads the lock file. Orgs of this network are skipped.
-    pub fn new(cx: &Context<'_>, orgs: &[OrgDraft]) -> Self {
+    pub(crate) fn new(cx: &Context<'_>, orgs: &[OrgDraft]) -> Self {
         let mut found = Self::default();
         for name in &cx.inputs.values.settings.namespaces.partners {
             match names::check_namespace(name) {

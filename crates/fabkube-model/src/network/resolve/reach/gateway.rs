@@ -14,7 +14,7 @@ const LONGEST: u32 = 86400;
 
 /// The session affinity of a peer org's gateway. Ordering orgs have none, because nodes dial each
 /// orderer directly.
-pub fn session_affinity(cx: &Context<'_>, org: &OrgDraft) -> Option<SessionAffinity> {
+pub(crate) fn session_affinity(cx: &Context<'_>, org: &OrgDraft) -> Option<SessionAffinity> {
     if org.kind == OrgKind::Orderer {
         return None;
     }

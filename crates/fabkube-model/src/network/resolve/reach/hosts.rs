@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The meaning of a host.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ResolvedHost {
+pub(crate) enum ResolvedHost {
     Node(NodeId),
     /// A host with a dot, or an IP address, that belongs to no node of this network.
     External,
@@ -22,7 +22,7 @@ pub enum ResolvedHost {
 
 /// All names of all nodes.
 #[derive(Debug)]
-pub struct HostIndex {
+pub(crate) struct HostIndex {
     /// Common names, which take precedence.
     common_names: BTreeMap<String, BTreeSet<NodeId>>,
     other_names: BTreeMap<String, BTreeSet<NodeId>>,
@@ -36,7 +36,7 @@ pub struct HostIndex {
 
 impl HostIndex {
     /// Collects all names of nodes; `outside` are their external hosts.
-    pub fn new(cx: &Context<'_>, orgs: &[OrgDraft], outside: &[(NodeId, String)]) -> Self {
+    pub(crate) fn new(cx: &Context<'_>, orgs: &[OrgDraft], outside: &[(NodeId, String)]) -> Self {
         let mut hosts = Self {
             common_names: BTreeMap::new(),
             other_names: BTreeMap::new(),
@@ -65,17 +65,17 @@ impl HostIndex {
 
     /// Makes a consenter's `host:port` mean its node everywhere, for networks on loopback hosts
     /// with one port per node.
-    pub fn learn_consenter(&mut self, address: HostPort, node: NodeId) {
+    pub(crate) fn learn_consenter(&mut self, address: HostPort, node: NodeId) {
         self.consenters.insert(address, node);
     }
 
     /// Whether [`Self::learn_consenter`] was called for a node.
-    pub fn is_consenter(&self, node: NodeId) -> bool {
+    pub(crate) fn is_consenter(&self, node: NodeId) -> bool {
         self.consenters.values().any(|known| *known == node)
     }
 
     /// What an address means where a node of `role` is expected.
-    pub fn meaning(&self, address: &HostPort, role: Role) -> ResolvedHost {
+    pub(crate) fn meaning(&self, address: &HostPort, role: Role) -> ResolvedHost {
         if role == Role::Orderer
             && let Some(node) = self.consenters.get(address)
         {
@@ -110,7 +110,7 @@ impl HostIndex {
     }
 
     /// What a host without a port means.
-    pub fn meaning_of_host(&self, host: &str, role: Role) -> ResolvedHost {
+    pub(crate) fn meaning_of_host(&self, host: &str, role: Role) -> ResolvedHost {
         let host = addresses::plain(host);
         if addresses::is_loopback(&host) {
             return ResolvedHost::Loopback;
@@ -157,7 +157,7 @@ impl HostIndex {
     }
 
     /// Names to suggest for an unknown one: PIVT's names if it looks like one of them.
-    pub fn names_like(&self, host: &str, role: Role) -> Vec<&str> {
+    pub(crate) fn names_like(&self, host: &str, role: Role) -> Vec<&str> {
         let pivts = format!("hlf-{}--", role.as_str());
         if host.starts_with(&pivts) {
             return self
@@ -201,7 +201,7 @@ fn other_names(cx: &Context<'_>, org: &OrgDraft, node: &NodeDraft) -> Vec<String
 }
 
 /// The host by which a node is dialled in this cluster.
-pub fn dialled(cx: &Context<'_>, node: &NodeDraft) -> String {
+pub(crate) fn dialled(cx: &Context<'_>, node: &NodeDraft) -> String {
     match cx.addressing {
         Addressing::Service => cx.service_fqdn(&node.name, &node.namespace),
         Addressing::Domain => node.common_name.clone(),

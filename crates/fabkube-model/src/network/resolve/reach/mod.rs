@@ -1,8 +1,8 @@
 //! Hosts and ports of nodes, inside the cluster and outside.
 
-pub mod exposure;
-pub mod external_nodes;
-pub mod gateway;
-pub mod hosts;
-pub mod ordering;
-pub mod ports;
+pub(super) mod exposure;
+pub(super) mod external_nodes;
+pub(super) mod gateway;
+pub(super) mod hosts;
+pub(super) mod ordering;
+pub(super) mod ports;

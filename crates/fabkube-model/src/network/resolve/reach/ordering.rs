@@ -6,7 +6,7 @@ use crate::network::{CreatedBy, Listener, Probe, Tls, names};
 
 /// Settings that all orderers share.
 #[derive(Clone, Debug)]
-pub struct Ordering {
+pub(crate) struct Ordering {
     /// The genesis block that they start with. Since Fabric 2.3, they can start without one and
     /// join channels later.
     pub genesis: Option<Genesis>,
@@ -17,7 +17,7 @@ pub struct Ordering {
 
 /// The genesis block of the system channel.
 #[derive(Clone, Debug)]
-pub struct Genesis {
+pub(crate) struct Genesis {
     pub channel: String,
     /// The Secret with the block.
     pub name: String,
@@ -25,7 +25,7 @@ pub struct Genesis {
 
 /// The port at which orderers reach each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ClusterPort {
+pub(crate) enum ClusterPort {
     /// None: Solo has one orderer, and Kafka connects the others.
     None,
     /// The gRPC port, as for clients.
@@ -36,7 +36,7 @@ pub enum ClusterPort {
 
 impl ClusterPort {
     /// The listener that the address of a consenter leads to.
-    pub fn listener(self) -> Listener {
+    pub(crate) fn listener(self) -> Listener {
         match self {
             ClusterPort::None | ClusterPort::Shared => Listener::Grpc,
             ClusterPort::Own => Listener::Cluster,
@@ -46,7 +46,7 @@ impl ClusterPort {
 
 impl Ordering {
     /// Derives the settings from the channels.
-    pub fn new(cx: &Context<'_>) -> Self {
+    pub(crate) fn new(cx: &Context<'_>) -> Self {
         let wanted = &cx.wanted.list;
         let system = wanted
             .iter()
@@ -73,7 +73,7 @@ impl Ordering {
     /// The readiness probe. With Kafka, every request to `/healthz` permanently adds a message to
     /// each channel's log, and crashes the orderer if the brokers are not ready yet
     /// (`HealthCheck` in orderer/consensus/kafka/chain.go has no producer then).
-    pub fn readiness(&self) -> Probe {
+    pub(crate) fn readiness(&self) -> Probe {
         if self.by_kafka {
             Probe::Grpc
         } else {

@@ -15,14 +15,14 @@ use std::net::IpAddr;
 /// An address of a node in a channel's configuration or outside the cluster, and the listener that
 /// it leads to.
 #[derive(Clone, Copy, Debug)]
-pub struct Written<'a> {
+pub(crate) struct Written<'a> {
     pub at: &'a HostPort,
     pub listener: Listener,
 }
 
 /// How a node is reached in the cluster.
 #[derive(Clone, Debug)]
-pub struct Endpoint {
+pub(crate) struct Endpoint {
     pub host: String,
     /// `host:port` of its gRPC listener.
     pub address: String,
@@ -38,11 +38,11 @@ pub struct Endpoint {
 
 /// The endpoints of all nodes, in the order of the orgs.
 #[derive(Debug)]
-pub struct Endpoints(Vec<Vec<Endpoint>>);
+pub(crate) struct Endpoints(Vec<Vec<Endpoint>>);
 
 impl Endpoints {
     /// Each Service also offers the ports that channels and external clients use for its node.
-    pub fn new(
+    pub(crate) fn new(
         cx: &Context<'_>,
         roster: &Roster<'_>,
         ordering: &Ordering,
@@ -63,7 +63,7 @@ impl Endpoints {
     }
 
     /// The endpoint of a node.
-    pub fn of(&self, node: NodeId) -> &Endpoint {
+    pub(crate) fn of(&self, node: NodeId) -> &Endpoint {
         &self.0[node.org().index()][node.index()]
     }
 }
@@ -150,7 +150,7 @@ fn written<'a>(
 }
 
 /// The listeners of a node, gRPC first.
-pub fn listeners(cx: &Context<'_>, role: Role, ordering: &Ordering) -> Vec<(Listener, u16)> {
+pub(crate) fn listeners(cx: &Context<'_>, role: Role, ordering: &Ordering) -> Vec<(Listener, u16)> {
     match role {
         Role::Peer => vec![
             (Listener::Grpc, port::PEER_GRPC),
@@ -173,7 +173,7 @@ pub fn listeners(cx: &Context<'_>, role: Role, ordering: &Ordering) -> Vec<(List
 
 /// The Service offers every port that the user wrote. Other listeners with such a port move to the
 /// next free one.
-pub fn ports(
+pub(crate) fn ports(
     listeners: Vec<(Listener, u16)>,
     written: &[Written<'_>],
 ) -> (Vec<Port>, Vec<ServicePort>) {

@@ -10,7 +10,7 @@ use crate::network::{
 
 /// An org before its nodes have addresses and settings.
 #[derive(Debug)]
-pub struct OrgDraft {
+pub(crate) struct OrgDraft {
     pub id: OrgId,
     pub kind: OrgKind,
     pub name: String,
@@ -29,7 +29,7 @@ pub struct OrgDraft {
 
 impl OrgDraft {
     /// The role of its nodes.
-    pub fn role(&self) -> Role {
+    pub(crate) fn role(&self) -> Role {
         match self.kind {
             OrgKind::Orderer => Role::Orderer,
             OrgKind::Peer => Role::Peer,
@@ -37,17 +37,17 @@ impl OrgDraft {
     }
 
     /// Whether this project runs peers for it.
-    pub fn has_peers(&self) -> bool {
+    pub(crate) fn has_peers(&self) -> bool {
         self.kind == OrgKind::Peer && !self.nodes.is_empty()
     }
 
     /// Whether this project runs orderers for it.
-    pub fn has_orderers(&self) -> bool {
+    pub(crate) fn has_orderers(&self) -> bool {
         self.kind == OrgKind::Orderer && !self.nodes.is_empty()
     }
 
     /// Its orderer with a common name.
-    pub fn orderer(&self, common_name: &str) -> Option<NodeId> {
+    pub(crate) fn orderer(&self, common_name: &str) -> Option<NodeId> {
         self.nodes
             .iter()
             .find(|node| node.role == Role::Orderer && node.common_name == common_name)
@@ -55,12 +55,12 @@ impl OrgDraft {
     }
 
     /// Its folder in cryptogen's tree, as the lock file writes it.
-    pub fn folder(&self) -> String {
+    pub(crate) fn folder(&self) -> String {
         lock::key(&self.kind.dir(&self.domain))
     }
 
     /// The name of the Service for all its nodes.
-    pub fn service(&self) -> String {
+    pub(crate) fn service(&self) -> String {
         match self.kind {
             OrgKind::Orderer => names::orderers(&self.name),
             OrgKind::Peer => names::peer_gateway(&self.name),
@@ -70,7 +70,7 @@ impl OrgDraft {
     /// Chooses the bootstrap node. It stays the same as long as the node exists, because a change
     /// restarts all pods. A new org takes the first node of the Template, or else its first
     /// node.
-    pub fn first(&self, deployed: &DeployedOrgs) -> Option<NodeId> {
+    pub(crate) fn first(&self, deployed: &DeployedOrgs) -> Option<NodeId> {
         let known = deployed.get(&self.deployed_key());
         self.nodes
             .iter()
@@ -81,20 +81,20 @@ impl OrgDraft {
     }
 
     /// The bootstrap node.
-    pub fn bootstrap(&self) -> Option<&NodeDraft> {
+    pub(crate) fn bootstrap(&self) -> Option<&NodeDraft> {
         self.bootstrap.and_then(|id| self.nodes.get(id.index()))
     }
 
     /// Whether a name in the user's files means this org: its name in crypto-config.yaml, its
     /// Domain or its MSP ID, in any case.
-    pub fn is_called(&self, name: &str) -> bool {
+    pub(crate) fn is_called(&self, name: &str) -> bool {
         [&self.short_name, &self.domain, &self.msp_id]
             .into_iter()
             .any(|known| known.eq_ignore_ascii_case(name))
     }
 
     /// Checks the name of a per-org object. An invalid name of the org itself is already reported.
-    pub fn check_name_of(&self, cx: &Context<'_>, what: &str, name: &str, limit: usize) {
+    pub(crate) fn check_name_of(&self, cx: &Context<'_>, what: &str, name: &str, limit: usize) {
         if names::check_label(&self.name, names::LABEL_LIMIT).is_err() {
             return;
         }
@@ -116,14 +116,14 @@ impl OrgDraft {
     }
 
     /// Its key in the lock file.
-    pub fn deployed_key(&self) -> String {
+    pub(crate) fn deployed_key(&self) -> String {
         Lock::deployed_key(&self.namespace, &self.name)
     }
 }
 
 /// A node before it has an address and settings.
 #[derive(Debug)]
-pub struct NodeDraft {
+pub(crate) struct NodeDraft {
     pub id: NodeId,
     pub role: Role,
     pub name: String,
@@ -141,7 +141,7 @@ pub struct NodeDraft {
 
 /// The part of an org's entry that defines a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Source {
+pub(crate) enum Source {
     Specs,
     Template,
 }

@@ -3,13 +3,13 @@
 
 /// Why a template cannot be filled, and what to write.
 #[derive(Debug)]
-pub struct Fault {
+pub(super) struct Fault {
     pub reason: String,
     pub help: String,
 }
 
 /// Fills a template. `fields` are the allowed names with their values.
-pub fn fill(template: &str, fields: &[(&str, &str)]) -> Result<String, Fault> {
+pub(super) fn fill(template: &str, fields: &[(&str, &str)]) -> Result<String, Fault> {
     let mut filled = String::new();
     let mut rest = template;
     let mut trim_next = false;
@@ -50,7 +50,7 @@ pub fn fill(template: &str, fields: &[(&str, &str)]) -> Result<String, Fault> {
 
 /// Whether a name contains a placeholder of another tool, such as `_DOMAIN_`, `@DOMAIN@` or
 /// `${DOMAIN}`.
-pub fn is_placeholder(name: &str) -> bool {
+pub(super) fn is_placeholder(name: &str) -> bool {
     let mut parts = name.split('.');
     let is_enclosed = name.matches('%').count() > 1 || name.contains('<') && name.contains('>');
     is_enclosed

@@ -1,12 +1,12 @@
 //! All orgs and nodes by name, with their namespaces. Addresses and settings come later.
 
-pub mod drafts;
+pub(super) mod drafts;
 mod go_template;
 mod names;
 mod nodes;
 mod users;
-pub mod orgs;
-pub mod placement;
+pub(super) mod orgs;
+pub(super) mod placement;
 
 use super::context::Context;
 use drafts::OrgDraft;
@@ -15,7 +15,7 @@ use placement::Placement;
 
 /// All orgs of crypto-config.yaml.
 #[derive(Debug)]
-pub struct Roster<'a> {
+pub(super) struct Roster<'a> {
     pub placement: Placement<'a>,
     /// Ordering orgs first.
     pub orgs: Vec<OrgDraft>,
@@ -23,7 +23,7 @@ pub struct Roster<'a> {
 }
 
 impl<'a> Roster<'a> {
-    pub fn new(cx: &Context<'a>) -> Self {
+    pub(super) fn new(cx: &Context<'a>) -> Self {
         let placement = Placement::new(cx);
         let (orgs, known) = orgs::expand(cx, &placement);
         Self {

@@ -16,7 +16,7 @@ use crate::yaml::Spanned;
 
 /// Whether all orgs and nodes of crypto-config.yaml are valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Known {
+pub(crate) enum Known {
     All,
     /// Some were left out after a reported problem.
     Some,
@@ -38,7 +38,7 @@ const MOST_NODES: i64 = 1000;
 
 /// All valid orgs, ordering orgs first. If some were left out, references to orgs and nodes in
 /// other files cannot be checked.
-pub fn expand(cx: &Context<'_>, placement: &Placement<'_>) -> (Vec<OrgDraft>, Known) {
+pub(crate) fn expand(cx: &Context<'_>, placement: &Placement<'_>) -> (Vec<OrgDraft>, Known) {
     let crypto = &cx.inputs.crypto_config;
     let before = cx.mark();
     let sections = [

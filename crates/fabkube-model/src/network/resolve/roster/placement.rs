@@ -11,7 +11,7 @@ use crate::yaml::{Choice, Ordered, Spanned};
 
 /// The namespaces of the orgs.
 #[derive(Debug)]
-pub enum Placement<'a> {
+pub(crate) enum Placement<'a> {
     /// One for all orgs.
     Single(String),
     /// One for each org, by its Name or Domain. An org that is not listed gets a namespace with its
@@ -20,7 +20,7 @@ pub enum Placement<'a> {
 }
 
 /// The namespaces in which an orderer finds the others.
-pub fn reach_of_orderers(cx: &Context<'_>) -> AffinityNamespaces {
+pub(crate) fn reach_of_orderers(cx: &Context<'_>) -> AffinityNamespaces {
     if are_per_org(cx) {
         AffinityNamespaces::Cluster
     } else {
@@ -35,7 +35,7 @@ fn are_per_org(cx: &Context<'_>) -> bool {
 
 impl<'a> Placement<'a> {
     /// Reads `namespaces` of values.yaml and `-n`.
-    pub fn new(cx: &Context<'a>) -> Self {
+    pub(crate) fn new(cx: &Context<'a>) -> Self {
         let NamespaceSettings {
             partners: _,
             mode,
@@ -77,7 +77,7 @@ impl<'a> Placement<'a> {
     }
 
     /// The namespace that the user set for an org; `None` if it gets one with its own name.
-    pub fn namespace(&self, short_name: &str, domain: &str) -> Option<&str> {
+    pub(crate) fn namespace(&self, short_name: &str, domain: &str) -> Option<&str> {
         match self {
             Self::Single(name) => Some(name),
             Self::PerOrg(of) => entries(of, short_name, domain)
@@ -87,7 +87,7 @@ impl<'a> Placement<'a> {
     }
 
     /// The namespace of all orgs, if they share one.
-    pub fn common_namespace(&self) -> Option<String> {
+    pub(crate) fn common_namespace(&self) -> Option<String> {
         match self {
             Self::Single(name) => Some(name.clone()),
             Self::PerOrg(_) => None,
@@ -96,7 +96,7 @@ impl<'a> Placement<'a> {
 
     /// Reports namespaces for unknown orgs, and different namespaces for one org: they would be
     /// silently ignored.
-    pub fn check_orgs(&self, cx: &Context<'_>, orgs: &[OrgDraft]) {
+    pub(crate) fn check_orgs(&self, cx: &Context<'_>, orgs: &[OrgDraft]) {
         let Self::PerOrg(of) = self else { return };
         let known: Vec<&str> = orgs
             .iter()
@@ -142,7 +142,7 @@ impl<'a> Placement<'a> {
 }
 
 /// Whether a namespace exists in every cluster.
-pub fn is_system_namespace(name: &str) -> bool {
+pub(crate) fn is_system_namespace(name: &str) -> bool {
     ["default", "kube-system", "kube-public", "kube-node-lease"].contains(&name)
 }
 

@@ -13,7 +13,7 @@ use crate::yaml::Spanned;
 use std::path::Path;
 
 /// A channel to build from its profile.
-pub struct Wanted<'a> {
+pub(crate) struct Wanted<'a> {
     pub name: String,
     pub profile_name: String,
     pub profile: &'a Spanned<Profile>,
@@ -25,12 +25,12 @@ pub struct Wanted<'a> {
 
 impl Wanted<'_> {
     /// See [`orderer_type`].
-    pub fn orderer_type(&self) -> Option<&str> {
+    pub(crate) fn orderer_type(&self) -> Option<&str> {
         orderer_type(self.profile)
     }
 
     /// The enabled capabilities of all its sections.
-    pub fn capabilities(&self) -> impl Iterator<Item = (Level, &str)> {
+    pub(crate) fn capabilities(&self) -> impl Iterator<Item = (Level, &str)> {
         let profile = self.profile;
         let channel = profile.capabilities.iter().map(|map| (Level::Channel, map));
         let orderer = profile
@@ -52,14 +52,14 @@ impl Wanted<'_> {
 }
 
 /// `OrdererType` with configtxgen's default; `None` if the profile has no Orderer section.
-pub fn orderer_type(profile: &Profile) -> Option<&str> {
+pub(super) fn orderer_type(profile: &Profile) -> Option<&str> {
     let kind = &profile.orderer.as_ref()?.orderer_type;
     Some(given_text(kind).map_or("solo", |kind| kind))
 }
 
 /// The channels that the files define.
 #[derive(Default)]
-pub struct WantedChannels<'a> {
+pub(crate) struct WantedChannels<'a> {
     /// In the files' order, the system channel first.
     pub list: Vec<Wanted<'a>>,
     /// Whether the files define a system channel, even an invalid one.
@@ -70,7 +70,7 @@ pub struct WantedChannels<'a> {
 
 impl<'a> WantedChannels<'a> {
     /// Finds the channels in network.yaml, or in the profiles of configtx.yaml.
-    pub fn new(inputs: &'a Inputs, lock: &Lock) -> Self {
+    pub(crate) fn new(inputs: &'a Inputs, lock: &Lock) -> Self {
         let Some(configtx) = &inputs.configtx else {
             return Self::default();
         };
@@ -96,7 +96,7 @@ impl<'a> WantedChannels<'a> {
     /// The oldest MSP version among the channels of an org; `None` if it is in none. Channels that
     /// are created by a transaction do not count: they have the capabilities of the system
     /// channel.
-    pub fn msp_version(&self, org_dir: &Path) -> Option<MspVersion> {
+    pub(crate) fn msp_version(&self, org_dir: &Path) -> Option<MspVersion> {
         let msp_dir = org_dir.join("msp");
         let channels = self.list.iter().filter(|channel| {
             let mut orgs = channel.profile.organizations().into_iter();
@@ -112,7 +112,7 @@ impl<'a> WantedChannels<'a> {
     }
 }
 
-pub fn is_system_channel(profile: &Profile) -> bool {
+pub(super) fn is_system_channel(profile: &Profile) -> bool {
     profile.orderer.is_some() && profile.consortiums.is_some()
 }
 
@@ -123,7 +123,7 @@ fn is_application_channel(profile: &Profile) -> bool {
 /// Whether it is an application channel that needs no system channel. Files for Fabric 1 may have
 /// an unused Orderer section in a channel's profile: such a profile has a Consortium and no
 /// policies.
-pub fn is_standalone_channel(profile: &Profile) -> bool {
+pub(super) fn is_standalone_channel(profile: &Profile) -> bool {
     let has_policies = profile
         .policies
         .as_ref()
@@ -283,7 +283,7 @@ fn from_profiles<'a>(
 }
 
 /// Reports an invalid channel name, and suggests a similar one that is valid.
-pub fn bad_name(name: &str, reason: &str, place: &Place) -> Problem {
+pub(super) fn bad_name(name: &str, reason: &str, place: &Place) -> Problem {
     let slug = name.to_ascii_lowercase().replace(['_', ' '], "-");
     let problem = Problem::new(
         Code::InvalidChannelName,
@@ -299,7 +299,7 @@ pub fn bad_name(name: &str, reason: &str, place: &Place) -> Problem {
 }
 
 /// `key` is the setting that names the profile.
-pub fn unknown_profile(
+pub(super) fn unknown_profile(
     channel: &Spanned<String>,
     key: &str,
     profile: &Spanned<String>,

@@ -10,7 +10,7 @@ use crate::network::{CreatedBy, FabricVersion};
 use crate::yaml::Spanned;
 
 /// The version as the user wrote it; empty if it is not set.
-pub fn wanted(inputs: &Inputs) -> Spanned<String> {
+pub(crate) fn wanted(inputs: &Inputs) -> Spanned<String> {
     match &inputs.fabric_version {
         Some(version) => Spanned {
             value: version.clone(),
@@ -22,7 +22,7 @@ pub fn wanted(inputs: &Inputs) -> Spanned<String> {
 
 /// The version that the user set. If it is missing or invalid, one that fits the files, to avoid
 /// misleading problems.
-pub fn version(
+pub(crate) fn version(
     inputs: &Inputs,
     channels: &WantedChannels<'_>,
     problems: &mut Problems,

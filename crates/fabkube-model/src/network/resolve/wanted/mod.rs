@@ -7,6 +7,8 @@ mod fabric_version;
 mod names;
 mod system_channel;
 
-pub use channels::{Wanted, WantedChannels};
-pub use fabric_version::{named_version, version, wanted as wanted_version};
-pub use required_features::{RequiredFeatures, keys_of_versions};
+pub(super) use channels::{Wanted, WantedChannels};
+pub use fabric_version::named_version;
+pub(super) use fabric_version::version;
+pub(super) use fabric_version::wanted as wanted_version;
+pub(super) use required_features::{RequiredFeatures, keys_of_versions};

@@ -7,13 +7,13 @@ use crate::network::channel::is_channel_name_char;
 use crate::yaml::Spanned;
 
 /// The name of the channel if a single profile has no valid channel name.
-pub const DEFAULT_CHANNEL: &str = "mychannel";
+pub(super) const DEFAULT_CHANNEL: &str = "mychannel";
 
 /// The length of the longest channel name that Fabric accepts.
 const LONGEST: usize = 249;
 
 /// Turns the name of a profile into a valid channel name.
-pub fn channel_name(profile: &str) -> String {
+pub(super) fn channel_name(profile: &str) -> String {
     let name: String = profile
         .to_ascii_lowercase()
         .chars()
@@ -29,7 +29,7 @@ pub fn channel_name(profile: &str) -> String {
 }
 
 /// Channel names that fabkube chose, because the names of the profiles are not valid for channels.
-pub struct Names<'a> {
+pub(super) struct Names<'a> {
     pub channels: &'a [Wanted<'a>],
     /// The profiles whose names are not valid for channels.
     pub unnamed: &'a [&'a Spanned<String>],
@@ -40,7 +40,7 @@ pub struct Names<'a> {
 impl Names<'_> {
     /// A note with the chosen names, or an error if they are ambiguous: two channels would have the
     /// same name, or several profiles could belong to the existing channel `mychannel`.
-    pub fn problem(&self, lock: &Lock) -> Problem {
+    pub(super) fn problem(&self, lock: &Lock) -> Problem {
         let names: Vec<String> = self
             .channels
             .iter()

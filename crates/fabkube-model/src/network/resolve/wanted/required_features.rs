@@ -8,11 +8,11 @@ use crate::network::fabric::versions::{self, Span};
 use crate::project::AddressForm;
 
 /// The features that the files need, with the releases that support each.
-pub struct RequiredFeatures(Vec<(String, Span)>);
+pub(crate) struct RequiredFeatures(Vec<(String, Span)>);
 
 impl RequiredFeatures {
     /// Collects the keys of the whole file, and the features of the channels in `wanted`.
-    pub fn new(configtx: &ConfigTx, wanted: &[Wanted<'_>], hosts: AddressForm) -> Self {
+    pub(crate) fn new(configtx: &ConfigTx, wanted: &[Wanted<'_>], hosts: AddressForm) -> Self {
         let mut asked = Vec::new();
         let mut ask =
             |what: String, span: Option<Span>| asked.extend(span.map(|span| (what, span)));
@@ -48,7 +48,7 @@ impl RequiredFeatures {
 
     /// Help for the user: the version that supports everything, or two features that exclude each
     /// other.
-    pub fn remedy(&self) -> String {
+    pub(crate) fn remedy(&self) -> String {
         let spans: Vec<Span> = self.0.iter().map(|(_, span)| *span).collect();
         if let Some(version) = versions::with_all(&spans) {
             let upgrade = if spans.iter().any(|span| span.until.is_some()) {
@@ -83,7 +83,7 @@ impl RequiredFeatures {
 }
 
 /// The keys in configtx.yaml that only some versions know.
-pub fn keys_of_versions(configtx: &ConfigTx) -> Vec<(&'static str, &Place)> {
+pub(crate) fn keys_of_versions(configtx: &ConfigTx) -> Vec<(&'static str, &Place)> {
     let mut found: Vec<(&'static str, &Place)> = Vec::new();
     for orderer in configtx.orderers() {
         found.extend(orderer.kafka.as_ref().map(|kafka| ("Kafka", &kafka.place)));

@@ -16,14 +16,14 @@ use crate::yaml::Spanned;
 const DEFAULT_SYSTEM_CHANNEL: &str = "testchainid";
 
 /// A system channel that the files define.
-pub struct SystemChannel<'a> {
+pub(super) struct SystemChannel<'a> {
     pub profile: &'a Spanned<String>,
     name: Option<&'a Spanned<String>>,
 }
 
 /// The system channel: that of `genesisProfile`, or of a profile with Consortiums if no other
 /// channel works without one.
-pub fn system_channel<'a>(
+pub(super) fn system_channel<'a>(
     inputs: &'a Inputs,
     problems: &mut Problems,
 ) -> Option<SystemChannel<'a>> {
@@ -89,7 +89,7 @@ fn count_orderers(crypto_config: &CryptoConfig) -> usize {
         .sum()
 }
 
-pub fn wanted_system_channel<'a>(
+pub(super) fn wanted_system_channel<'a>(
     system: &SystemChannel<'a>,
     configtx: &'a ConfigTx,
     lock: &Lock,

@@ -17,7 +17,7 @@ const IN_FIRST_NAMESPACE: &str =
     "write the name of one that exists in the network's first namespace";
 
 /// The pods of all Jobs. `hosts` has the IP address of each host that DNS does not resolve.
-pub fn flow(cx: &Context<'_>, hosts: &BTreeMap<String, String>) -> PodTemplate {
+pub(crate) fn flow(cx: &Context<'_>, hosts: &BTreeMap<String, String>) -> PodTemplate {
     let image = settings::image(cx, &cx.inputs.values.settings.flow.image, "");
     let labels = names::labels(&cx.network, "fabric-flow", names::FLOW, None);
     let base = pod::Base {
@@ -31,7 +31,7 @@ pub fn flow(cx: &Context<'_>, hosts: &BTreeMap<String, String>) -> PodTemplate {
 }
 
 /// Everything that runs fabkube in the cluster.
-pub fn settings(cx: &Context<'_>) -> Settings {
+pub(crate) fn settings(cx: &Context<'_>) -> Settings {
     let all = &cx.inputs.values.settings;
     let image = &all.fabkube.image;
     let is_named = given(&image.repository) && (given(&image.tag) || given(&image.digest));

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 /// A peer's images by their key under `chaincode` in core.yaml. The user's own images in `config`
 /// get the registry, too.
-pub fn build_images(
+pub(super) fn build_images(
     cx: &Context<'_>,
     own: &Overrides,
     env: &[EnvVar],

@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 const PATHS: CliPaths = CliPaths::STANDARD;
 
 /// The CLI pod of an org, if it is enabled.
-pub fn cli(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft) -> Option<Cli> {
+pub(crate) fn cli(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft) -> Option<Cli> {
     let own = cx.inputs.values.cli(&org.domain);
     if !own.enabled.value {
         return None;
@@ -40,7 +40,7 @@ pub fn cli(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft) -> Option<Cli> {
 }
 
 /// Warns once of CLI pods without `osnadmin`, for which Fabric publishes no image.
-pub fn warn_of_tools(cx: &Context<'_>, orgs: &[Org]) {
+pub(crate) fn warn_of_tools(cx: &Context<'_>, orgs: &[Org]) {
     let mut settings = orgs
         .iter()
         .filter(|org| org.cli.is_some())

@@ -6,18 +6,18 @@ use crate::network::fabric::units;
 use crate::network::{Features, Overrides, Role};
 use crate::yaml::{self, Free, FreeMap, Spanned, Value};
 
-pub const ELECTION: &str = "peer.gossip.useLeaderElection";
-pub const LEADER: &str = "peer.gossip.orgLeader";
-pub const BLOCK_GOSSIP: &str = "peer.deliveryclient.blockGossipEnabled";
-pub const STATE_TRANSFER: &str = "peer.gossip.state.enabled";
-pub const REQUIRED_PEERS: &str =
+pub(crate) const ELECTION: &str = "peer.gossip.useLeaderElection";
+pub(crate) const LEADER: &str = "peer.gossip.orgLeader";
+pub(crate) const BLOCK_GOSSIP: &str = "peer.deliveryclient.blockGossipEnabled";
+pub(crate) const STATE_TRANSFER: &str = "peer.gossip.state.enabled";
+pub(crate) const REQUIRED_PEERS: &str =
     "peer.gossip.pvtData.implicitCollectionDisseminationPolicy.requiredPeerCount";
-pub const MAX_PEERS: &str =
+pub(crate) const MAX_PEERS: &str =
     "peer.gossip.pvtData.implicitCollectionDisseminationPolicy.maxPeerCount";
 
 /// A duration in core.yaml or orderer.yaml.
 #[derive(Clone, Copy)]
-pub struct Timer {
+pub(crate) struct Timer {
     pub role: Role,
     pub key: &'static str,
     /// The default in the templates.
@@ -34,25 +34,25 @@ impl Timer {
     }
 
     /// Its nanoseconds for a node.
-    pub fn of(self, own: &Overrides) -> i64 {
+    pub(crate) fn of(self, own: &Overrides) -> i64 {
         own.duration(self.key)
             .unwrap_or(self.milliseconds * 1_000_000)
     }
 
     /// The value that has the same ratio to the time of another timer as their defaults have.
-    pub fn matching(self, other: Timer, time: i64) -> String {
+    pub(crate) fn matching(self, other: Timer, time: i64) -> String {
         units::go_duration(time.saturating_mul(self.milliseconds) / other.milliseconds)
     }
 }
 
-pub const EXECUTION: Timer = Timer::peer("chaincode.executetimeout", 30_000);
-pub const ENDORSEMENT: Timer = Timer::peer("peer.gateway.endorsementTimeout", 30_000);
-pub const DIGEST: Timer = Timer::peer("peer.gossip.digestWaitTime", 1_000);
-pub const RESPONSE: Timer = Timer::peer("peer.gossip.responseWaitTime", 2_000);
-pub const PULL: Timer = Timer::peer("peer.gossip.pullInterval", 4_000);
+pub(crate) const EXECUTION: Timer = Timer::peer("chaincode.executetimeout", 30_000);
+pub(crate) const ENDORSEMENT: Timer = Timer::peer("peer.gateway.endorsementTimeout", 30_000);
+pub(crate) const DIGEST: Timer = Timer::peer("peer.gossip.digestWaitTime", 1_000);
+pub(crate) const RESPONSE: Timer = Timer::peer("peer.gossip.responseWaitTime", 2_000);
+pub(crate) const PULL: Timer = Timer::peer("peer.gossip.pullInterval", 4_000);
 
 /// Two timers at the two ends of a connection.
-pub struct Pair {
+pub(crate) struct Pair {
     pub shorter: Timer,
     pub longer: Timer,
     /// What happens if they are not in this order.
@@ -61,14 +61,14 @@ pub struct Pair {
 
 impl Pair {
     /// Whether two times are in order. They can be equal only if the defaults are.
-    pub fn allows(&self, shorter: i64, longer: i64) -> bool {
+    pub(crate) fn allows(&self, shorter: i64, longer: i64) -> bool {
         shorter < longer
             || shorter == longer && self.shorter.milliseconds == self.longer.milliseconds
     }
 }
 
 /// The rules of fabric `sampleconfig/core.yaml` and `gossip/gossip/config.go`.
-pub const PAIRS: &[Pair] = &[
+pub(crate) const PAIRS: &[Pair] = &[
     Pair {
         shorter: Timer::peer("peer.keepalive.minInterval", 60_000),
         longer: Timer::peer("peer.keepalive.client.interval", 60_000),
@@ -96,7 +96,7 @@ pub const PAIRS: &[Pair] = &[
 ];
 
 /// What the user set for a node. As in Fabric, variables override the file.
-pub fn overrides(settings: &NodeSettings, role: Role) -> Overrides {
+pub(crate) fn overrides(settings: &NodeSettings, role: Role) -> Overrides {
     let mut own = flatten("", &settings.config, Overrides::default());
     let prefix = match role {
         Role::Peer => "CORE_",
@@ -129,7 +129,7 @@ fn flatten(prefix: &str, map: &FreeMap, mut own: Overrides) -> Overrides {
 }
 
 /// Adds the settings that follow from the user's to a peer's overrides and to its core.yaml.
-pub fn derive(features: &Features, mut own: Overrides, config: &mut Value) -> Overrides {
+pub(crate) fn derive(features: &Features, mut own: Overrides, config: &mut Value) -> Overrides {
     for (cause, key, value) in consequences(features, &own) {
         if let (Some(cause), None) = (own.get(cause), own.get(key)) {
             let text = Spanned::new(value.single().unwrap_or_default(), cause.place.clone());
@@ -178,7 +178,7 @@ fn consequences(features: &Features, own: &Overrides) -> Vec<(&'static str, &'st
 }
 
 /// Sets a key in the user's part of a file, in the user's spelling.
-pub fn put(config: &mut Value, key: &str, value: Value) {
+pub(crate) fn put(config: &mut Value, key: &str, value: Value) {
     let mut at = config;
     for word in key.split('.') {
         let Value::Mapping(map) = at else { return };

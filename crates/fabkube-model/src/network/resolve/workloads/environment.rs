@@ -14,7 +14,7 @@ use crate::network::{
 const PATHS: Paths = Paths::STANDARD;
 
 /// The data for the variables of peers and orderers.
-pub struct Common<'a> {
+pub(super) struct Common<'a> {
     pub cx: &'a Context<'a>,
     pub settings: &'a NodeSettings,
     pub msp_id: &'a str,
@@ -23,7 +23,7 @@ pub struct Common<'a> {
 }
 
 /// The additional data for the variables of peers.
-pub struct Peer<'a> {
+pub(super) struct Peer<'a> {
     /// Its `host:port`.
     pub address: &'a str,
     /// The `host:port` that other orgs dial.
@@ -57,7 +57,7 @@ impl Env {
 }
 
 /// A peer's variables.
-pub fn peer(common: &Common<'_>, peer: &Peer<'_>) -> Vec<EnvVar> {
+pub(super) fn peer(common: &Common<'_>, peer: &Peer<'_>) -> Vec<EnvVar> {
     let Common { cx, draft, .. } = *common;
     let data = PATHS.peer_data;
     let mut env = Env::new(common.settings);
@@ -118,7 +118,7 @@ pub fn peer(common: &Common<'_>, peer: &Peer<'_>) -> Vec<EnvVar> {
 }
 
 /// An orderer's variables.
-pub fn orderer(common: &Common<'_>, ordering: &Ordering) -> Vec<EnvVar> {
+pub(super) fn orderer(common: &Common<'_>, ordering: &Ordering) -> Vec<EnvVar> {
     let certificate = tls_file("tls.crt");
     let key = tls_file("tls.key");
     let ca = format!("[{}/ca.crt]", PATHS.tls);
@@ -194,7 +194,7 @@ fn bootstrap(cx: &Context<'_>, ordering: &Ordering) -> Vec<EnvVar> {
 
 /// The variables for mutual TLS. A node trusts the TLS CAs of its channels, but needs its own
 /// before it joins one. `own` can also ask for client certificates.
-pub fn mutual_tls(cx: &Context<'_>, role: Role, own: &Overrides) -> Vec<EnvVar> {
+pub(super) fn mutual_tls(cx: &Context<'_>, role: Role, own: &Overrides) -> Vec<EnvVar> {
     let ca = tls_file("ca.crt");
     let (required, roots, ca) = match role {
         Role::Peer => (

@@ -85,7 +85,7 @@ const GIVEN: &str =
     "remove it: the server uses the org's own CA and TLS CA from the `crypto-config` folder";
 
 /// The Fabric CA of an org, if it is enabled.
-pub fn fabric_ca(cx: &Context<'_>, org: &OrgDraft) -> Option<FabricCa> {
+pub(super) fn fabric_ca(cx: &Context<'_>, org: &OrgDraft) -> Option<FabricCa> {
     let own = cx.inputs.values.ca(&org.domain);
     if !own.enabled.value {
         return None;

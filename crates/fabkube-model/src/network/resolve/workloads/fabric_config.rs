@@ -10,7 +10,7 @@ use crate::network::{EnvVar, FabricVersion, Role};
 use crate::yaml::{Free, FreeMap, Value};
 
 /// The settings of a node, in both forms that Fabric reads.
-pub struct Settings {
+pub(super) struct Settings {
     /// The user's part of core.yaml or orderer.yaml.
     pub config: Value,
     pub env: Vec<EnvVar>,
@@ -18,7 +18,7 @@ pub struct Settings {
 
 /// Checks the user's part of a node's file. Removes those variables of `env` that users may set in
 /// the file, if they do.
-pub fn settings(cx: &Context<'_>, own: &FreeMap, role: Role, env: Vec<EnvVar>) -> Settings {
+pub(super) fn settings(cx: &Context<'_>, own: &FreeMap, role: Role, env: Vec<EnvVar>) -> Settings {
     // Most nodes have no such settings, and the list of keys is long.
     if own.is_empty() {
         let config = own.data();

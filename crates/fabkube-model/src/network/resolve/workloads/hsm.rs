@@ -9,7 +9,7 @@ use crate::network::{EnvVar, Role};
 
 /// The variables for a node's token, if it has one. Fabric reads them only if core.yaml or
 /// orderer.yaml has their keys.
-pub fn env(cx: &Context<'_>, hsm: &HsmSettings, role: Role) -> Vec<EnvVar> {
+pub(super) fn env(cx: &Context<'_>, hsm: &HsmSettings, role: Role) -> Vec<EnvVar> {
     let HsmSettings {
         library,
         label,
@@ -46,7 +46,7 @@ pub fn env(cx: &Context<'_>, hsm: &HsmSettings, role: Role) -> Vec<EnvVar> {
 /// The logging specification of a node with a token. Fabric logs the PIN with all other settings
 /// when it starts (`internal/peer/node/start.go`, `orderer/common/server/main.go`), and again at
 /// the level `debug` (`bccsp/pkcs11`).
-pub fn log_spec(spec: &str, role: Role) -> String {
+pub(super) fn log_spec(spec: &str, role: Role) -> String {
     let logger = match role {
         Role::Peer => "nodeCmd",
         Role::Orderer => "orderer.common.server",

@@ -71,7 +71,7 @@ fn check(cx: &Context<'_>) {
 }
 
 /// The monitoring of the whole network.
-pub fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> Monitoring {
+pub(crate) fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> Monitoring {
     check(cx);
     let MonitoringSettings {
         prometheus_rule,
@@ -127,7 +127,7 @@ fn volumes(pods: &PodSet) -> Volumes {
 }
 
 /// The monitoring of an org: its nodes with their Service, and its Fabric CA.
-pub fn of_org(
+pub(crate) fn of_org(
     cx: &Context<'_>,
     org: &OrgDraft,
     nodes: &[Node],
@@ -174,13 +174,13 @@ pub fn of_org(
 
 /// The ServiceMonitor of an org's Fabric CA. Its operations port always uses plain HTTP, even if
 /// those of nodes use TLS.
-pub fn of_fabric_ca(cx: &Context<'_>, org: &OrgDraft, name: &str) -> Option<ServiceMonitor> {
+pub(crate) fn of_fabric_ca(cx: &Context<'_>, org: &OrgDraft, name: &str) -> Option<ServiceMonitor> {
     let base = names::labels(&cx.network, "fabric-ca", names::CA, Some(&org.name));
     service_monitor(cx, name.to_owned(), None, base)
 }
 
 /// The ServiceMonitor of the operators, whose objects have the labels `base`.
-pub fn of_operator(cx: &Context<'_>, base: Labels) -> Option<ServiceMonitor> {
+pub(crate) fn of_operator(cx: &Context<'_>, base: Labels) -> Option<ServiceMonitor> {
     service_monitor(cx, names::operator(&cx.network), None, base)
 }
 
@@ -219,7 +219,7 @@ fn service_monitor(
 }
 
 /// Reports nodes that have no metrics for Prometheus, if it scrapes them.
-pub fn check_provider(
+pub(crate) fn check_provider(
     cx: &Context<'_>,
     provider: &Spanned<Choice<MetricsProvider>>,
     metrics: &Metrics,

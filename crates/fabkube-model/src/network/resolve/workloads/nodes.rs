@@ -22,7 +22,7 @@ use crate::yaml::Value;
 use std::collections::BTreeMap;
 
 /// Builds the nodes of one org.
-pub struct NodeBuilder<'a> {
+pub(super) struct NodeBuilder<'a> {
     pub cx: &'a Context<'a>,
     pub plan: &'a Plan<'a>,
     pub org: &'a OrgDraft,
@@ -38,7 +38,11 @@ struct Configuration {
 }
 
 impl NodeBuilder<'_> {
-    pub fn node(&self, draft: &NodeDraft, databases: &mut state_database::UsedCouchDbs) -> Node {
+    pub(super) fn node(
+        &self,
+        draft: &NodeDraft,
+        databases: &mut state_database::UsedCouchDbs,
+    ) -> Node {
         let values = &self.cx.inputs.values;
         let mut settings = values.node(draft.role.as_str(), &self.org.domain, &draft.hostname);
         let hsm = hsm::env(self.cx, &settings.hsm, draft.role);

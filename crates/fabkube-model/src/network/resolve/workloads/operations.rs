@@ -14,7 +14,7 @@ use crate::network::{
 use crate::yaml::{Choice, Spanned};
 
 /// The metrics of a node, and the TLS of its operations port.
-pub fn operations(cx: &Context<'_>, metrics: &MetricsSettings) -> Operations {
+pub(super) fn operations(cx: &Context<'_>, metrics: &MetricsSettings) -> Operations {
     let tls = &cx.inputs.values.settings.operations.tls;
     let secret = &tls.client_secret;
     let client_secret = given(secret).then(|| secret.value.clone());
@@ -25,7 +25,7 @@ pub fn operations(cx: &Context<'_>, metrics: &MetricsSettings) -> Operations {
 }
 
 /// Checks the settings that all nodes share.
-pub fn check(cx: &Context<'_>) {
+pub(super) fn check(cx: &Context<'_>) {
     let tls = &cx.inputs.values.settings.operations.tls;
     let secret = &tls.client_secret;
     let help = "write the name of a Secret that exists in the namespace of every org";
@@ -71,7 +71,7 @@ fn check_statsd(
 
 /// The variables for metrics and the operations port. Data for StatsD does not name the node, so
 /// its name is the prefix.
-pub fn env(operations: &Operations, role: Role, name: &str) -> Vec<EnvVar> {
+pub(super) fn env(operations: &Operations, role: Role, name: &str) -> Vec<EnvVar> {
     let Operations { metrics, tls } = operations;
     let paths = Paths::STANDARD;
     let (prefix, tls_keys) = match role {
@@ -117,7 +117,7 @@ pub fn env(operations: &Operations, role: Role, name: &str) -> Vec<EnvVar> {
 }
 
 /// The variables for the log level and, if set, the log format.
-pub fn logging(settings: &NodeSettings) -> Vec<EnvVar> {
+pub(super) fn logging(settings: &NodeSettings) -> Vec<EnvVar> {
     let spec = &settings.log_spec.value;
     let format = &settings.log_format;
     let mut env = vec![EnvVar::plain("FABRIC_LOGGING_SPEC", spec)];
@@ -129,7 +129,7 @@ pub fn logging(settings: &NodeSettings) -> Vec<EnvVar> {
 
 /// Reports a log format that is neither a name that Fabric knows nor a pattern with its verbs
 /// (`common/flogging/logging.go`, `SetFormat`): every line of the log would be that one word.
-pub fn check_log_format(cx: &Context<'_>, format: &Spanned<String>) {
+pub(super) fn check_log_format(cx: &Context<'_>, format: &Spanned<String>) {
     if given(format)
         && !["json", "logfmt"].contains(&format.as_str())
         && !format.contains("%{message}")
@@ -141,7 +141,7 @@ pub fn check_log_format(cx: &Context<'_>, format: &Spanned<String>) {
 }
 
 /// Warns if a peer's log would contain the password of its CouchDB.
-pub fn check_password(cx: &Context<'_>, spec: &Spanned<String>, database: &StateDatabase) {
+pub(super) fn check_password(cx: &Context<'_>, spec: &Spanned<String>, database: &StateDatabase) {
     if !matches!(database, StateDatabase::LevelDb)
         && let Some(logger) = log_spec::logger_of_password(cx.version)
         && log_spec::prints_debug(spec, logger)

@@ -15,7 +15,7 @@ use crate::network::{
 };
 
 /// Every org of the roster.
-pub fn build(cx: &Context<'_>, plan: &Plan<'_>) -> Vec<Org> {
+pub(crate) fn build(cx: &Context<'_>, plan: &Plan<'_>) -> Vec<Org> {
     operations::check(cx);
     let mut databases = state_database::UsedCouchDbs::default();
     plan.roster

@@ -13,7 +13,7 @@ use crate::yaml::{Choice, Free, FreeMap, Spanned};
 use std::collections::BTreeMap;
 
 /// The state database of a peer. `secret` is the name of the peer's own Secret for CouchDB.
-pub fn state_database(
+pub(super) fn state_database(
     cx: &Context<'_>,
     settings: &NodeSettings,
     couchdb: &CouchDbSettings,
@@ -236,7 +236,7 @@ fn external(
 }
 
 /// The peer's variables for the type and the address of its state database.
-pub fn address(database: &StateDatabase) -> Vec<EnvVar> {
+pub(super) fn address(database: &StateDatabase) -> Vec<EnvVar> {
     let (kind, address) = match database {
         StateDatabase::LevelDb => ("goleveldb", None),
         StateDatabase::CouchDb(couchdb) => ("CouchDB", Some(format!("127.0.0.1:{}", couchdb.port))),
@@ -253,7 +253,7 @@ pub fn address(database: &StateDatabase) -> Vec<EnvVar> {
 
 /// The peer's variables with the credentials of CouchDB. They are not in core.yaml, because Fabric
 /// prints that file.
-pub fn credentials(database: &StateDatabase) -> Vec<EnvVar> {
+pub(super) fn credentials(database: &StateDatabase) -> Vec<EnvVar> {
     let secret = match database {
         StateDatabase::LevelDb => return Vec::new(),
         StateDatabase::CouchDb(couchdb) => &couchdb.secret,
@@ -277,13 +277,13 @@ pub fn credentials(database: &StateDatabase) -> Vec<EnvVar> {
 /// chaincode (`ConstructCouchDBNames`): two peers with one CouchDB would overwrite each other's
 /// state.
 #[derive(Default)]
-pub struct UsedCouchDbs {
+pub(super) struct UsedCouchDbs {
     by: BTreeMap<String, String>,
 }
 
 impl UsedCouchDbs {
     /// Reports a CouchDB that another peer already uses.
-    pub fn claim(&mut self, cx: &Context<'_>, peer: &str, address: &Spanned<String>) {
+    pub(super) fn claim(&mut self, cx: &Context<'_>, peer: &str, address: &Spanned<String>) {
         let known = self
             .by
             .insert(address.to_ascii_lowercase(), peer.to_owned());

@@ -6,7 +6,7 @@ use crate::network::{
 };
 
 /// The volume claims of a node's StatefulSet: for its ledger, CouchDB and Docker.
-pub fn claims(
+pub(super) fn claims(
     ledger: Storage,
     database: Option<&StateDatabase>,
     runtime: Option<&ChaincodeRuntime>,
@@ -25,7 +25,7 @@ pub fn claims(
 }
 
 /// The paths in a node's container where something is mounted.
-pub fn mounts(
+pub(super) fn mounts(
     role: Role,
     genesis: Option<&String>,
     runtime: Option<&ChaincodeRuntime>,

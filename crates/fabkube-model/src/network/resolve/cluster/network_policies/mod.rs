@@ -13,7 +13,7 @@ use crate::yaml::{FreeMap, Spanned};
 use std::collections::BTreeSet;
 
 /// Reports sources that Kubernetes would refuse.
-pub fn check(cx: &Context<'_>) {
+pub(crate) fn check(cx: &Context<'_>) {
     let NetworkPolicySettings {
         enabled: _,
         clients,
@@ -30,7 +30,7 @@ pub fn check(cx: &Context<'_>) {
 }
 
 /// Warns of sources if network policies are disabled.
-pub fn warn(cx: &Context<'_>) {
+pub(crate) fn warn(cx: &Context<'_>) {
     let NetworkPolicySettings {
         enabled,
         clients,
@@ -50,7 +50,7 @@ pub fn warn(cx: &Context<'_>) {
 }
 
 /// The data from which all policies of a network are built.
-pub struct Policies<'a> {
+pub(crate) struct Policies<'a> {
     settings: &'a NetworkPolicySettings,
     network: &'a str,
     /// The namespaces of the network's own pods.
@@ -62,7 +62,7 @@ pub struct Policies<'a> {
 }
 
 impl<'a> Policies<'a> {
-    pub fn new(
+    pub(crate) fn new(
         cx: &'a Context<'_>,
         namespaces: &[Namespace],
         orgs: &'a [Org],
@@ -86,7 +86,7 @@ impl<'a> Policies<'a> {
     }
 
     /// The policies of one namespace.
-    pub fn of_namespace(&self, namespace: &Namespace) -> Vec<NetworkPolicy> {
+    pub(crate) fn of_namespace(&self, namespace: &Namespace) -> Vec<NetworkPolicy> {
         let orgs: Vec<&Org> = self
             .orgs
             .iter()

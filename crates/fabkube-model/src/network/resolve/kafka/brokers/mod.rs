@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The Kafka cluster that the lists of brokers describe.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct KafkaLayout {
+pub(super) struct KafkaLayout {
     /// The StatefulSet.
     pub name: String,
     /// The Service that gives each pod its name.
@@ -35,7 +35,7 @@ pub struct KafkaLayout {
 
 /// The names of the network against which brokers are read.
 #[derive(Clone, Copy, Debug)]
-pub struct NetworkNames<'a> {
+pub(super) struct NetworkNames<'a> {
     pub cluster_domain: &'a str,
     /// Namespaces of the network.
     pub namespaces: &'a BTreeSet<&'a str>,
@@ -56,7 +56,7 @@ struct LocalBroker {
 }
 
 /// The Kafka cluster of all lists together; `None` if fabkube runs none, or if the lists are wrong.
-pub fn asked(
+pub(super) fn asked(
     cx: &Context<'_>,
     brokers: &[&Spanned<String>],
     around: NetworkNames<'_>,

@@ -11,7 +11,7 @@ use crate::yaml::{Choice, Spanned};
 use std::net::IpAddr;
 
 /// Checks a port; 0 means that it is not set.
-pub fn port(cx: &Context<'_>, setting: &Spanned<i64>) -> Option<u16> {
+pub(super) fn port(cx: &Context<'_>, setting: &Spanned<i64>) -> Option<u16> {
     let port = u16::try_from(setting.value);
     if port.is_err() {
         let message = format!("invalid port `{setting}`: use a number from 1 to 65535");
@@ -23,7 +23,7 @@ pub fn port(cx: &Context<'_>, setting: &Spanned<i64>) -> Option<u16> {
 
 /// Checks an external host; with `ByName::Yes`, it must be a DNS name. The error is the reason and
 /// the remedy.
-pub fn host(host: &str, by_name: ByName) -> Result<(), (String, &'static str)> {
+pub(super) fn host(host: &str, by_name: ByName) -> Result<(), (String, &'static str)> {
     let help = "write only the host, without `*` or a port; the port has its own setting, `port`";
     addresses::check_host(host).map_err(|_| {
         (
@@ -67,13 +67,13 @@ pub fn host(host: &str, by_name: ByName) -> Result<(), (String, &'static str)> {
 
 /// Whether nodes share an address and are selected by the TLS host name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ByName {
+pub(super) enum ByName {
     Yes,
     No,
 }
 
 /// `externalTrafficPolicy`, if it is set.
-pub fn traffic_policy(
+pub(super) fn traffic_policy(
     cx: &Context<'_>,
     setting: &Spanned<Choice<TrafficPolicy>>,
 ) -> Option<TrafficPolicy> {
@@ -84,7 +84,7 @@ pub fn traffic_policy(
 }
 
 /// The name of a class, with or without a prefix.
-pub fn class(cx: &Context<'_>, setting: &Spanned<String>, what: &str) -> Option<String> {
+pub(super) fn class(cx: &Context<'_>, setting: &Spanned<String>, what: &str) -> Option<String> {
     let checked = match setting.split_once('/') {
         Some((prefix, name)) => {
             names::check_subdomain(prefix).and_then(|()| names::check_label_value(name))
@@ -95,7 +95,7 @@ pub fn class(cx: &Context<'_>, setting: &Spanned<String>, what: &str) -> Option<
 }
 
 /// CIDRs: `192.0.2.0/24`.
-pub fn source_ranges(cx: &Context<'_>, list: &[Spanned<String>]) -> Vec<String> {
+pub(super) fn source_ranges(cx: &Context<'_>, list: &[Spanned<String>]) -> Vec<String> {
     for range in list {
         let parts = range
             .trim()
@@ -111,7 +111,11 @@ pub fn source_ranges(cx: &Context<'_>, list: &[Spanned<String>]) -> Vec<String> 
 }
 
 /// The Gateway of a TLSRoute; `place` is where the user asks for the route.
-pub fn parent(cx: &Context<'_>, settings: &RouteParentSettings, place: &Place) -> RouteParent {
+pub(super) fn parent(
+    cx: &Context<'_>,
+    settings: &RouteParentSettings,
+    place: &Place,
+) -> RouteParent {
     let RouteParentSettings {
         name: gateway,
         namespace,

@@ -16,7 +16,7 @@ use target::Target;
 
 /// Every node and gateway that is reached from outside.
 #[derive(Debug)]
-pub struct Exposures {
+pub(crate) struct Exposures {
     /// Those of nodes first.
     all: BTreeMap<Owner, Exposure>,
     /// The node ports that are new in this run.
@@ -25,7 +25,7 @@ pub struct Exposures {
 
 /// The external address of a node's listener.
 #[derive(Clone, Debug)]
-pub struct ExternalAddress {
+pub(crate) struct ExternalAddress {
     pub node: NodeId,
     pub listener: Listener,
     pub at: HostPort,
@@ -40,7 +40,7 @@ enum Owner {
 }
 
 /// External hosts that belong to exactly one node: the user's files may use them as its name.
-pub fn hosts(cx: &Context<'_>, orgs: &[OrgDraft]) -> Vec<(NodeId, String)> {
+pub(crate) fn hosts(cx: &Context<'_>, orgs: &[OrgDraft]) -> Vec<(NodeId, String)> {
     let mut owners: BTreeMap<String, Vec<NodeId>> = BTreeMap::new();
     for (org, node) in orgs
         .iter()
@@ -68,7 +68,7 @@ pub fn hosts(cx: &Context<'_>, orgs: &[OrgDraft]) -> Vec<(NodeId, String)> {
 
 impl Exposures {
     /// Reads `expose` of every node and gateway.
-    pub fn new(cx: &Context<'_>, orgs: &[OrgDraft], ordering: &Ordering) -> Self {
+    pub(crate) fn new(cx: &Context<'_>, orgs: &[OrgDraft], ordering: &Ordering) -> Self {
         let values = &cx.inputs.values;
         let mut found: Vec<(Owner, Target, Exposure)> = Vec::new();
         let mut wanted = Vec::new();
@@ -118,16 +118,16 @@ impl Exposures {
         exposures
     }
 
-    pub fn node(&self, id: NodeId) -> Option<&Exposure> {
+    pub(crate) fn node(&self, id: NodeId) -> Option<&Exposure> {
         self.all.get(&Owner::Node(id))
     }
 
-    pub fn gateway(&self, id: OrgId) -> Option<&Exposure> {
+    pub(crate) fn gateway(&self, id: OrgId) -> Option<&Exposure> {
         self.all.get(&Owner::Service(id))
     }
 
     /// The declared external addresses of nodes.
-    pub fn addresses(&self) -> Vec<ExternalAddress> {
+    pub(crate) fn addresses(&self) -> Vec<ExternalAddress> {
         let mut addresses = Vec::new();
         for (owner, exposure) in &self.all {
             let Owner::Node(node) = *owner else { continue };
@@ -142,7 +142,7 @@ impl Exposures {
     }
 
     /// The external address of a node's listener, if it is declared.
-    pub fn outside(&self, node: NodeId, listener: Listener) -> Option<HostPort> {
+    pub(crate) fn outside(&self, node: NodeId, listener: Listener) -> Option<HostPort> {
         self.node(node)
             .and_then(|exposure| exposure.address(listener))
     }

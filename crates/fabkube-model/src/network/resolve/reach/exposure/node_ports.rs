@@ -14,7 +14,7 @@ const USUAL_NODE_PORTS: RangeInclusive<u16> = 30000..=32767;
 
 /// A port that is needed.
 #[derive(Clone, Debug)]
-pub struct WantedPort {
+pub(super) struct WantedPort {
     /// The folder of the node, or of the gateway's org, in cryptogen's tree.
     pub folder: String,
     pub listener: Listener,
@@ -26,11 +26,11 @@ pub struct WantedPort {
 }
 
 /// Ports by folder and the word of the listener.
-pub type Ports<'a> = BTreeMap<(&'a str, &'static str), u16>;
+pub(super) type Ports<'a> = BTreeMap<(&'a str, &'static str), u16>;
 
 /// Returns a port for each, and lists the new ones. Ports in `known`, from the lock file, are never
 /// given to another node.
-pub fn allot<'a>(
+pub(super) fn allot<'a>(
     cx: &Context<'_>,
     wanted: &'a [WantedPort],
     range: &Spanned<String>,

@@ -10,7 +10,7 @@ use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 /// Reports hosts and addresses that belong to another node.
-pub fn check(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
+pub(super) fn check(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
     check_names(cx, exposures, orgs);
     check_addresses(cx, exposures);
     check_controllers(cx, exposures);

@@ -32,7 +32,7 @@ const PASSTHROUGH: [(&str, &str); 2] = [
 const PASSTHROUGH_OPENSHIFT: (&str, &str) = ("route.openshift.io/termination", "passthrough");
 
 /// A node, or the gateway of an org.
-pub struct Target {
+pub(super) struct Target {
     /// Its folder in cryptogen's tree.
     pub folder: String,
     /// The name of its Service in the cluster.
@@ -51,7 +51,12 @@ pub struct Target {
 
 impl Target {
     /// Exposes gRPC and the cluster port, never administration or operations.
-    pub fn node(cx: &Context<'_>, org: &OrgDraft, node: &NodeDraft, ordering: &Ordering) -> Self {
+    pub(super) fn node(
+        cx: &Context<'_>,
+        org: &OrgDraft,
+        node: &NodeDraft,
+        ordering: &Ordering,
+    ) -> Self {
         let role = node.role.as_str();
         let selector = names::node_selector(&node.name);
         let mut labels = names::node_labels(&cx.network, node.role, Some(&org.name));
@@ -77,7 +82,7 @@ impl Target {
         }
     }
 
-    pub fn gateway(cx: &Context<'_>, org: &OrgDraft) -> Self {
+    pub(super) fn gateway(cx: &Context<'_>, org: &OrgDraft) -> Self {
         Self {
             folder: org.folder(),
             service: org.service(),
@@ -128,7 +133,11 @@ impl Target {
     }
 
     /// Its exposure, if any. Node ports, and ports that follow from them, are still 0.
-    pub fn exposure(&self, cx: &Context<'_>, settings: &ExposureSettings) -> Option<Exposure> {
+    pub(super) fn exposure(
+        &self,
+        cx: &Context<'_>,
+        settings: &ExposureSettings,
+    ) -> Option<Exposure> {
         let kind = &settings.kind;
         let by = self.exposed_by(cx, settings)?;
         if let Some(range) = settings.load_balancer_source_ranges.first()
@@ -184,7 +193,7 @@ impl Target {
     }
 
     /// The node ports that it needs. A declared `nodePort` is for the gRPC listener.
-    pub fn wanted_ports(
+    pub(super) fn wanted_ports(
         &self,
         cx: &Context<'_>,
         exposure: &Exposure,
@@ -293,7 +302,7 @@ impl Target {
 
 /// The external host in the settings. Without one, a node that is selected by TLS host name uses
 /// its common name.
-pub fn declared_host(
+pub(super) fn declared_host(
     settings: &ExposureSettings,
     service: &str,
     common_name: Option<&str>,
