@@ -61,9 +61,8 @@ fn a_review_certifies_no_key_of_a_stranger() {
         "{% if org.msp_id == 'Org1MSP' %}\n\
          a: b: {{ '<<' ~ admin.msp.data['cert.pem'] ~ '<<' }}\n{% endif %}",
     );
-    // A review does not notice this, because a throwaway key signs.
-    project.write(CA_KEY, "");
-    for command in ["check", "render --secrets redact --frozen", "render"] {
+    assert_lacks!(project.refusal("render --secrets redact --frozen"), "<<");
+    for command in ["check", "render"] {
         let ran = project.fabkube(command).wrong();
         let printed = words(&(ran.stdout + &ran.stderr)).concat();
         let certificate = BASE64_STANDARD

@@ -91,10 +91,12 @@ impl Content {
         let public = generated.material.public();
         let wallets = public_wallets(generated);
         let mut bundle = self.bundle(generated, &wallets, problems)?;
-        add_checksums(
-            objects.iter().map(|object| &object.manifest),
-            &mut bundle.desired,
-        );
+        let workloads: Vec<_> = objects
+            .iter()
+            .filter(|object| object.manifest.is_workload())
+            .map(Object::with_checksum)
+            .collect();
+        add_checksums(&workloads, &mut bundle.desired);
         for (org, wanted) in network.orgs.iter().zip(&mut bundle.desired.orgs) {
             wanted.tls_roots = String::from_utf8_lossy(&wallets[org.id.index()].tls_roots).into();
             let admin = public
@@ -203,9 +205,9 @@ fn public_wallets(generated: &Generated) -> Vec<Wallet> {
 }
 
 /// Adds what shows whether others have applied the manifests.
-pub fn add_checksums<'a>(objects: impl IntoIterator<Item = &'a Manifest>, desired: &mut Desired) {
+pub fn add_checksums(objects: &[Manifest], desired: &mut Desired) {
     let mut manifests = BTreeMap::new();
-    for object in objects.into_iter().filter(|object| object.is_workload()) {
+    for object in objects.iter().filter(|object| object.is_workload()) {
         let key = Key {
             namespace: object.namespace.clone().unwrap_or_default(),
             name: object.name.clone(),

@@ -26,6 +26,13 @@ pub(crate) struct Object {
 pub(super) const FILES: [&str; 2] = ["data", "binaryData"];
 
 impl Object {
+    /// Its manifest as a cluster gets it, unless it is a Secret.
+    pub(crate) fn with_checksum(&self) -> Manifest {
+        let mut manifest = self.manifest.clone();
+        manifest.add_checksum(&self.checksum);
+        manifest
+    }
+
     /// Creates an object from a rendered document, or returns why it is not an object. See
     /// [`SecretData::take`] for `salt`.
     pub(super) fn new(

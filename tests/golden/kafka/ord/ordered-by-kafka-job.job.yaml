@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-247e6fb8b4
+  name: ordered-by-kafka-job-3d49ba0635
   namespace: ord
   labels:
     app.kubernetes.io/component: flow

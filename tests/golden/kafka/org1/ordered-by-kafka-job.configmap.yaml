@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
 data:
-  current: ordered-by-kafka-job-f4e2f65e2d
+  current: ordered-by-kafka-job-ce0289bd87

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-f4e2f65e2d
+  name: ordered-by-kafka-job-ce0289bd87
   namespace: org1
   labels:
     app.kubernetes.io/component: flow

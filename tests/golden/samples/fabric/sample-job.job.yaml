@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-184ed0536d
+  name: sample-job-cfde49af1a
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

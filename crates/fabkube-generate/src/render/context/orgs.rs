@@ -5,7 +5,7 @@ use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::{self, Usage};
 use crate::render::scope::{Scope, ScopeKind, Variable, variable};
-use fabkube_model::{Cli, Namespace, Org, OrgRoot};
+use fabkube_model::{Cli, Namespace, Org};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -42,7 +42,7 @@ impl View<'_> {
             ("org", self.summary(org)),
             ("cli", variable(cli)),
             ("admin", variable(self.administrator(org))),
-            ("roots", self.roots(&cli.roots)),
+            ("roots", self.roots(cli)),
         ];
         self.workload_scope(ScopeKind::Cli, cli, own)
     }
@@ -59,13 +59,15 @@ impl View<'_> {
         json!({ "msp": { "items": items } })
     }
 
-    /// The TLS root certificates of orgs, as `data` of a Secret.
-    fn roots(&self, roots: &[OrgRoot]) -> Variable {
-        let mut data = BTreeMap::new();
-        for root in roots {
+    /// The TLS root certificates of orgs and the addresses of nodes, as `data` of a Secret.
+    fn roots(&self, cli: &Cli) -> Variable {
+        let mut data = json!({});
+        for root in &cli.roots {
             let pem = self.material.public().org(root.org).tls_roots();
-            data.insert(root.file.as_str(), self.public(&pem));
+            data[&root.file] = self.public(&pem).into();
         }
+        data.sort_all_objects();
+        data["endpoints.sh"] = self.public(cli.endpoints.as_bytes()).into();
         variable(json!({ "data": data }))
     }
 
