@@ -92,3 +92,23 @@ fn a_lock_file_from_before_the_first_release_gets_one_error() {
     assert_contains!(report, "delete each `volumes:`");
     assert_contains!(report, "\n1 error\n");
 }
+
+#[test]
+fn an_encoded_placeholder_and_a_list_are_refused() {
+    for fields in [
+        "stringData: {auth: {{ ('u:' ~ couchdb.data.password) | b64encode }}}",
+        "items: [{kind: Secret}]",
+    ] {
+        assert_contains!(with_secret(fields).refusal(REDACT), "FK0503");
+    }
+}
+
+#[test]
+fn redaction_shows_the_settings_of_a_fabric_ca_without_passwords() {
+    let project = Project::sample_with_stores().with_values(
+        "ca: {enabled: true, config: {crlsizelimit: 77, ldap: {url: 'ldap://u:hunter2@h'}}}",
+    );
+    let redacted = project.stdout("render --secrets redact -f own.yaml");
+    assert_contains!(redacted, "crlsizelimit: 77");
+    assert_lacks!(redacted, "hunter2");
+}

@@ -39,6 +39,23 @@ impl Content {
             let files = [("whoCanReadBackups".to_owned(), key.clone())];
             config_maps.insert(format!("{}-backup-config", network.name), files.into());
         }
+        for ca in network.orgs.iter().flat_map(|org| &org.fabric_ca) {
+            if ca
+                .config
+                .as_mapping()
+                .is_some_and(|config| !config.is_empty())
+            {
+                let files = config_maps
+                    .entry(format!("{}-ca-config", network.name))
+                    .or_default();
+                let mut config = ca.config.clone();
+                hide_passwords(&mut config);
+                files.insert(
+                    format!("{}.{}.yaml", ca.name, ca.namespace),
+                    yaml::to_text(&config),
+                );
+            }
+        }
         Descriptions {
             namespace: network
                 .orgs
@@ -105,6 +122,25 @@ impl Content {
             ("channels", channels.into()),
             ("packages", packages.collect()),
         ])
+    }
+}
+
+/// The settings of a Fabric CA are in a Secret, which reviewers cannot read, because these fields
+/// can contain passwords (fabric-ca `cmd/fabric-ca-server/config.go`).
+fn hide_passwords(settings: &mut Value) {
+    const PRIVATE: [&str; 6] = ["pass", "pin", "secret", "datasource", "url", "auth"];
+    match settings {
+        Value::Sequence(items) => items.iter_mut().for_each(hide_passwords),
+        Value::Mapping(fields) => {
+            for (key, value) in fields {
+                let key = key.as_str().unwrap_or_default().to_lowercase();
+                if PRIVATE.iter().any(|word| key.contains(word)) {
+                    *value = "(hidden)".into();
+                }
+                hide_passwords(value);
+            }
+        }
+        _ => {}
     }
 }
 

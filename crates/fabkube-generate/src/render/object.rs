@@ -46,6 +46,10 @@ impl Object {
             mut fields,
             final_text,
         } = document;
+        // kubectl would unpack it, but its Secrets would not be recognized here.
+        if fields["items"].is_sequence() {
+            return Err("it is a list; write each item as a document, after `---`".to_owned());
+        }
         // A custom resource can have the same kind, and other readers.
         let is_core = fields["apiVersion"] == "v1";
         let mut secret_data = SecretData::default();

@@ -41,9 +41,7 @@ fn shorten_files(config_map: &mut Value, supplied: &[String]) {
     let mut binary = take("binaryData");
     for key in supplied {
         if text.shift_remove(key).is_some() {
-            binary
-                .entry("text-files".into())
-                .or_insert("(these repeat the other manifests)".into());
+            binary.insert(key.as_str().into(), "(repeats the other manifests)".into());
         } else if let Some(Value::String(encoded)) = binary.get_mut(key) {
             *encoded = describe(encoded);
         }

@@ -1,6 +1,6 @@
 //! The data of a Secret. Its values keep their types until the Secret is printed.
 
-use super::supplied::{Supplied, placeholders};
+use super::supplied::{Supplied, has_encoded_placeholder, placeholders};
 use super::{Manifest, REDACTED};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::yaml::{Mapping, Value};
@@ -42,7 +42,7 @@ enum SecretValue {
 
 impl SecretData {
     /// Takes the data out of a rendered Secret, or returns why Kubernetes would refuse it. With
-    /// `salt`, a reader of the manifests cannot guess a password from its digest.
+    /// `salt`, the manifests alone are not enough to guess a password from its digest.
     pub(super) fn take(
         secret: &mut Mapping,
         supplied: &Supplied,
@@ -67,7 +67,7 @@ impl SecretData {
                 let value = if field == DATA && supplied.is_public(&key, &text) {
                     SecretValue::Public(text)
                 } else {
-                    SecretValue::private(field, &key, &text, supplied, salt)
+                    SecretValue::private(field, &key, &text, supplied, salt)?
                 };
                 entries.push(Entry { field, key, value });
             }
@@ -110,7 +110,13 @@ impl SecretData {
 }
 
 impl SecretValue {
-    fn private(field: &str, key: &str, text: &str, supplied: &Supplied, salt: &[u8]) -> Self {
+    fn private(
+        field: &str,
+        key: &str,
+        text: &str,
+        supplied: &Supplied,
+        salt: &[u8],
+    ) -> Result<Self, String> {
         let decoded = if field == DATA {
             BASE64_STANDARD.decode(text).ok()
         } else {
@@ -118,6 +124,11 @@ impl SecretValue {
         };
         let decoded = decoded.and_then(|bytes| String::from_utf8(bytes).ok());
         let content = decoded.as_deref().unwrap_or(text);
+        if has_encoded_placeholder(content) {
+            return Err(format!(
+                "a key or a password is encoded within `{key}`, where it cannot be inserted"
+            ));
+        }
 
         let contained: Vec<_> = placeholders(content).collect();
         let real = if contained.is_empty() {
@@ -140,10 +151,10 @@ impl SecretValue {
             // A reviewer must see where keys go.
             _ => format!("{own}, which contains {}", contained.join(", ")),
         };
-        Self::Private {
+        Ok(Self::Private {
             redacted,
             real: real.map(Zeroizing::new),
-        }
+        })
     }
 }
 

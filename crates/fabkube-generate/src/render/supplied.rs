@@ -62,6 +62,7 @@ impl Supplied {
     /// Whether a text contains the placeholder of one of its secrets.
     pub(super) fn has_secret_in(&self, text: &str) -> bool {
         placeholders(text).any(|placeholder| self.secrets.contains_key(placeholder))
+            || !self.secrets.is_empty() && has_encoded_placeholder(text)
     }
 
     /// A file with the values of its placeholders; `None` if one of them has none.
@@ -107,4 +108,11 @@ pub(super) fn placeholders(text: &str) -> impl Iterator<Item = &str> {
                 .bytes()
                 .all(|byte| byte.is_ascii_hexdigit())
         })
+}
+
+/// Whether a text contains the base64 of a placeholder, at any of the three possible offsets.
+pub(super) fn has_encoded_placeholder(text: &str) -> bool {
+    ["cmVkYWN0ZWQ6", "JlZGFjdGVkO", "yZWRhY3RlZD"]
+        .iter()
+        .any(|encoded| text.contains(encoded))
 }

@@ -177,25 +177,25 @@ impl OrgGenerator<'_> {
             signing: self.authority(Usage::Identity)?,
             tls: self.authority(Usage::Tls)?,
         };
-        let made: Vec<NewPairs<'_>> = self
+        let mut made: Vec<NewPairs<'_>> = self
             .missing
             .members
             .par_iter()
             .map(|missing| self.pairs(missing, &authorities))
             .collect::<Result<_, _>>()?;
-        let dir = layout::org_msp(self.org);
+        // Other folders can have copies of an administrator's certificate, so a killed run must
+        // have saved its key first.
+        made.sort_by_key(|new| !self.members[new.missing.index].is_admin());
         let sources = Sources {
             authorities: &authorities,
             made: &made,
         };
-        let files = self.public_files(&self.missing.files, sources)?;
-        self.add(&dir, &files)?;
-        // Members contain copies of each other's certificates, so all are written before any is
-        // moved.
         let folders = made
-            .par_iter()
+            .iter()
             .map(|member| self.member(member, sources))
             .collect::<Result<Vec<_>, _>>()?;
+        let files = self.public_files(&self.missing.files, sources)?;
+        self.add(&layout::org_msp(self.org), &files)?;
         made.into_par_iter()
             .zip(folders)
             .map(|(made, folder)| self.found(made, folder))
