@@ -61,8 +61,8 @@ impl Sign {
         let Some(last) = identities.last() else {
             let message = "found no administrator who can sign: their keys are missing, or they \
                            have already signed";
-            let problem = Problem::new(Code::AlreadySigned, message).at(&Place::file(&self.file));
-            problems.push(problem.help("sign with another identity: `--msp-dir DIR --msp-id ID`"));
+            let help = "sign with another identity: `--msp-dir DIR --msp-id ID`";
+            problems.report_at(Code::AlreadySigned, &Place::file(&self.file), message, help);
             return Err(Stop::Reported);
         };
 

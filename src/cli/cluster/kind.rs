@@ -4,7 +4,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use clap::ValueEnum;
 use fabkube_generate::Proxy;
-use fabkube_model::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::{Code, Place, Problems, Stop};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Kind {
@@ -89,11 +89,8 @@ impl Kind {
         {
             let option = format!("--scheduler {scheduler}");
             let message = format!("`{option}` works only with `--proxy-mode ipvs`");
-            problems.push(
-                Problem::new(Code::InvalidSetting, message)
-                    .at(&Place::option(&option))
-                    .help("remove `--scheduler`, or use `--proxy-mode ipvs`"),
-            );
+            let help = "remove `--scheduler`, or use `--proxy-mode ipvs`";
+            problems.report_at(Code::InvalidSetting, &Place::option(&option), message, help);
         }
         let kind = fabkube_generate::Kind {
             workers: usize::from(self.workers),

@@ -3,7 +3,7 @@
 use super::{pack, source};
 use crate::crypto::TlsChains;
 use fabkube_model::lock::{self, Lock, ServerLock};
-use fabkube_model::{ChaincodeServer, Code, Content, Network, Org, Problem, Problems, Stop};
+use fabkube_model::{ChaincodeServer, Code, Content, Network, Org, Problems, Stop};
 use std::collections::BTreeMap;
 
 /// How many hex digits of a package ID become the revision.
@@ -129,11 +129,7 @@ pub(crate) fn preflight(network: &Network, problems: &mut Problems) -> Result<()
                 );
                 let help = "set `path` to the folder that contains `META-INF`, relative to \
                             network.yaml; if the chaincode has no CouchDB indexes, remove `path`";
-                problems.push(
-                    Problem::new(Code::UnbuildableSources, message)
-                        .at(place)
-                        .help(help),
-                );
+                problems.report_at(Code::UnbuildableSources, place, message, help);
             }
             source::indexes(dir, problems)?;
         }

@@ -1,7 +1,7 @@
 //! Reads files that users name.
 
 use fabkube_model::fs::{self, NamedPath};
-use fabkube_model::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::{Code, Place, Problems, Stop};
 
 /// The result of reading a file; `None` also if it is a folder.
 pub(super) fn if_file(read: Result<Option<Vec<u8>>, fs::Error>) -> Result<Option<Vec<u8>>, Stop> {
@@ -16,10 +16,8 @@ pub(super) fn file_bytes(path: &NamedPath, problems: &mut Problems) -> Result<Ve
     if let Some(bytes) = if_file(fs::named::read(path))? {
         return Ok(bytes);
     }
-    let problem = Problem::new(
-        Code::FileNotFound,
-        format!("`{}` was not found", path.display()),
-    );
-    problems.push(problem.at(&Place::file(path)).help("check the path"));
+    let message = format!("`{}` was not found", path.display());
+    let place = Place::file(path);
+    problems.report_at(Code::FileNotFound, &place, message, "check the path");
     Err(Stop::Reported)
 }

@@ -1,7 +1,7 @@
 //! Finds the external addresses of nodes that have no external host name: from the user's options
 //! about the cluster's machines, and from the addresses that Kubernetes assigned to Services.
 
-use fabkube_model::{Code, ExposedBy, HostPort, Listener, Node, Place, Problem, Problems, names};
+use fabkube_model::{Code, ExposedBy, HostPort, Listener, Node, Place, Problems, names};
 use serde::Deserialize;
 use std::net::IpAddr;
 
@@ -98,11 +98,7 @@ impl Services {
             Err(error) => {
                 let message = format!("invalid list of Services: {error}");
                 let help = format!("use the output of {}", Self::SOURCE);
-                problems.push(
-                    Problem::new(Code::InvalidYaml, message)
-                        .at(place)
-                        .help(help),
-                );
+                problems.report_at(Code::InvalidYaml, place, message, help);
                 None
             }
         }

@@ -35,11 +35,8 @@ pub(super) fn check(
             format!("the file does not contain a genesis block for channel `{name}`: {reason}"),
         ),
     };
-    problems.push(
-        Problem::new(code, message)
-            .at(place)
-            .help("ask the sender for the file again"),
-    );
+    let help = "ask the sender for the file again";
+    problems.report_at(code, place, message, help);
     None
 }
 

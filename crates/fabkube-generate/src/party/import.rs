@@ -170,11 +170,9 @@ pub fn read(
                 "`{}` is incomplete: `channels` is missing",
                 given.file.display()
             );
-            problems.push(
-                Problem::new(Code::InvalidImport, message)
-                    .at(&Place::file(&given.file))
-                    .help("ask the sender for the file again"),
-            );
+            let help = "ask the sender for the file again";
+            let place = Place::file(&given.file);
+            problems.report_at(Code::InvalidImport, &place, message, help);
             continue;
         };
         for channel in channels {
@@ -264,11 +262,8 @@ impl Import {
                 "two files contain different addresses for the nodes of `{}`",
                 organization.name
             );
-            problems.push(
-                Problem::new(Code::InvalidImport, message)
-                    .at(&organization.place)
-                    .help("import only the newer file"),
-            );
+            let help = "import only the newer file";
+            problems.report_at(Code::InvalidImport, &organization.place, message, help);
         }
         self.organizations.push(organization);
         Ok(())
@@ -331,8 +326,8 @@ fn read_file(
     let text = String::from_utf8_lossy(bytes);
     if text.contains("PRIVATE KEY") || guard::holds_key(bytes) {
         let message = "this file contains a private key, which must never be sent to others";
-        let problem = Problem::new(Code::KeyInExport, message).at(&Place::file(file));
-        problems.push(problem.help("delete the file, and tell the sender to replace the key"));
+        let help = "delete the file, and tell the sender to replace the key";
+        problems.report_at(Code::KeyInExport, &Place::file(file), message, help);
         return None;
     }
     let tree = yaml::parse(file, &text, problems)?;
@@ -342,14 +337,9 @@ fn read_file(
     if (version.as_str(), kind.as_str()) != (VERSION, KIND) {
         let whole = Place::file(file);
         let place = if given(kind) { &kind.place } else { &whole };
-        problems.push(
-            Problem::new(
-                Code::InvalidImport,
-                format!("this file does not have `apiVersion: {VERSION}` and `kind: {KIND}`"),
-            )
-            .at(place)
-            .help("use a file that `fabkube export` wrote"),
-        );
+        let message = format!("this file does not have `apiVersion: {VERSION}` and `kind: {KIND}`");
+        let help = "use a file that `fabkube export` wrote";
+        problems.report_at(Code::InvalidImport, place, message, help);
         return None;
     }
     Some(read)

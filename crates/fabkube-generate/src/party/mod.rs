@@ -155,11 +155,7 @@ fn select_blocks<'b>(
             "run `fabkube render` to generate the genesis blocks of channels without external \
              organizations",
         );
-        problems.push(
-            Problem::new(Code::ChannelNotSelected, message)
-                .at(&place)
-                .help(help),
-        );
+        problems.report_at(Code::ChannelNotSelected, &place, message, help);
     }
     selected
 }
@@ -354,15 +350,10 @@ fn check_addresses(
             .channel(&block.channel)
             .map(|channel| channel.place.clone())
             .unwrap_or_default();
-        problems.push(
-            Problem::new(Code::InternalAddresses, message)
-                .at(&place)
-                .help(
-                    "expose these nodes (`fabkube explain exposure`), and add `--node-ip IP` or \
-             `--services FILE` to this command: the clusters of others then redirect these names \
-             to the external addresses (`fabkube explain parties`)",
-                ),
-        );
+        let help = "expose these nodes (`fabkube explain exposure`), and add `--node-ip IP` or \
+                    `--services FILE` to this command: the clusters of others then redirect these \
+                    names to the external addresses (`fabkube explain parties`)";
+        problems.report_at(Code::InternalAddresses, &place, message, help);
     }
     Ok(())
 }

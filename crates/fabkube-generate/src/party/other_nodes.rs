@@ -5,7 +5,7 @@ use super::organization::Organization;
 use fabkube_model::addresses::{plain, port};
 use fabkube_model::lock::{self, Lock};
 use fabkube_model::yaml::Spanned;
-use fabkube_model::{Code, HostPort, Listener, Network, Problem, Problems};
+use fabkube_model::{Code, HostPort, Listener, Network, Problems};
 use std::path::{Path, PathBuf};
 
 /// A known node.
@@ -129,11 +129,7 @@ pub(super) fn check(
                 let help = "if both belong to one company, import all its files in one command. \
                             Otherwise, ask both companies whose node it is; if `externalNodes` in \
                             `fabkube.lock` contains the wrong one, delete it there";
-                problems.push(
-                    Problem::new(Code::InvalidImport, message)
-                        .at(&organization.place)
-                        .help(help),
-                );
+                problems.report_at(Code::InvalidImport, &organization.place, message, help);
             }
         }
         known.extend(theirs);

@@ -59,11 +59,7 @@ pub(super) fn check_organization(
                  fingerprint; if so, add `--trust {}`",
                 added.fingerprint
             );
-            problems.push(
-                Problem::new(Code::NewTrust, message)
-                    .at(&organization.place)
-                    .help(help),
-            );
+            problems.report_at(Code::NewTrust, &organization.place, message, help);
         }
     };
     let locked = local.lock.external_nodes.get(&lock::key(&dir));

@@ -87,17 +87,15 @@ pub(super) fn one<'a>(
     match (channels, network.channels.as_slice()) {
         ([channel], _) => return Ok(channel),
         ([], [channel]) => {
-            let problem = Problem::new(
-                Code::WrongChannelCommand,
-                format!(
-                    "`{}` is the wrong type of channel: the command needs one that {kind}",
-                    channel.name
-                ),
+            let message = format!(
+                "`{}` is the wrong type of channel: the command needs one that {kind}",
+                channel.name
             );
-            problems.push(problem.at(&channel.place).help(format!(
+            let help = format!(
                 "use `fabkube {other}` for the profile `{}`",
                 channel.profile
-            )));
+            );
+            problems.report_at(Code::WrongChannelCommand, &channel.place, message, help);
         }
         ([], _) => {
             let problem = Problem::new(Code::ChannelNotSelected, format!("no channel {kind}"));

@@ -6,8 +6,7 @@ use crate::{chaincode, channel, crypto};
 use fabkube_model::fs::Dir;
 use fabkube_model::lock::{Lock, LockPolicy};
 use fabkube_model::{
-    Addressing, ChannelChoice, Code, Inputs, Network, Place, Problem, Problems, Project, Stage,
-    Stop, Store,
+    Addressing, ChannelChoice, Code, Inputs, Network, Place, Problems, Project, Stage, Stop, Store,
 };
 
 /// The network that a project describes.
@@ -136,21 +135,16 @@ fn only(
         .channels
         .retain(|channel| channel.name == choice.channel);
     if network.channels.is_empty() {
-        let problem = Problem::new(
-            Code::ChannelNotSelected,
-            format!("unknown channel `{}`", choice.channel),
-        );
-        problems.push(
-            problem
-                .at(&Place::option(&format!("--channel {}", choice.channel)))
-                .help(match names.as_slice() {
-                    [] => "select its profile in configtx.yaml with `--profile P`".to_owned(),
-                    names => format!(
-                        "use one of `{}`, or select a profile of configtx.yaml with `--profile P`",
-                        names.join("`, `")
-                    ),
-                }),
-        );
+        let message = format!("unknown channel `{}`", choice.channel);
+        let help = match names.as_slice() {
+            [] => "select its profile in configtx.yaml with `--profile P`".to_owned(),
+            names => format!(
+                "use one of `{}`, or select a profile of configtx.yaml with `--profile P`",
+                names.join("`, `")
+            ),
+        };
+        let place = Place::option(&format!("--channel {}", choice.channel));
+        problems.report_at(Code::ChannelNotSelected, &place, message, help);
         return Err(Stop::Reported);
     }
     Ok(network)

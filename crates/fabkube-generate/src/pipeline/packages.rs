@@ -6,7 +6,7 @@ use super::network;
 use crate::chaincode::{self, Package};
 use crate::crypto::TlsChains;
 use fabkube_model::{
-    Chaincode, Code, Install, Network, Place, Problem, Problems, Project, Stop, names, names_or,
+    Chaincode, Code, Install, Network, Place, Problems, Project, Stop, names, names_or,
 };
 
 /// Selects install packages.
@@ -83,11 +83,8 @@ fn the_one<'n>(
     } else {
         format!("use one of `{}`", labels.join("`, `"))
     };
-    problems.push(
-        Problem::new(Code::ChaincodeNotSelected, message)
-            .at(&Place::option(name))
-            .help(help),
-    );
+    let place = Place::option(name);
+    problems.report_at(Code::ChaincodeNotSelected, &place, message, help);
     Err(Stop::Reported)
 }
 
@@ -124,10 +121,6 @@ fn installs<'c>(
          `orgs: [Org1]`; if it already has one, remove `runtime: none` from network.yaml or \
          values.yaml",
     );
-    problems.push(
-        Problem::new(Code::ChaincodeNotSelected, message)
-            .at(&chaincode.place)
-            .help(help),
-    );
+    problems.report_at(Code::ChaincodeNotSelected, &chaincode.place, message, help);
     Err(Stop::Reported)
 }

@@ -149,6 +149,17 @@ impl Problems {
         }
     }
 
+    /// Adds the usual kind of problem, which has one place and a help text.
+    pub fn report_at(
+        &mut self,
+        code: Code,
+        place: &Place,
+        message: impl Into<String>,
+        help: impl Into<String>,
+    ) {
+        self.push(Problem::new(code, message).at(place).help(help));
+    }
+
     /// Adds a problem that several things can have. One message lists them all, with their places.
     pub fn push_listed(&mut self, mut problem: Problem, thing: &str) {
         let same = self.list.iter_mut().find(|known| {

@@ -4,7 +4,7 @@
 
 use super::load;
 use super::sources::misplaced;
-use crate::diag::{Code, Place, Problem, Problems, Stop};
+use crate::diag::{Code, Place, Problems, Stop};
 use crate::fs::{Dir, NamedPath};
 use crate::yaml::{Content, Dialect, Node};
 use std::path::Path;
@@ -54,7 +54,7 @@ fn read(
     };
     let help = "write a path relative to the folder of network.yaml, or write the collections \
                 here as a list";
-    let problem = Problem::new(code, format!("`{}` {what}", path.display()));
-    problems.push(problem.at(place).help(help));
+    let message = format!("`{}` {what}", path.display());
+    problems.report_at(code, place, message, help);
     Ok(None)
 }

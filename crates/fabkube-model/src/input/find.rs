@@ -79,8 +79,7 @@ pub fn check_crypto_dir(project: &Project, problems: &mut Problems) {
             tree.display(),
             project.crypto_store().display()
         );
-        let problem = Problem::new(Code::UnsafePath, message).at(&Place::file(&tree));
-        problems.push(problem.help(help));
+        problems.report_at(Code::UnsafePath, &Place::file(&tree), message, help);
     }
 }
 

@@ -328,11 +328,9 @@ fn assigned(
 /// The tree of a file's bytes; `None` if they are invalid, which is reported.
 pub(super) fn parse(file: &Path, bytes: Vec<u8>, problems: &mut Problems) -> Option<Node> {
     let Ok(text) = String::from_utf8(bytes) else {
-        problems.push(
-            Problem::new(Code::InvalidYaml, "the file is not UTF-8 text")
-                .at(&Place::file(file))
-                .help("save it as UTF-8, without a BOM"),
-        );
+        let message = "the file is not UTF-8 text";
+        let help = "save it as UTF-8, without a BOM";
+        problems.report_at(Code::InvalidYaml, &Place::file(file), message, help);
         return None;
     };
     yaml::parse(file, &text, problems)

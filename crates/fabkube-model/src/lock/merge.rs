@@ -261,11 +261,7 @@ impl Merge {
                 );
                 let help = "if the second is already deployed with this port, swap their ports \
                             in fabkube.lock, and render again";
-                problems.push(
-                    Problem::new(Code::PortAssignedTwice, message)
-                        .at(&self.place)
-                        .help(help),
-                );
+                problems.report_at(Code::PortAssignedTwice, &self.place, message, help);
             }
         }
         lock.node_ports.retain(|_, ports| !ports.is_empty());

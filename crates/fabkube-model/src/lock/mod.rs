@@ -340,14 +340,11 @@ impl Lock {
             && let Some(merged) = merge.resolve(&mut of_merge)
         {
             if policy == LockPolicy::Use && !of_merge.has_errors() {
-                let problem = Problem::new(
-                    Code::GeneratedFileConflict,
-                    "`fabkube.lock` has a merge conflict",
-                );
-                problems.push(problem.at(&merge.place).help(
-                    "render your folder of manifests as usual, or run `fabkube render >/dev/null`, \
-                     and commit the result; previews, `--frozen` and `--check` do not resolve it",
-                ));
+                let message = "`fabkube.lock` has a merge conflict";
+                let help = "render your folder of manifests as usual, or run `fabkube render \
+                            >/dev/null`, and commit the result; previews, `--frozen` and `--check` \
+                            do not resolve it";
+                problems.report_at(Code::GeneratedFileConflict, &merge.place, message, help);
             } else {
                 problems.append(of_merge);
             }

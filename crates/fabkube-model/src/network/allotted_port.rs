@@ -101,8 +101,7 @@ impl Network {
             let help = "run `fabkube apply`, or `fabkube render` without `--frozen` or \
                             `--check`, and commit fabkube.lock; or choose a port yourself with \
                             `nodePort`, next to `type`";
-            let problem = Problem::new(Code::PortNotAllocated, message).at(&new.place);
-            problems.push(problem.help(help));
+            problems.report_at(Code::PortNotAllocated, &new.place, message, help);
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Where backups are kept, and when they are made.
 
 use super::{Network, StateDatabase};
-use crate::diag::{Code, Problem, Problems};
+use crate::diag::{Code, Problems};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
@@ -56,8 +56,7 @@ impl Network {
                 );
                 let help = "before a restore, stop the peer and empty this database: the peer \
                             rebuilds it from its blocks";
-                let problem = Problem::new(Code::DatabaseNotInBackup, message).at(&peer.place);
-                problems.push(problem.help(help));
+                problems.report_at(Code::DatabaseNotInBackup, &peer.place, message, help);
             }
         }
     }

@@ -2,7 +2,7 @@
 //! and apply all others, so the lock file keeps the old value until the change is carried out.
 
 use super::{ExposedBy, Network, Storage, Workload};
-use crate::diag::{Code, Problem, Problems, first};
+use crate::diag::{Code, Problems, first};
 use crate::lock::{self, Lock};
 use std::collections::BTreeMap;
 
@@ -142,11 +142,7 @@ impl Network {
                 "{remedy}; if the network has never run, or you have changed the cluster by hand, \
                  run `fabkube render` once with `--accept-immutable`"
             );
-            problems.push(
-                Problem::new(Code::ImmutableChange, message)
-                    .at(&lock::place())
-                    .help(help),
-            );
+            problems.report_at(Code::ImmutableChange, &lock::place(), message, help);
         }
     }
 }

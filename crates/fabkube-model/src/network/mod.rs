@@ -101,7 +101,7 @@ pub(crate) use state_database::{CouchDb, ExternalCouchDb};
 pub(crate) use workload::PodTemplate;
 pub use workload::Workload;
 
-use crate::diag::{Code, Place, Problem, Problems, Stop, names_or};
+use crate::diag::{Code, Place, Problems, Stop, names_or};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -176,8 +176,7 @@ impl Network {
                 let known: Vec<_> = self.orgs.iter().map(|org| &*org.short_name).collect();
                 let message = format!("unknown organization `{name}`");
                 let help = names_or("use `--org` with one of", &known, "remove `--org`");
-                let problem = Problem::new(Code::UnknownName, message).at(&Place::option("--org"));
-                problems.push(problem.help(help));
+                problems.report_at(Code::UnknownName, &Place::option("--org"), message, help);
                 Stop::Reported
             })
     }

@@ -2,7 +2,7 @@
 
 use super::edit::Step;
 use super::node::{Content, Node};
-use crate::diag::{Code, Place, Problem, Problems};
+use crate::diag::{Code, Place, Problems};
 use std::iter::Peekable;
 use std::str::Chars;
 
@@ -55,11 +55,7 @@ pub fn assignments(text: &str, kind: SetKind, problems: &mut Problems) -> Option
                 "write `{option} path.to.key=value`; put a backslash before a `.` or `=` in the \
                  name of a key, and before a `,` in a value"
             );
-            problems.push(
-                Problem::new(Code::InvalidSet, message)
-                    .at(&place)
-                    .help(help),
-            );
+            problems.report_at(Code::InvalidSet, &place, message, help);
             None
         }
     }

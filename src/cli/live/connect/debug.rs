@@ -8,9 +8,7 @@ use fabkube_generate::desired::Key;
 use fabkube_generate::pipeline::LocalUser;
 use fabkube_live::cluster::{Cluster, Relay, RelayEvent};
 use fabkube_model::addresses::port;
-use fabkube_model::{
-    ChaincodeServer, Code, LOCALHOST, Place, Problem, Problems, Stop, names, names_or,
-};
+use fabkube_model::{ChaincodeServer, Code, LOCALHOST, Place, Problems, Stop, names, names_or};
 use futures_util::FutureExt;
 use futures_util::future::join_all;
 
@@ -93,8 +91,7 @@ impl<'a> Debugged<'a> {
                 )
             }
         };
-        let problem = Problem::new(Code::UnknownName, message).at(&Place::option("--debug"));
-        problems.push(problem.help(help));
+        problems.report_at(Code::UnknownName, &Place::option("--debug"), message, help);
         Err(Stop::Reported)
     }
 

@@ -1,6 +1,6 @@
 //! Checks a CouchDB index. Peers only log that they could not create one, and queries stay slow.
 
-use fabkube_model::{Code, Place, Problem, Problems};
+use fabkube_model::{Code, Place, Problems};
 use serde_json::Value;
 use std::path::Path;
 
@@ -16,9 +16,5 @@ pub(super) fn check(file: &Path, content: &[u8], problems: &mut Problems) {
     };
     let place = Place::new(file, u32::try_from(line).unwrap_or(0));
     let help = r#"write an index such as `{"index": {"fields": ["owner"]}, "name": "owner", "type": "json"}`"#;
-    problems.push(
-        Problem::new(Code::InvalidIndex, message)
-            .at(&place)
-            .help(help),
-    );
+    problems.report_at(Code::InvalidIndex, &place, message, help);
 }

@@ -75,10 +75,8 @@ pub(super) fn read(
             "the chaincode's folder `{}` does not exist",
             folder.shown().display()
         );
-        let problem = Problem::new(Code::UnbuildableSources, message).at(place);
-        problems.push(
-            problem.help("set `path` to the folder with the sources, relative to network.yaml"),
-        );
+        let help = "set `path` to the folder with the sources, relative to network.yaml";
+        problems.report_at(Code::UnbuildableSources, place, message, help);
         return Ok(None);
     }
     let module = match (language, lifecycle) {
@@ -245,10 +243,9 @@ fn walk(
             } else {
                 let place = Place::file(&root.path(&path));
                 let message = format!("`{}` is a link to a folder", path.display());
-                problems.push(Problem::new(Code::LinkInSources, message).at(&place).help(
-                    "replace the link with a copy of the folder, because packages cannot contain \
-                     links",
-                ));
+                let help = "replace the link with a copy of the folder, because packages cannot \
+                            contain links";
+                problems.report_at(Code::LinkInSources, &place, message, help);
             }
         }
     }

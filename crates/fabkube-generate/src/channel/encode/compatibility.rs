@@ -112,11 +112,7 @@ fn check(channel: &Channel, org: &MemberOrg, roles: Roles, problems: &mut Proble
             "put an administrator's certificate into the folder `admincerts` of the MSP",
         ),
     };
-    problems.push(
-        Problem::new(Code::UnrecognizedAdmins, message)
-            .at(&org.place)
-            .help(help),
-    );
+    problems.report_at(Code::UnrecognizedAdmins, &org.place, message, help);
 }
 
 /// Nobody satisfies a policy that requires a role if certificates have no roles. Orderers would
@@ -236,9 +232,5 @@ pub(super) fn check_names(
         }
         None => reissue.to_owned(),
     };
-    problems.push(
-        Problem::new(Code::ConsenterLacksSan, message)
-            .at(&consenter.place)
-            .help(help),
-    );
+    problems.report_at(Code::ConsenterLacksSan, &consenter.place, message, help);
 }

@@ -7,8 +7,7 @@ use crate::channel::file::if_file;
 use crate::crypto::{key_fingerprint, only_certificates};
 use fabkube_model::fs::{self, Dir};
 use fabkube_model::{
-    BftConsenter, BftOptions, CertificateSource, Code, Consensus, Consenter, Place, Problem,
-    Problems, Stop,
+    BftConsenter, BftOptions, CertificateSource, Code, Consensus, Consenter, Place, Problems, Stop,
 };
 use fabric_proto::orderer::{ConsensusType, RaftConsenter, RaftMetadata, RaftOptions};
 use fabric_proto::smartbft::{self, Orderers};
@@ -152,12 +151,12 @@ pub(super) fn certificate_file(
         }
         Some(_) => return Ok(bytes.and_then(only_certificates)),
     };
-    problems.push(Problem::new(Code::MissingCertificate, message).at(place).help(
-        "the path is relative to the folder of configtx.yaml. If your network runs the consenter, \
-         add it to crypto-config.yaml, and end the path with \
-         `ordererOrganizations/<Domain>/orderers/<node>/tls/server.crt` (for `Identity`: \
-         `…/<node>/msp/signcerts/<node>-cert.pem`): fabkube then generates the certificate. If \
-         another company runs it, import the file that it exported: `fabkube import FILE`",
-    ));
+    let help = "the path is relative to the folder of configtx.yaml. If your network runs the \
+                consenter, add it to crypto-config.yaml, and end the path with \
+                `ordererOrganizations/<Domain>/orderers/<node>/tls/server.crt` (for `Identity`: \
+                `…/<node>/msp/signcerts/<node>-cert.pem`): fabkube then generates the certificate. \
+                If another company runs it, import the file that it exported: `fabkube import \
+                FILE`";
+    problems.report_at(Code::MissingCertificate, place, message, help);
     Ok(None)
 }

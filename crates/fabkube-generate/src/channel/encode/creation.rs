@@ -114,9 +114,9 @@ pub(crate) fn anchor_peers(
             member.name,
             OF_EVERY_ORG.join(", ")
         );
-        problems.push(Problem::new(Code::TxRemovesPolicies, message).at(&member.place).help(
-            "to keep them, omit `--as-written`, which copies this behavior of configtxgen 1.4",
-        ));
+        let help = "to keep them, omit `--as-written`, which copies this behavior of configtxgen \
+                    1.4";
+        problems.report_at(Code::TxRemovesPolicies, &member.place, message, help);
     }
 
     let name = &channel.name;
@@ -137,10 +137,9 @@ fn check_needs_anchor_transaction(channel: &Channel, of: &AnchorsOf<'_>, problem
     // The configtxgen of Fabric 3 does not generate these transactions either.
     if version.is_from(3, 0) {
         let message = format!("Fabric {version} has no transactions for anchor peers");
-        problems.push(Problem::new(Code::RemovedInFabric3, message).at(&channel.place).help(
-            "nothing to do: the genesis block of the channel already has the anchor peers of \
-             configtx.yaml",
-        ));
+        let help = "nothing to do: the genesis block of the channel already has the anchor peers \
+                    of configtx.yaml";
+        problems.report_at(Code::RemovedInFabric3, &channel.place, message, help);
     }
     if !of.was_created {
         let message = format!(
@@ -182,8 +181,8 @@ fn find_member<'a>(
 
     let names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
     let message = format!("`{org}` is not a member of channel `{}`", channel.name);
-    let problem = Problem::new(Code::UnknownName, message).at(&channel.place);
-    problems.push(problem.help(format!("its members are `{}`", names.join("`, `"))));
+    let help = format!("its members are `{}`", names.join("`, `"));
+    problems.report_at(Code::UnknownName, &channel.place, message, help);
     Err(Stop::Reported)
 }
 
@@ -194,11 +193,8 @@ fn check_has_anchor_peers(member: &MemberOrg, network: &Network, problems: &mut 
              must contain them",
             member.name
         );
-        problems.push(
-            Problem::new(Code::InvalidSkipAsForeign, message)
-                .at(foreign)
-                .help("remove `SkipAsForeign`, or let the org set its own anchor peers"),
-        );
+        let help = "remove `SkipAsForeign`, or let the org set its own anchor peers";
+        problems.report_at(Code::InvalidSkipAsForeign, foreign, message, help);
     } else if member.anchor_peers.is_empty() {
         let message = format!("`{}` has no anchor peers in configtx.yaml", member.name);
         let mut problem = Problem::new(Code::NoAnchorPeer, message).at(&member.place);

@@ -73,10 +73,9 @@ fn idemix_key(
         dir.path(name.as_ref()).display(),
         org.name
     );
-    problems.push(Problem::new(Code::MissingMsp, message).at(&org.place).help(
-        "`MSPDir` of an Idemix MSP must contain the folder `msp` with IssuerPublicKey and \
-         RevocationPublicKey, as created by idemixgen",
-    ));
+    let help = "`MSPDir` of an Idemix MSP must contain the folder `msp` with IssuerPublicKey and \
+                RevocationPublicKey, as created by idemixgen";
+    problems.report_at(Code::MissingMsp, &org.place, message, help);
     Ok(Vec::new())
 }
 

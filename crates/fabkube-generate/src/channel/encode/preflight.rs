@@ -8,8 +8,8 @@ use super::msp::{idemix_msp_config, msp_config};
 use crate::crypto::MspFolder;
 use fabkube_model::fs::Dir;
 use fabkube_model::{
-    CertificateSource, Channel, Code, Consensus, MemberOrg, MspSource, Network, Org, Problem,
-    Problems, Stop, Store,
+    CertificateSource, Channel, Code, Consensus, MemberOrg, MspSource, Network, Org, Problems,
+    Stop, Store,
 };
 use rayon::prelude::*;
 
@@ -69,9 +69,9 @@ fn preflight_org(
             "`{}` is marked `SkipAsForeign`, so its definition is missing",
             org.name
         );
-        problems.push(Problem::new(Code::InvalidSkipAsForeign, message).at(foreign).help(
-            "remove `SkipAsForeign`: it works only for an org that is already in the channel",
-        ));
+        let help = "remove `SkipAsForeign`: it works only for an org that is already in the \
+                    channel";
+        problems.report_at(Code::InvalidSkipAsForeign, foreign, message, help);
         return Ok(problems);
     }
     match &org.msp {
@@ -118,10 +118,9 @@ fn warn_of_another_folder(
         dir.display(),
         org.domain
     );
-    problems.push(Problem::new(Code::TwoMspFolders, message).at(&member.place).help(
-        "to use the CAs in `MSPDir`, add `--crypto-dir DIR`, where DIR is the part of `MSPDir` \
-         before `peerOrganizations` or `ordererOrganizations`; if another company runs the org, \
-         remove the org from crypto-config.yaml",
-    ));
+    let help = "to use the CAs in `MSPDir`, add `--crypto-dir DIR`, where DIR is the part of \
+                `MSPDir` before `peerOrganizations` or `ordererOrganizations`; if another company \
+                runs the org, remove the org from crypto-config.yaml";
+    problems.report_at(Code::TwoMspFolders, &member.place, message, help);
     Ok(())
 }

@@ -54,11 +54,8 @@ fn check_hosts(stored: &Stored, channel: &Channel, network: &Network, problems: 
     } else {
         replace
     };
-    problems.push(
-        Problem::new(Code::UnresolvableBlockHosts, message)
-            .at(&Place::file(&stored.path))
-            .help(help),
-    );
+    let place = Place::file(&stored.path);
+    problems.report_at(Code::UnresolvableBlockHosts, &place, message, help);
 }
 
 /// A channel recognizes the nodes and users of an org by the root certificates in its block. The

@@ -2,7 +2,7 @@
 //! only one of them must create it.
 
 use super::history::History;
-use fabkube_model::{Channel, Code, MspSource, Network, Problem, Problems};
+use fabkube_model::{Channel, Code, MspSource, Network, Problems};
 
 /// Reports channels with external members that have no block yet: a block created here could start
 /// a second channel beside theirs.
@@ -20,11 +20,11 @@ pub(crate) fn check_founder(channel: &Channel, problems: &mut Problems) {
              automatically",
             channel.name
         );
-        problems.push(Problem::new(Code::MissingSharedBlock, message).at(&channel.place).help(
-            "if another company has created the channel, import its file: `fabkube import FILE`; \
-             if nobody has created it yet, run `fabkube apply --found` or `fabkube channel \
-             genesis --found`, and send the output of `fabkube export` to the others",
-        ));
+        let help = "if another company has created the channel, import its file: `fabkube import \
+                    FILE`; if nobody has created it yet, run `fabkube apply --found` or `fabkube \
+                    channel genesis --found`, and send the output of `fabkube export` to the \
+                    others";
+        problems.report_at(Code::MissingSharedBlock, &channel.place, message, help);
     }
 }
 

@@ -47,11 +47,7 @@ impl History {
             );
             let help = "run `fabkube apply`, or `fabkube render` without `--frozen` or `--check` \
                         to create it, and keep a backup of the file";
-            problems.push(
-                Problem::new(Code::MissingBlock, message)
-                    .at(&channel.place)
-                    .help(help),
-            );
+            problems.report_at(Code::MissingBlock, &channel.place, message, help);
         }
     }
 
@@ -166,11 +162,12 @@ fn stored(
              `fabkube.lock`",
             channel.name
         );
-        problems.push(Problem::new(Code::ChangedBlock, message).at(&at).help(format!(
+        let help = format!(
             "restore the original block, which has the hash `{known}`; if another company has \
              also created this channel, see `fabkube explain parties`; to start a new network, \
              run `fabkube render --new-network`",
-        )));
+        );
+        problems.report_at(Code::ChangedBlock, &at, message, help);
         return None;
     }
     let help = format!(
@@ -209,11 +206,7 @@ fn stored(
         }
         Err(reason) => {
             let message = format!("this is not a genesis block: {reason}");
-            problems.push(
-                Problem::new(Code::NotAGenesisBlock, message)
-                    .at(&at)
-                    .help(help),
-            );
+            problems.report_at(Code::NotAGenesisBlock, &at, message, help);
             None
         }
     }

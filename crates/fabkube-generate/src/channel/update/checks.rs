@@ -99,14 +99,9 @@ pub(super) fn report_leaving(from: &Current, to: &Target, problems: &mut Problem
             "the update removes `{name}` from `{section}` of channel `{}`",
             from.channel
         );
-        problems.push(
-            Problem::new(Code::OrgLeavesChannel, message)
-                .at(&to.places.channel)
-                .help(
-                    "to keep the org, add it to the channel's profile in configtx.yaml; if another \
-             company runs the org, also set `SkipAsForeign: true` for it",
-                ),
-        );
+        let help = "to keep the org, add it to the channel's profile in configtx.yaml; if another \
+                    company runs the org, also set `SkipAsForeign: true` for it";
+        problems.report_at(Code::OrgLeavesChannel, &to.places.channel, message, help);
     }
 }
 

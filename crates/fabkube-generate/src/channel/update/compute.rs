@@ -8,7 +8,7 @@ use crate::channel::config::trial::{Known, Places};
 use crate::channel::config::{block, delta};
 use crate::channel::file::file_bytes;
 use fabkube_model::fs::NamedPath;
-use fabkube_model::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::{Code, Place, Problems, Stop};
 use fabric_proto::configtx::{Config, ConfigUpdateEnvelope};
 use prost::Message;
 
@@ -49,10 +49,9 @@ impl Current {
             (Err(reason), _) => {
                 let message =
                     format!("this is neither a `Config` message nor a config block: {reason}");
-                problems.push(Problem::new(Code::NotAChannelConfig, message).at(&place).help(
-                    "use a config block, or convert JSON with `configtxlator proto_encode --type \
-                     common.Config`",
-                ));
+                let help = "use a config block, or convert JSON with `configtxlator proto_encode \
+                            --type common.Config`";
+                problems.report_at(Code::NotAChannelConfig, &place, message, help);
                 return Err(Stop::Reported);
             }
         };

@@ -67,10 +67,9 @@ impl Current {
             }),
             Err(reason) => {
                 let message = format!("this is not a config block: {reason}");
-                problems.push(Problem::new(Code::NotAChannelConfig, message).at(&place).help(
-                    "fetch the channel's latest config block: `fabkube channel fetch config \
-                     --channel CHANNEL -o FILE`",
-                ));
+                let help = "fetch the channel's latest config block: `fabkube channel fetch \
+                            config --channel CHANNEL -o FILE`";
+                problems.report_at(Code::NotAChannelConfig, &place, message, help);
                 Err(Stop::Reported)
             }
         }
@@ -117,10 +116,9 @@ impl Current {
                 "the orderers of channel `{}` do not support maintenance mode",
                 self.channel
             );
-            problems.push(Problem::new(Code::OrderersRefuse, message).at(&self.place).help(
-                "first add the capability V1_4_2 or later to `/Channel/Orderer`, in a separate \
-                 update",
-            ));
+            let help = "first add the capability V1_4_2 or later to `/Channel/Orderer`, in a \
+                        separate update";
+            problems.report_at(Code::OrderersRefuse, &self.place, message, help);
             return Err(Stop::Reported);
         }
         let state = state.into();

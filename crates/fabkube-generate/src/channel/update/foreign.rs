@@ -155,11 +155,11 @@ impl Elsewhere {
             org.name,
             section.join("/")
         );
-        let problem = Problem::new(Code::PartUnchanged, message).at(&org.place);
-        problems.push(problem.help(format!(
+        let help = format!(
             "if another company runs this org, you need to do nothing: its own administrators \
              update it. If it is your org, {remedy}"
-        )));
+        );
+        problems.report_at(Code::PartUnchanged, &org.place, message, help);
         self.orgs.push(OrgElsewhere {
             section: section.to_vec(),
             name: org.name.clone(),

@@ -288,11 +288,7 @@ impl Current {
                 let message = format!("the update would undo a revocation of `{}`", old.fact("ID"));
                 let help = "get the newest files of its folder `msp/crls`; to undo the \
                             revocation, run `fabkube apply`";
-                problems.push(
-                    Problem::new(Code::UndoesRevocation, message)
-                        .at(&self.place)
-                        .help(help),
-                );
+                problems.report_at(Code::UndoesRevocation, &self.place, message, help);
             }
         }
     }

@@ -11,7 +11,7 @@ use crate::channel::file::file_bytes;
 use crate::channel::inspect::inspection::Inspection;
 use crate::crypto::SigningIdentity;
 use fabkube_model::fs::NamedPath;
-use fabkube_model::{Code, Place, Problem, Problems, Stop, alike_msp_ids, guard};
+use fabkube_model::{Code, Place, Problems, Stop, alike_msp_ids, guard};
 use fabric_proto::common::{Envelope, SignatureHeader};
 use fabric_proto::configtx::{ConfigSignature, ConfigUpdate, ConfigUpdateEnvelope};
 use fabric_proto::msp::SerializedIdentity;
@@ -38,21 +38,16 @@ impl Signable {
     /// Like [`Signable::read`], without a file. `place` names the source in messages.
     pub fn from_bytes(bytes: &[u8], place: Place, problems: &mut Problems) -> Result<Self, Stop> {
         let Some(found) = update_file::read(bytes) else {
-            let problem =
-                Problem::new(Code::NotAConfigUpdate, "this is not a config update").at(&place);
-            problems.push(problem.help(
-                "create one with `fabkube channel update -o update.pb`, or use a binary file from \
-                 configtxlator or `peer`",
-            ));
+            let message = "this is not a config update";
+            let help = "create one with `fabkube channel update -o update.pb`, or use a binary \
+                        file from configtxlator or `peer`";
+            problems.report_at(Code::NotAConfigUpdate, &place, message, help);
             return Err(Stop::Reported);
         };
         if guard::holds_key(bytes) {
-            let problem = Problem::new(Code::KeyInExport, "this update contains a private key");
-            problems.push(
-                problem
-                    .at(&place)
-                    .help("do not pass it on, and tell the sender to replace the key"),
-            );
+            let message = "this update contains a private key";
+            let help = "do not pass it on, and tell the sender to replace the key";
+            problems.report_at(Code::KeyInExport, &place, message, help);
             return Err(Stop::Reported);
         }
         Ok(Self {
@@ -170,9 +165,9 @@ impl Signable {
                 let message = format!(
                     "the update requires roles in certificates, but `{common_name}` has none"
                 );
-                problems.push(Problem::new(Code::RefusedIdentity, message).at(&self.place).help(
-                    "first deploy the renewed certificates: `fabkube render | kubectl apply -f -`",
-                ));
+                let help = "first deploy the renewed certificates: `fabkube render | kubectl \
+                            apply -f -`";
+                problems.report_at(Code::RefusedIdentity, &self.place, message, help);
             }
         }
         problems.stop_on_errors()
@@ -191,10 +186,9 @@ impl Signable {
                 "`{name}` of `{}` has already signed this update",
                 identity.msp_id()
             );
-            problems.push(Problem::new(Code::AlreadySigned, message).at(&self.place).help(
-                "sign with another identity: `--msp-dir DIR --msp-id ID`; orderers count each \
-                 identity only once",
-            ));
+            let help = "sign with another identity: `--msp-dir DIR --msp-id ID`; orderers count \
+                        each identity only once";
+            problems.report_at(Code::AlreadySigned, &self.place, message, help);
             return Err(Stop::Reported);
         }
         self.add_signature(identity)

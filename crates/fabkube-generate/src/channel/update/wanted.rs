@@ -285,10 +285,9 @@ impl Wanted {
                 "the update cannot add {unknown} to channel `{channel}`: your files do not \
                  contain its certificates"
             );
-            problems.push(Problem::new(Code::MissingCertificate, message).at(&places.channel).help(
-                "correct their path in configtx.yaml, or import the organization's file with \
-                 `fabkube import FILE`, and remove `SkipAsForeign` if it is set",
-            ));
+            let help = "correct their path in configtx.yaml, or import the organization's file \
+                        with `fabkube import FILE`, and remove `SkipAsForeign` if it is set";
+            problems.report_at(Code::MissingCertificate, &places.channel, message, help);
         }
         problems.stop_on_errors()?;
         keep_anchor_peers(&current.group, &mut group);

@@ -394,14 +394,10 @@ pub(crate) fn check_public(store: &Store, path: &Path, bytes: &[u8], problems: &
     if guard::holds_key(bytes) {
         let message = "this certificate file also contains a private key, which would be \
                        published with the certificate";
-        problems.push(
-            Problem::new(Code::KeyInCertificateFile, message)
-                .at(&store.place(path))
-                .help(
-                    "move the key into its own file; if others already have copies of this file, \
-                     the key is compromised",
-                ),
-        );
+        let help = "move the key into its own file; if others already have copies of this file, \
+                    the key is compromised";
+        let place = store.place(path);
+        problems.report_at(Code::KeyInCertificateFile, &place, message, help);
     }
 }
 

@@ -57,16 +57,12 @@ impl Renewal<'_> {
                     Some(new)
                 }
                 Err(reason) => {
-                    let problem = Problem::new(
-                        Code::CaCannotIssue,
-                        format!("the CA `{name}` cannot be renewed here: {reason}"),
-                    );
-                    problems.push(problem.at(&place).help(
-                        "run this command on the machine that has the CA's key; if it is an \
-                         intermediate CA, have its parent CA reissue the certificate for the same \
-                         key, with the same subject and start date, and replace all copies of the \
-                         old one in the `crypto-config` folder",
-                    ));
+                    let message = format!("the CA `{name}` cannot be renewed here: {reason}");
+                    let help = "run this command on the machine that has the CA's key; if it is \
+                                an intermediate CA, have its parent CA reissue the certificate for \
+                                the same key, with the same subject and start date, and replace \
+                                all copies of the old one in the `crypto-config` folder";
+                    problems.report_at(Code::CaCannotIssue, &place, message, help);
                     None
                 }
             }

@@ -72,11 +72,7 @@ impl Renewal<'_> {
                 let message = format!("`{name}` has no certificate to renew");
                 let help = "run `fabkube crypto generate` to generate missing certificates";
                 let place = store.place(&found.identity.path);
-                problems.push(
-                    Problem::new(Code::UnknownName, message)
-                        .at(&place)
-                        .help(help),
-                );
+                problems.report_at(Code::UnknownName, &place, message, help);
             }
         }
     }
@@ -86,10 +82,9 @@ impl Renewal<'_> {
     pub(super) fn check_roles(&self, org: &Org, found: &StoredOrg, problems: &mut Problems) {
         if org.node_ous == NodeOus::Early {
             let message = format!("the channels of `{}` are too old for NodeOUs", org.domain);
-            problems.push(Problem::new(Code::UnrecognizedAdmins, message).at(&org.place).help(
-                "first raise their capabilities to `V2_0` (`fabkube explain upgrade`), then run \
-                 this command again",
-            ));
+            let help = "first raise their capabilities to `V2_0` (`fabkube explain upgrade`), \
+                        then run this command again";
+            problems.report_at(Code::UnrecognizedAdmins, &org.place, message, help);
         }
         let own = found
             .members_of(org)
@@ -108,16 +103,12 @@ impl Renewal<'_> {
                     listed.common_name
                 );
                 let path = layout::org_msp(org).join("admincerts").join(&file.name);
-                problems.push(
-                    Problem::new(Code::RefusedIdentity, message)
-                        .at(&self.request.store.place(&path))
-                        .help(
-                            "have the org's CA reissue the certificate for the same key, with \
-                             `OU=admin` as its only role, and replace it here and in `signcerts`; \
-                             if this person is no longer an administrator, move the file out of \
-                             `admincerts`",
-                        ),
-                );
+                let help = "have the org's CA reissue the certificate for the same key, with \
+                            `OU=admin` as its only role, and replace it here and in `signcerts`; \
+                            if this person is no longer an administrator, move the file out of \
+                            `admincerts`";
+                let place = self.request.store.place(&path);
+                problems.report_at(Code::RefusedIdentity, &place, message, help);
             }
         }
     }
@@ -125,11 +116,8 @@ impl Renewal<'_> {
     pub(super) fn check(&self, job: &Job<'_>, problems: &mut Problems) {
         let place = self.request.store.place(job.path);
         if let Err(reason) = issue::check(&Profile::of_member(job.org, job.member, job.usage)) {
-            problems.push(
-                Problem::new(Code::InvalidSubjectName, reason)
-                    .at(&place)
-                    .help("change the name in crypto-config.yaml"),
-            );
+            let help = "change the name in crypto-config.yaml";
+            problems.report_at(Code::InvalidSubjectName, &place, reason, help);
         }
         // A renewal adds the holder's hosts, so a moved certificate could then act as this server.
         let name = job.member.common_name();
@@ -146,11 +134,7 @@ impl Renewal<'_> {
             let help = format!(
                 "restore its own certificate, or run `fabkube crypto renew --new-key --node {name}`"
             );
-            problems.push(
-                Problem::new(Code::CaCannotIssue, message)
-                    .at(&place)
-                    .help(help),
-            );
+            problems.report_at(Code::CaCannotIssue, &place, message, help);
         }
         if self.is_known_by_certificate(job) {
             let version = self.request.network.fabric_version;
@@ -159,11 +143,10 @@ impl Renewal<'_> {
                  not only by its key",
                 job.member.common_name()
             );
-            problems.push(Problem::new(Code::PinnedConsenter, message).at(&place).help(
-                "upgrade Fabric first (Raft: 1.4.9, 2.2.1 or later; BFT: 3.1.2 or later); or \
-                 renew one consenter at a time: put its new certificate into every channel with a \
-                 config update, then restart it",
-            ));
+            let help = "upgrade Fabric first (Raft: 1.4.9, 2.2.1 or later; BFT: 3.1.2 or later); \
+                        or renew one consenter at a time: put its new certificate into every \
+                        channel with a config update, then restart it";
+            problems.report_at(Code::PinnedConsenter, &place, message, help);
         }
         if let Member::Node(node) = job.member
             && job.role.is_some()
@@ -174,9 +157,9 @@ impl Renewal<'_> {
                  without a role",
                 node.common_name
             );
-            problems.push(Problem::new(Code::RefusedIdentity, message).at(&place).help(
-                "set `EnableNodeOUs: false` for this organization, because it already uses BFT",
-            ));
+            let help = "set `EnableNodeOUs: false` for this organization, because it already uses \
+                        BFT";
+            problems.report_at(Code::RefusedIdentity, &place, message, help);
         }
     }
 

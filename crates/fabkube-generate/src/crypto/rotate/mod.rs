@@ -211,11 +211,7 @@ impl<'a> Renewal<'a> {
                     let others = more(chosen.len(), 1);
                     let message = format!("`{name}`{others} cannot be renewed: {reason}");
                     let place = self.request.store.place(&found.authority(usage).path);
-                    problems.push(
-                        Problem::new(Code::CaCannotIssue, message)
-                            .at(&place)
-                            .help(help),
-                    );
+                    problems.report_at(Code::CaCannotIssue, &place, message, help);
                     continue;
                 }
             };
@@ -276,11 +272,7 @@ impl<'a> Renewal<'a> {
                     format!("the key of `{name}` is revoked, so it gets no new certificate");
                 let help = format!("run `fabkube crypto renew --new-key --node {name}`");
                 let place = self.request.store.place(&files.identity.path);
-                problems.push(
-                    Problem::new(Code::RevokedButNeeded, message)
-                        .at(&place)
-                        .help(help),
-                );
+                problems.report_at(Code::RevokedButNeeded, &place, message, help);
             }
         }
     }

@@ -178,11 +178,7 @@ impl<'a> Succession<'a> {
                 let help = "restore the key of the CA that has issued this certificate; or replace the \
                             certificate with one from the org's current CA";
                 let place = self.store.place(&pair.path);
-                problems.push(
-                    Problem::new(Code::CaCannotIssue, message)
-                        .at(&place)
-                        .help(help),
-                );
+                problems.report_at(Code::CaCannotIssue, &place, message, help);
             }
         }
     }
@@ -204,11 +200,7 @@ impl<'a> Succession<'a> {
                 let place = self.store.place(&holder.found.pair(usage).path);
                 let help = "restore it with `fabkube crypto unseal`, or from the cluster \
                             (`fabkube explain keys`)";
-                problems.push(
-                    Problem::new(Code::MissingPrivateKey, message)
-                        .at(&place)
-                        .help(help),
-                );
+                problems.report_at(Code::MissingPrivateKey, &place, message, help);
             }
             if pairs.contains(&Usage::Tls) {
                 problems.extend(holder.refuse_new_key(self.network));

@@ -168,11 +168,7 @@ impl<'a> Issuing<'a> {
             let message = format!("no old certificate of `{name}` was found, so none is revoked");
             let help = "if somebody else may have the old key, revoke its certificate: `fabkube \
                         crypto revoke FILE`";
-            problems.push(
-                Problem::new(Code::OldKeyNotRevoked, message)
-                    .at(&self.org.place)
-                    .help(help),
-            );
+            problems.report_at(Code::OldKeyNotRevoked, &self.org.place, message, help);
         }
         let revocation = Revocation::new(self.org, self.found, name, old, &self.signing);
         let Ok(revocation) = revocation.map_err(|problem| problems.push(problem)) else {

@@ -9,7 +9,7 @@ use crate::crypto::x509::key::{Fit, PrivateKey};
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::fs::Dir;
 use fabkube_model::lock::{OrgLock, RotationStage};
-use fabkube_model::{Code, Network, Place, Problem, Problems, Stop};
+use fabkube_model::{Code, Network, Place, Problems, Stop};
 use fabric_proto::msp::SerializedIdentity;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -52,12 +52,10 @@ impl SigningIdentity {
         let key = key_of(store, dir, &certificate, problems)?;
         let Some(signer) = MessageSigner::open(&key) else {
             let message = unsupported_key(&certificate);
-            let problem = Problem::new(Code::UnsupportedKeyType, message)
-                .at(&Place::file(&store.path(&dir.join("signcerts"))));
-            problems.push(problem.help(
-                "use an identity with an ECDSA key (P-256 or P-384), or since Fabric 3.0 an \
-                 Ed25519 key",
-            ));
+            let help = "use an identity with an ECDSA key (P-256 or P-384), or since Fabric 3.0 \
+                        an Ed25519 key";
+            let place = Place::file(&store.path(&dir.join("signcerts")));
+            problems.report_at(Code::UnsupportedKeyType, &place, message, help);
             return Err(Stop::Reported);
         };
         let mut certificates = Vec::new();
@@ -216,14 +214,10 @@ fn signcert(store: &Dir, dir: &Path, problems: &mut Problems) -> Result<Certific
         "`{}` has no certificate to sign with: {reason}",
         store.path(dir).display()
     );
-    problems.push(
-        Problem::new(Code::UnreadableCertificate, message)
-            .at(&Place::file(&store.path(&signcerts)))
-            .help(
-                "set `--msp-dir` to the MSP folder of an administrator: \
-                 `crypto-config/peerOrganizations/<Domain>/users/Admin@<Domain>/msp`",
-            ),
-    );
+    let help = "set `--msp-dir` to the MSP folder of an administrator: \
+                `crypto-config/peerOrganizations/<Domain>/users/Admin@<Domain>/msp`";
+    let place = Place::file(&store.path(&signcerts));
+    problems.report_at(Code::UnreadableCertificate, &place, message, help);
     Err(Stop::Reported)
 }
 
@@ -254,14 +248,10 @@ fn key_of(
         "the private key of `{}` was not found",
         certificate.common_name
     );
-    problems.push(
-        Problem::new(Code::MissingPrivateKey, message)
-            .at(&Place::file(&store.path(&keystore)))
-            .help(
-                "put the private key that belongs to the certificate into the `keystore` folder, \
-                 with any file name; it must be unencrypted (PKCS#8 or SEC1)",
-            ),
-    );
+    let help = "put the private key that belongs to the certificate into the `keystore` folder, \
+                with any file name; it must be unencrypted (PKCS#8 or SEC1)";
+    let place = Place::file(&store.path(&keystore));
+    problems.report_at(Code::MissingPrivateKey, &place, message, help);
     Err(Stop::Reported)
 }
 

@@ -37,20 +37,13 @@ pub(crate) fn verify(request: &Request<'_>, problems: &mut Problems) -> Result<u
     if existing == 0 && !network.orgs.is_empty() {
         // This is probably the wrong folder.
         let dir = store.path(Path::new(""));
-        problems.push(
-            Problem::new(
-                Code::MissingKeys,
-                format!(
-                    "`{}` contains no certificates of this network",
-                    dir.display()
-                ),
-            )
-            .at(&Place::file(&dir))
-            .help(
-                "select another folder with `--crypto-dir DIR`, or generate certificates with \
-                 `fabkube crypto generate`",
-            ),
+        let message = format!(
+            "`{}` contains no certificates of this network",
+            dir.display()
         );
+        let help = "select another folder with `--crypto-dir DIR`, or generate certificates with \
+                    `fabkube crypto generate`";
+        problems.report_at(Code::MissingKeys, &Place::file(&dir), message, help);
     }
     if !absent.is_empty() {
         let places = absent.iter().map(|dir| store.place(dir));
@@ -113,6 +106,6 @@ fn note_missing_keys(
         | PrivateKeys::AllOrNone
         | PrivateKeys::Unopened => return,
     };
-    let problem = Problem::new(Code::OnlyCertificates, message).at(&Place::file(dir));
-    problems.push(problem.help("this is fine if the keys are kept in another place"));
+    let help = "this is fine if the keys are kept in another place";
+    problems.report_at(Code::OnlyCertificates, &Place::file(dir), message, help);
 }

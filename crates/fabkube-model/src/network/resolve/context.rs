@@ -48,8 +48,7 @@ impl<'a> Context<'a> {
         if let Err(reason) = names::check_label(name, names::LABEL_LIMIT) {
             let message = format!("invalid network name `{name}`: {reason}");
             let help = "use lower-case letters, digits and `-`; begin with a letter";
-            let problem = Problem::new(Code::InvalidKubernetesName, message).at(&name.place);
-            problems.push(problem.help(help));
+            problems.report_at(Code::InvalidKubernetesName, &name.place, message, help);
         }
         let wanted = WantedChannels::new(inputs, lock);
         Self {
@@ -156,8 +155,7 @@ pub fn cluster_domain(values: &Values, problems: &mut Problems) -> String {
     {
         let message = format!("invalid cluster domain `{domain}`");
         let help = "write the DNS domain of the cluster: `cluster.local` in most clusters";
-        let problem = Problem::new(Code::InvalidKubernetesName, message).at(&domain.place);
-        problems.push(problem.help(help));
+        problems.report_at(Code::InvalidKubernetesName, &domain.place, message, help);
     }
     domain.trim_end_matches('.').to_owned()
 }
@@ -194,8 +192,7 @@ fn addressing(inputs: &Inputs, lock: &Lock, problems: &mut Problems) -> Addressi
         None => {
             let message = format!("unknown addressing `{given}`");
             let help = "write `service` or `domain`";
-            let problem = Problem::new(Code::InvalidSetting, message).at(&given.place);
-            problems.push(problem.help(help));
+            problems.report_at(Code::InvalidSetting, &given.place, message, help);
             Addressing::Service
         }
     }
@@ -208,8 +205,7 @@ fn certificate_lifetime(values: &Values, problems: &mut Problems) -> Duration {
         _ => {
             let message = format!("invalid lifetime `{given}`");
             let help = "write a number with `h`, `d`, `w` or `y`, such as `90d`";
-            let problem = Problem::new(Code::InvalidAddress, message).at(&given.place);
-            problems.push(problem.help(help));
+            problems.report_at(Code::InvalidAddress, &given.place, message, help);
             Duration::ZERO
         }
     }

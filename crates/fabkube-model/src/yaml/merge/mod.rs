@@ -86,14 +86,10 @@ fn sources(value: Node, problems: &mut Problems) -> Vec<Node> {
         .into_iter()
         .partition(|item| matches!(item.content, Content::Mapping(_)));
     for other in others {
-        problems.push(
-            Problem::new(Code::InvalidAlias, "`<<` can merge only maps")
-                .at(&other.place)
-                .help(
-                    "write `<<: *name`, where `&name` is the anchor of a map; for several maps, \
-                     write `<<: [*first, *second]`",
-                ),
-        );
+        let message = "`<<` can merge only maps";
+        let help = "write `<<: *name`, where `&name` is the anchor of a map; for several maps, \
+                    write `<<: [*first, *second]`";
+        problems.report_at(Code::InvalidAlias, &other.place, message, help);
     }
     maps
 }

@@ -32,9 +32,9 @@ pub fn parse(file: &Path, text: &str, problems: &mut Problems) -> Option<Node> {
             if let Some(place) = next {
                 let message = "everything after this line is ignored: only the first document of \
                                a file is read";
-                problems.push(Problem::new(Code::SeveralDocuments, message).at(&place).help(
-                    "remove this `---` to use the whole file, or move the rest into another file",
-                ));
+                let help = "remove this `---` to use the whole file, or move the rest into \
+                            another file";
+                problems.report_at(Code::SeveralDocuments, &place, message, help);
             }
             Some(node)
         }

@@ -117,11 +117,7 @@ fn check_org(request: &Request<'_>, org: &Org, found: &StoredOrg, problems: &mut
             "finish that with `fabkube crypto renew --new-key --ca {}`, whichever CA it was",
             Usage::Identity.ca_name(org)
         );
-        problems.push(
-            Problem::new(Code::CaPartlyReplaced, message)
-                .at(&lock::place())
-                .help(help),
-        );
+        problems.report_at(Code::CaPartlyReplaced, &lock::place(), message, help);
         return false;
     }
     if !check_authorities(store, org, found, known, problems) {
@@ -168,26 +164,17 @@ fn check_authorities(
             let help = "copy the `crypto-config` folder from the machine where the keys were \
                         generated, or select another folder with `--crypto-dir DIR`; to start a \
                         new network, use `--new-network`";
-            problems.push(
-                Problem::new(Code::KeysElsewhere, message)
-                    .at(&store.place(&dir))
-                    .help(help),
-            );
+            problems.report_at(Code::KeysElsewhere, &store.place(&dir), message, help);
             return false;
         }
         let message = format!(
             "the key of the {what} of `{}` differs from the one in `fabkube.lock`",
             org.domain
         );
-        problems.push(
-            Problem::new(Code::ChangedCa, message)
-                .at(&store.place(&pair.path))
-                .help(
-                    "if a colleague has replaced the CA, get their `fabkube.lock`; otherwise, \
-                     restore the org's folders `ca`, `tlsca` and `msp` from a backup; to start a \
-                     new, separate network with this CA instead, use `--new-network`",
-                ),
-        );
+        let help = "if a colleague has replaced the CA, get their `fabkube.lock`; otherwise, \
+                    restore the org's folders `ca`, `tlsca` and `msp` from a backup; to start a \
+                    new, separate network with this CA instead, use `--new-network`";
+        problems.report_at(Code::ChangedCa, &store.place(&pair.path), message, help);
     }
     true
 }
@@ -291,22 +278,17 @@ fn check_pinned(
     let strays = strays(request.store)?;
     gone.retain(|pinned| !strays.contains(&pinned.fingerprint));
     for pinned in gone {
-        problems.push(
-            Problem::new(
-                Code::BlockNamesMissingKey,
-                format!(
-                    "the genesis block identifies the consenter `{}` by a {} that was not found",
-                    pinned.holder,
-                    pinned.key.as_str()
-                ),
-            )
-            .at(&pinned.place)
-            .help(format!(
-                "restore the orderer's `{}` folder from a backup; if this block belongs to \
-                 another network, move the block file to another folder",
-                pinned.key.folder()
-            )),
+        let message = format!(
+            "the genesis block identifies the consenter `{}` by a {} that was not found",
+            pinned.holder,
+            pinned.key.as_str()
         );
+        let help = format!(
+            "restore the orderer's `{}` folder from a backup; if this block belongs to \
+             another network, move the block file to another folder",
+            pinned.key.folder()
+        );
+        problems.report_at(Code::BlockNamesMissingKey, &pinned.place, message, help);
     }
     Ok(())
 }

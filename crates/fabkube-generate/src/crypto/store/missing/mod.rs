@@ -90,11 +90,7 @@ impl Missing {
             let help = "on the machine with the network's keys, run `fabkube apply`, or `fabkube \
                         render` without `--frozen` or `--check`";
             let place = request.store.place(path);
-            problems.push(
-                Problem::new(Code::MissingKeys, message)
-                    .at(&place)
-                    .help(help),
-            );
+            problems.report_at(Code::MissingKeys, &place, message, help);
         };
         let members: Vec<Member<'_>> = Member::all(org).collect();
         let bare = self
@@ -217,11 +213,7 @@ impl Missing {
         let mut report = |checked: Result<(), String>, place: &Place| {
             if let Err(reason) = checked {
                 let help = "change the name in crypto-config.yaml";
-                problems.push(
-                    Problem::new(Code::InvalidSubjectName, reason)
-                        .at(place)
-                        .help(help),
-                );
+                problems.report_at(Code::InvalidSubjectName, place, reason, help);
             }
         };
         for &authority in &self.authorities {

@@ -13,7 +13,7 @@ use super::request::PrivateKeys;
 use crate::crypto::msp::folder::{self, MspFolder, PemFile, SecretFile};
 use crate::crypto::x509::certificate::{self, Certificate};
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::{Code, Network, Org, Problem, Problems, Stop, Store};
+use fabkube_model::{Code, Network, Org, Problems, Stop, Store};
 use pair::{CertificateFile, KeyFile, Parts, read_file};
 use rayon::prelude::*;
 use retired::RetiredCa;
@@ -272,8 +272,7 @@ impl<'a> Reader<'a> {
 
     fn report(&mut self, code: Code, path: &Path, message: String, help: &str) {
         let place = self.store.place(path);
-        self.problems
-            .push(Problem::new(code, message).at(&place).help(help));
+        self.problems.report_at(code, &place, message, help);
     }
 
     fn keys(&self, dir: &Path) -> Result<Vec<KeyFile>, Stop> {

@@ -2,7 +2,7 @@
 //! `network::versions` has the data.
 
 use super::{Wanted, WantedChannels};
-use crate::diag::{Code, Place, Problem, Problems};
+use crate::diag::{Code, Place, Problems};
 use crate::input::configtx::ConfigTx;
 use crate::input::{Inputs, given};
 use crate::network::fabric::versions;
@@ -49,8 +49,7 @@ pub fn named_version(wanted: &Spanned<String>, problems: &mut Problems) -> Optio
                 let help = format!(
                     "if {version} exists, you can ignore this: fabkube treats it like {newest}"
                 );
-                let problem = Problem::new(Code::UnknownPatchRelease, message).at(&wanted.place);
-                problems.push(problem.help(help));
+                problems.report_at(Code::UnknownPatchRelease, &wanted.place, message, help);
             }
             Some(version)
         }
@@ -60,8 +59,7 @@ pub fn named_version(wanted: &Spanned<String>, problems: &mut Problems) -> Optio
                 "write a release such as `{}`, or a release line: `{lines}`",
                 versions::DEFAULT
             );
-            let problem = Problem::new(Code::UnknownFabricVersion, reason).at(&wanted.place);
-            problems.push(problem.help(help));
+            problems.report_at(Code::UnknownFabricVersion, &wanted.place, reason, help);
             None
         }
     }
