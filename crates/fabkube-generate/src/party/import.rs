@@ -378,18 +378,13 @@ fn add(
     }
     if known.is_some() {
         let message = format!("a different `{}` already exists", file.display());
-        problems.push(
-            Problem::new(Code::ImportConflict, message)
-                .at(&store.place(&file))
-                .at(place)
-                .help(
-                    "find out which file is right; if it is the imported one, move yours away, \
-                     and import again. If two companies created the same channel, one of them \
-                     must give it up (`fabkube explain parties`). If two different channels have \
-                     the same name, ask the sender to export only the shared channel: `fabkube \
-                     export --channel NAME`",
-                ),
-        );
+        let help = "find out which file is right; if it is the imported one, move yours away, and \
+                    import again. If two companies created the same channel, one of them must give \
+                    it up (`fabkube explain parties`). If two different channels have the same \
+                    name, ask the sender to export only the shared channel: `fabkube export \
+                    --channel NAME`";
+        let places = [&store.place(&file), place];
+        problems.report_at_both(Code::ImportConflict, places, message, help);
     }
     files.insert(path, bytes.to_vec());
     Ok(())

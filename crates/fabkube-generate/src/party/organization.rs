@@ -170,12 +170,8 @@ pub(super) fn check_together(
         );
         let help = "if the organization has replaced certificates, move the old ones out of the \
                     folder, and import the file again";
-        problems.push(
-            Problem::new(Code::ImportConflict, message)
-                .at(&organization.place)
-                .at(&keys.place(&msp))
-                .help(help),
-        );
+        let places = [&organization.place, &keys.place(&msp)];
+        problems.report_at_both(Code::ImportConflict, places, message, help);
     }
     Ok(())
 }

@@ -160,6 +160,18 @@ impl Problems {
         self.push(Problem::new(code, message).at(place).help(help));
     }
 
+    /// Adds a problem with its place and a related one, such as a conflicting line.
+    pub fn report_at_both(
+        &mut self,
+        code: Code,
+        places: [&Place; 2],
+        message: impl Into<String>,
+        help: impl Into<String>,
+    ) {
+        let [place, related] = places;
+        self.push(Problem::new(code, message).at(place).at(related).help(help));
+    }
+
     /// Adds a problem that several things can have. One message lists them all, with their places.
     pub fn push_listed(&mut self, mut problem: Problem, thing: &str) {
         let same = self.list.iter_mut().find(|known| {

@@ -2,7 +2,7 @@
 //! them.
 
 use super::{ExposedPort, Exposure, Listener, Network};
-use crate::diag::{Code, Place, Problem, Problems};
+use crate::diag::{Code, Place, Problems};
 use crate::lock::{Lock, NodePorts};
 use std::fmt;
 use std::path::Path;
@@ -83,10 +83,8 @@ impl Network {
                      {new} is no longer valid"
                 );
                 let help = "run the command again";
-                let problem = Problem::new(Code::ChangedMeanwhile, message)
-                    .at(&Place::file(lock))
-                    .at(&new.place);
-                problems.push(problem.help(help));
+                let places = [&Place::file(lock), &new.place];
+                problems.report_at_both(Code::ChangedMeanwhile, places, message, help);
             }
         }
     }

@@ -6,7 +6,7 @@ use crate::channel::config::addresses::of_orderers;
 use crate::channel::config::orgs::{KnownRoots, stored_msp};
 use crate::channel::encode::input::Encoding;
 use fabkube_model::addresses::is_loopback;
-use fabkube_model::{Channel, Code, MspSource, Network, Place, Problem, Problems, Severity};
+use fabkube_model::{Channel, Code, MspSource, Network, Place, Problems, Severity};
 use std::collections::BTreeSet;
 
 /// Reports errors if nodes cannot work with the block.
@@ -81,16 +81,11 @@ fn check_roots(
                 org.name,
                 encoding.network.org(id).dir().join("msp").display()
             );
-            problems.push(
-                Problem::new(Code::BlockWithOtherCas, message)
-                    .at(&Place::file(&stored.path))
-                    .at(&org.place)
-                    .help(
-                        "the keys and the block come from different networks: restore the keys of \
-                         this channel, or its original block; to start a new network, move \
-                         `channel-artifacts` away and run `fabkube render --new-network`",
-                    ),
-            );
+            let help = "the keys and the block come from different networks: restore the keys of \
+                        this channel, or its original block; to start a new network, move \
+                        `channel-artifacts` away and run `fabkube render --new-network`";
+            let places = [&Place::file(&stored.path), &org.place];
+            problems.report_at_both(Code::BlockWithOtherCas, places, message, help);
         }
     }
 }

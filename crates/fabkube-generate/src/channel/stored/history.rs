@@ -196,12 +196,8 @@ fn stored(
                 ),
                 CreatedBy::Block | CreatedBy::Transaction => help,
             };
-            problems.push(
-                Problem::new(Code::BlockOfOtherChannel, message)
-                    .at(&at)
-                    .at(&channel.place)
-                    .help(help),
-            );
+            let places = [&at, &channel.place];
+            problems.report_at_both(Code::BlockOfOtherChannel, places, message, help);
             None
         }
         Err(reason) => {

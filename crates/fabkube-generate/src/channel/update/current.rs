@@ -4,7 +4,7 @@ use crate::channel::config::block;
 use crate::channel::config::trial::{Known, Objections, Places, objections};
 use crate::channel::file::file_bytes;
 use fabkube_model::fs::NamedPath;
-use fabkube_model::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::{Code, Place, Problems, Stop};
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::configuration::Capabilities;
 use fabric_proto::orderer::ConsensusType;
@@ -89,10 +89,9 @@ impl Current {
             "this file belongs to channel `{other}`, not to `{}`",
             self.channel
         );
-        let problem = Problem::new(Code::BlockOfOtherChannel, message)
-            .at(place)
-            .at(&self.place);
-        problems.push(problem.help("use two configurations of the same channel"));
+        let help = "use two configurations of the same channel";
+        let places = [place, &self.place];
+        problems.report_at_both(Code::BlockOfOtherChannel, places, message, help);
         Err(Stop::Reported)
     }
 

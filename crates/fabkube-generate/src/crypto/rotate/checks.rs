@@ -59,8 +59,8 @@ impl Renewal<'_> {
             if let Some(pair) = authority_called(name, orgs, found) {
                 let message = format!("`{name}` is a CA, not a node or a user");
                 let help = format!("to renew this CA, use `--ca '{name}'`");
-                let problem = Problem::new(Code::UnknownName, message).at(&option);
-                problems.push(problem.at(&store.place(&pair.path)).help(help));
+                let places = [&option, &store.place(&pair.path)];
+                problems.report_at_both(Code::UnknownName, places, message, help);
                 continue;
             }
             let mut members = zip(orgs, found).flat_map(|(org, found)| found.members_of(org));

@@ -88,6 +88,18 @@ impl<'a> Context<'a> {
         self.report(Problem::new(code, message).at(place).help(help));
     }
 
+    /// Adds a problem with its place and a related one, such as a conflicting line.
+    pub(crate) fn report_at_both(
+        &self,
+        code: Code,
+        places: [&Place; 2],
+        message: impl Into<String>,
+        help: impl Into<String>,
+    ) {
+        let mut problems = self.problems.borrow_mut();
+        problems.report_at_both(code, places, message, help);
+    }
+
     /// Adds a problem that several things can have: see [`Problems::push_listed`].
     pub(crate) fn report_listed(&self, problem: Problem, thing: &str) {
         self.problems.borrow_mut().push_listed(problem, thing);

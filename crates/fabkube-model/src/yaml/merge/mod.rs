@@ -160,13 +160,12 @@ impl Entries {
                         "`<<` overrides the `{name}` above it in Fabric 2.5 and earlier, but not \
                          in Fabric 3"
                     );
-                    let problem = Problem::new(Code::MergeOverridesKeys, message)
-                        .at(&key.place)
-                        .at(&old.place);
-                    problems.push(problem.help(format!(
+                    let help = format!(
                         "to use your own `{name}`, move `<<` above it; to use the value from \
                          `<<`, remove `{name}`"
-                    )));
+                    );
+                    let places = [&key.place, &old.place];
+                    problems.report_at_both(Code::MergeOverridesKeys, places, message, help);
                 }
             }
         }

@@ -157,12 +157,9 @@ impl Missing {
                     org.domain
                 );
                 let orphan = request.store.place(&orphan.path);
-                problems.push(
-                    Problem::new(Code::CaCannotIssue, message)
-                        .at(&place)
-                        .at(&orphan)
-                        .help("restore the CA from a backup"),
-                );
+                let help = "restore the CA from a backup";
+                let places = [&place, &orphan];
+                problems.report_at_both(Code::CaCannotIssue, places, message, help);
                 continue;
             }
             let members: Vec<Member<'_>> = Member::all(org).collect();

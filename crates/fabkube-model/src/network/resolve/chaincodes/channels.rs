@@ -1,7 +1,7 @@
 //! How channels define a chaincode: which orgs run it there, and who has to endorse.
 
 use super::{ChaincodeReader, endorsement};
-use crate::diag::{Code, Problem, names_or};
+use crate::diag::{Code, names_or};
 use crate::input::given_text;
 use crate::input::network_file::ChaincodeChannelEntry;
 use crate::network::{ChaincodeChannel, Channel, Endorsement, Lifecycle, OrgId};
@@ -25,10 +25,9 @@ impl ChaincodeReader<'_> {
                 self.entry.name.value, name.value
             );
             let help = "remove one of them: a channel has only one definition of a chaincode";
-            let problem = Problem::new(Code::DuplicateChaincode, message)
-                .at(&name.place)
-                .at(&other.name.place);
-            self.cx.report(problem.help(help));
+            let places = [&name.place, &other.name.place];
+            self.cx
+                .report_at_both(Code::DuplicateChaincode, places, message, help);
             return None;
         }
         let Some(channel) = self.channel_of(name) else {

@@ -29,10 +29,8 @@ pub(super) fn collections(
         if let Some((_, other)) = known.iter().find(|(other, _)| *other == name.value) {
             let message = format!("duplicate collection `{name}`");
             let help = "remove one of them";
-            let problem = Problem::new(Code::InvalidCollection, message)
-                .at(place)
-                .at(other);
-            cx.report(problem.help(help));
+            let places = [place, other];
+            cx.report_at_both(Code::InvalidCollection, places, message, help);
             continue;
         }
         known.push((&name.value, place));
@@ -177,10 +175,8 @@ fn endorsement_of(
         (Some(one), Some(other)) => {
             let message = "a collection has two endorsement policies";
             let help = "keep either `signaturePolicy` or `channelConfigPolicy`";
-            let problem = Problem::new(Code::InvalidCollection, message)
-                .at(&one.place)
-                .at(&other.place);
-            cx.report(problem.help(help));
+            let places = [&one.place, &other.place];
+            cx.report_at_both(Code::InvalidCollection, places, message, help);
             return None;
         }
     };

@@ -1,7 +1,7 @@
 //! Checks the names and versions of chaincodes.
 
 use super::ChaincodeReader;
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::input::place_or;
 use crate::network::{Chaincode, names};
 use crate::yaml::Spanned;
@@ -77,10 +77,9 @@ impl ChaincodeReader<'_> {
                  instead of `.`, `_` and `+`",
             )
         };
-        let problem = Problem::new(Code::DuplicateChaincode, message)
-            .at(&self.entry.place)
-            .at(&other.place);
-        self.cx.report(problem.help(help));
+        let places = [&self.entry.place, &other.place];
+        self.cx
+            .report_at_both(Code::DuplicateChaincode, places, message, help);
         true
     }
 }

@@ -4,7 +4,7 @@
 use super::Reader;
 use super::consenters::check_duplicate;
 use super::orderer::{duration, number};
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Place};
 use crate::input::configtx::{self, SmartBft};
 use crate::input::given;
 use crate::network::fabric::units;
@@ -35,10 +35,9 @@ impl Reader<'_> {
             if let Some(known) = consenters.iter().find(|known| known.id == consenter.id) {
                 let message = format!("two consenters have the ID {}", consenter.id);
                 let help = "give each consenter its own ID";
-                let problem = Problem::new(Code::DuplicateConsenter, message)
-                    .at(&entry.id.place)
-                    .at(&known.consenter.place);
-                self.cx.report(problem.help(help));
+                let places = [&entry.id.place, &known.consenter.place];
+                self.cx
+                    .report_at_both(Code::DuplicateConsenter, places, message, help);
             }
             let others = consenters.iter().map(|known| &known.consenter);
             check_duplicate(self.cx, &consenter.consenter, others);

@@ -261,10 +261,8 @@ pub(super) fn check_duplicate<'a>(
     if let Some(known) = duplicate {
         let message = format!("duplicate consenter `{}`", consenter.address.written);
         let help = "each consenter needs its own address and its own certificate";
-        let problem = Problem::new(Code::DuplicateConsenter, message)
-            .at(&consenter.place)
-            .at(&known.place);
-        cx.report(problem.help(help));
+        let places = [&consenter.place, &known.place];
+        cx.report_at_both(Code::DuplicateConsenter, places, message, help);
     }
 }
 

@@ -60,10 +60,9 @@ impl Reader<'_> {
                         "give each organization its own ID",
                     )
                 };
-                let problem = Problem::new(Code::DuplicateOrg, message)
-                    .at(&member.place)
-                    .at(&known.place);
-                self.cx.report(problem.help(help));
+                let places = [&member.place, &known.place];
+                self.cx
+                    .report_at_both(Code::DuplicateOrg, places, message, help);
                 continue;
             }
             members.push(member);
@@ -327,10 +326,8 @@ pub(super) fn check_same_msps(cx: &Context<'_>, config: &ChannelConfig) {
                 member.msp_id
             );
             let help = "give one of the two orgs another ID: otherwise orderers refuse the channel";
-            let problem = Problem::new(Code::DuplicateMspId, message)
-                .at(&member.place)
-                .at(&other.place);
-            cx.report(problem.help(help));
+            let places = [&member.place, &other.place];
+            cx.report_at_both(Code::DuplicateMspId, places, message, help);
         }
     }
 }

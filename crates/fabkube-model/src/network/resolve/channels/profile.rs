@@ -135,10 +135,9 @@ impl Reader<'_> {
              {sections}"
         );
         let help = format!("add to the profile: {}", remedies.join(" and "));
-        let problem = Problem::new(Code::UnusableProfile, message)
-            .at(&profile.place)
-            .at(place);
-        self.cx.report(problem.help(help));
+        let places = [&profile.place, place];
+        self.cx
+            .report_at_both(Code::UnusableProfile, places, message, help);
         None
     }
 

@@ -1,6 +1,6 @@
 //! Checks that each host leads to one node, and to the right one.
 
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::network::resolve::context::Context;
 use crate::network::{Addressing, Node, Org};
 use std::collections::BTreeMap;
@@ -24,10 +24,8 @@ pub(super) fn check_one_node_each(cx: &Context<'_>, orgs: &[Org]) {
                      set `addressing: service` in values.yaml, which lets nodes share a host with \
                      different ports"
                 );
-                let problem = Problem::new(Code::DuplicateHost, message)
-                    .at(&node.place)
-                    .at(&other.place);
-                cx.report(problem.help(help));
+                let places = [&node.place, &other.place];
+                cx.report_at_both(Code::DuplicateHost, places, message, help);
             }
         }
     }

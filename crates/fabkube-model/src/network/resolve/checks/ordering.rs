@@ -146,10 +146,8 @@ fn check_system_channel(cx: &Context<'_>, first: &Org, channels: &[Channel]) {
             );
             let help = "remove one of them: a channel is a system channel if its profile has \
                         `Consortiums`";
-            let problem = Problem::new(Code::NotOneSystemChannel, message)
-                .at(&another.place)
-                .at(&one.place);
-            cx.report(problem.help(help));
+            let places = [&another.place, &one.place];
+            cx.report_at_both(Code::NotOneSystemChannel, places, message, help);
         }
         _ => {}
     }
@@ -166,8 +164,6 @@ fn check_solo(cx: &Context<'_>, orderers: &[&Org], channel: &Channel) {
     );
     let help = "keep one orderer in crypto-config.yaml; to use all of them, write `OrdererType: \
                 etcdraft` and list them in `EtcdRaft.Consenters`";
-    let problem = Problem::new(Code::SeveralSoloOrderers, message)
-        .at(&second.place)
-        .at(&channel.place);
-    cx.report(problem.help(help));
+    let places = [&second.place, &channel.place];
+    cx.report_at_both(Code::SeveralSoloOrderers, places, message, help);
 }

@@ -1,6 +1,6 @@
 //! Checks that settings belong to orgs and nodes that exist.
 
-use crate::diag::{Code, Problem, alike_msp_ids, names_or};
+use crate::diag::{Code, alike_msp_ids, names_or};
 use crate::input::values::OrgSettings;
 use crate::network::resolve::context::Context;
 use crate::network::{Channel, MspSource, Org, OrgKind};
@@ -101,10 +101,8 @@ pub(super) fn check_msp_ids(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]
                 org.domain, org.msp_id, member.msp_id
             );
             let help = "use the same ID throughout configtx.yaml: nodes can have only one";
-            let problem = Problem::new(Code::MspWithTwoIds, message)
-                .at(&member.place)
-                .at(&org.place);
-            cx.report(problem.help(help));
+            let places = [&member.place, &org.place];
+            cx.report_at_both(Code::MspWithTwoIds, places, message, help);
         }
     }
 }

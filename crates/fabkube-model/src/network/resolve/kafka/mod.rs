@@ -7,7 +7,7 @@ mod ensemble;
 mod tests;
 mod zookeeper;
 
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Place};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{BrokerService, Channel, Consensus, DataPaths, Kafka, ZooKeeper};
@@ -141,10 +141,8 @@ fn replicas(cx: &Context<'_>, asked: &KafkaLayout, given: &Spanned<i64>) -> usiz
     if number < least {
         let message = format!("`kafka.replicas` is {number}, but channels name {least} brokers");
         let help = "remove `kafka.replicas`: the default is the number of brokers in the channels";
-        let problem = Problem::new(Code::InvalidBrokers, message)
-            .at(&given.place)
-            .at(&asked.place);
-        cx.report(problem.help(help));
+        let places = [&given.place, &asked.place];
+        cx.report_at_both(Code::InvalidBrokers, places, message, help);
     }
     number.max(least)
 }

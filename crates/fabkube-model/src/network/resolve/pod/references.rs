@@ -1,7 +1,7 @@
 //! Finds duplicate names, and the volumes that are mounted, in the user's additions to a pod.
 
 use super::text;
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::input::values::NodeSettings;
 use crate::network::resolve::context::Context;
 use crate::yaml::{Free, FreeMap, Spanned};
@@ -31,13 +31,10 @@ pub(super) fn check_unique(
     let mut seen = BTreeMap::new();
     for name in names {
         if let Some(earlier) = seen.insert(name.value.clone(), name.place.clone()) {
-            let problem = Problem::new(
-                Code::DuplicateNameInPod,
-                format!("duplicate {what} `{name}`"),
-            )
-            .at(&name.place)
-            .at(&earlier);
-            cx.report(problem.help("remove or change one of the two"));
+            let message = format!("duplicate {what} `{name}`");
+            let help = "remove or change one of the two";
+            let places = [&name.place, &earlier];
+            cx.report_at_both(Code::DuplicateNameInPod, places, message, help);
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Checks the settings of pods. `input` merges the levels of values.yaml.
 
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Place};
 use crate::input::choices::PullPolicy;
 use crate::input::given;
 use crate::input::values::{ImageSettings, ResourceSettings, StorageSettings, TolerationSettings};
@@ -249,10 +249,8 @@ pub(crate) fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resour
                  Kubernetes refuses the pod"
             );
             let help = format!("raise `limits.{name}`, or lower `requests.{name}`");
-            let problem = Problem::new(Code::ContradictorySetting, message)
-                .at(&request.place)
-                .at(&limit.place);
-            cx.report(problem.help(help));
+            let places = [&request.place, &limit.place];
+            cx.report_at_both(Code::ContradictorySetting, places, message, help);
         }
     }
     Resources {

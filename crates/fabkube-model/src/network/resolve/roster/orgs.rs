@@ -4,7 +4,7 @@
 use super::drafts::OrgDraft;
 use super::go_template::{self, Fault};
 use super::names::{msp_id, short_name};
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Place};
 use crate::input::crypto_config::OrgSpec;
 use crate::input::{given, given_or, place_or};
 use crate::network::resolve::context::Context;
@@ -63,10 +63,8 @@ pub(crate) fn expand(cx: &Context<'_>, placement: &Placement<'_>) -> (Vec<OrgDra
                 Some(known) => {
                     let message = format!("two orgs have the Domain `{}`", org.domain);
                     let help = "change the Domain of one of them, or merge them into one org";
-                    let problem = Problem::new(Code::DuplicateDomain, message)
-                        .at(&org.place)
-                        .at(&known.place);
-                    cx.report(problem.help(help));
+                    let places = [&org.place, &known.place];
+                    cx.report_at_both(Code::DuplicateDomain, places, message, help);
                 }
                 None => orgs.push(org),
             }

@@ -132,10 +132,8 @@ impl<'a> Placement<'a> {
                 );
                 let help =
                     format!("remove one of them: `{key}` and `{other_key}` are the same org");
-                let problem = Problem::new(Code::OrgInTwoNamespaces, message)
-                    .at(&other_key.place)
-                    .at(&key.place);
-                cx.report(problem.help(help));
+                let places = [&other_key.place, &key.place];
+                cx.report_at_both(Code::OrgInTwoNamespaces, places, message, help);
             }
         }
     }
@@ -180,10 +178,8 @@ fn report_namespace_option(
         "remove `-n` and set the namespaces in `namespaces.of`; for one common namespace, use \
          `--set namespaces.mode=single -n {option}`"
     );
-    let problem = Problem::new(Code::NamespaceOptionPerOrg, message)
-        .at(&option.place)
-        .at(&mode.place);
-    cx.report(problem.help(help));
+    let places = [&option.place, &mode.place];
+    cx.report_at_both(Code::NamespaceOptionPerOrg, places, message, help);
 }
 
 fn check(cx: &Context<'_>, name: &Spanned<String>) {

@@ -176,10 +176,8 @@ fn wanted<'a>(
                 if let Some(known) = channels.iter().find(|known| known.name == name.value) {
                     let message = format!("duplicate channel `{name}`");
                     let help = "remove one of them";
-                    let problem = Problem::new(Code::DuplicateChannel, message)
-                        .at(&name.place)
-                        .at(&known.place);
-                    problems.push(problem.help(help));
+                    let places = [&name.place, &known.place];
+                    problems.report_at_both(Code::DuplicateChannel, places, message, help);
                     continue;
                 }
                 let Some(profile) = configtx.profiles.get(profile_name) else {

@@ -4,7 +4,7 @@ use super::Wanted;
 use super::channels::{
     bad_name, is_standalone_channel, is_system_channel, orderer_type, unknown_profile,
 };
-use crate::diag::{Code, Problem, Problems};
+use crate::diag::{Code, Problems};
 use crate::input::Inputs;
 use crate::input::configtx::{ConfigTx, Profile};
 use crate::input::crypto_config::CryptoConfig;
@@ -74,10 +74,8 @@ pub(super) fn system_channel<'a>(
         "to use `solo`, keep only one orderer in crypto-config.yaml and write `network: \
          {{genesisProfile: {first}}}` in network.yaml"
     );
-    let problem = Problem::new(Code::GuessedChannelName, message)
-        .at(&profile.place)
-        .at(&first.place);
-    problems.push(problem.help(help));
+    let places = [&profile.place, &first.place];
+    problems.report_at_both(Code::GuessedChannelName, places, message, help);
     Some(SystemChannel { profile, name })
 }
 

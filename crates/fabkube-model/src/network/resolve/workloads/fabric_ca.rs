@@ -2,7 +2,7 @@
 //! which it issues certificates.
 
 use super::monitoring;
-use crate::diag::{Code, Place, Problem, near};
+use crate::diag::{Code, Place, near};
 use crate::input::choices::CaLogLevel;
 use crate::network::addresses::{self, port};
 use crate::network::resolve::context::Context;
@@ -172,10 +172,8 @@ fn check_key(cx: &Context<'_>, org: &OrgDraft, place: &Place) {
         );
         let help = "in crypto-config.yaml, remove `PublicKeyAlgorithm` from `CA`: nodes and users \
                     can still have Ed25519 keys";
-        let problem = Problem::new(Code::UnsupportedByFabricCa, message)
-            .at(place)
-            .at(&org.place);
-        cx.report(problem.help(help));
+        let places = [place, &org.place];
+        cx.report_at_both(Code::UnsupportedByFabricCa, places, message, help);
     }
 }
 

@@ -4,7 +4,7 @@
 #[cfg(test)]
 mod tests;
 
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Place};
 use crate::network::fabric::versions;
 use crate::network::resolve::context::Context;
 use crate::network::{HostPort, addresses, names};
@@ -126,19 +126,15 @@ fn local_brokers<'b>(
         let message = format!("`{first}` is a broker that fabkube runs, but `{other}` is external");
         let help = "list only pods of one StatefulSet; if someone else runs all brokers, write \
                     `kafka: {create: false}` in values.yaml";
-        let problem = Problem::new(Code::InvalidBrokers, message)
-            .at(&other.place)
-            .at(&first.place);
-        cx.report(problem.help(help));
+        let places = [&other.place, &first.place];
+        cx.report_at_both(Code::InvalidBrokers, places, message, help);
     }
     for (other, other_meaning) in &here {
         if let Some((difference, help)) = difference(first_meaning, other_meaning) {
             wrong = true;
             let message = format!("the brokers `{first}` and `{other}` {difference}");
-            let problem = Problem::new(Code::InvalidBrokers, message)
-                .at(&other.place)
-                .at(&first.place);
-            cx.report(problem.help(help));
+            let places = [&other.place, &first.place];
+            cx.report_at_both(Code::InvalidBrokers, places, message, help);
         }
     }
     if wrong { None } else { Some(here) }

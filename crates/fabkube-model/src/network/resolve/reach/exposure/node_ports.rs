@@ -115,10 +115,8 @@ fn take<'a>(
             )
         }
     };
-    let problem = Problem::new(Code::DuplicateEndpoint, message)
-        .at(&other.place)
-        .at(&wanted.place);
-    cx.report(problem.help(help));
+    let places = [&other.place, &wanted.place];
+    cx.report_at_both(Code::DuplicateEndpoint, places, message, help);
 }
 
 fn exhausted(wanted: &WantedPort, range: &Place) -> Problem {

@@ -2,7 +2,7 @@
 //! node's name.
 
 use super::{Exposures, Owner};
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Place};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{ExposedBy, Exposure, HostPort, RouteParent, addresses};
@@ -118,10 +118,8 @@ fn check_names(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
         );
         let help = "set a `host` that no other node has: nodes with the same host in their \
                     certificates could impersonate each other";
-        let problem = Problem::new(Code::ExternalHostTaken, message)
-            .at(&exposure.place)
-            .at(other.place);
-        cx.report(problem.help(help));
+        let places = [&exposure.place, other.place];
+        cx.report_at_both(Code::ExternalHostTaken, places, message, help);
     }
 }
 
@@ -204,8 +202,6 @@ fn report_two(cx: &Context<'_>, one: &Exposure, other: &Exposure, address: &str)
     let help = "set a different `host` for each node \
                 (`orgs.<Domain>.nodes.<Hostname>.expose.host`), or set `domain` instead, which \
                 gives each node its own host";
-    let problem = Problem::new(Code::DuplicateEndpoint, message)
-        .at(&other.place)
-        .at(&one.place);
-    cx.report(problem.help(help));
+    let places = [&other.place, &one.place];
+    cx.report_at_both(Code::DuplicateEndpoint, places, message, help);
 }

@@ -2,7 +2,7 @@
 
 use super::checks::{self, ByName};
 use super::node_ports::WantedPort;
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Place};
 use crate::input::choices::ExposeType;
 use crate::input::given;
 use crate::input::values::ExposureSettings;
@@ -149,10 +149,8 @@ impl Target {
             );
             let help = "use `type: loadBalancer`; or write `loadBalancerSourceRanges: []` next to \
                         `type`, and limit access with `networkPolicies.clients` or a firewall";
-            let problem = Problem::new(Code::RangesWithoutBalancer, message)
-                .at(&range.place)
-                .at(&kind.place);
-            cx.report(problem.help(help));
+            let places = [&range.place, &kind.place];
+            cx.report_at_both(Code::RangesWithoutBalancer, places, message, help);
         }
         let by_name = match by {
             ExposedBy::NodePort { .. } | ExposedBy::LoadBalancer { .. } => ByName::No,
