@@ -40,15 +40,6 @@ impl Dir {
         files
     }
 
-    /// Whether a rule of git ignores a file, which need not exist yet. Never without git.
-    pub fn is_ignored(&self, below: &Path) -> bool {
-        let ended = self.git(
-            "check-ignore --quiet --no-index",
-            self.real().join(below).as_os_str(),
-        );
-        ended.is_some_and(|ended| ended.status.success())
-    }
-
     /// The short ID of the commit that is checked out; `None` without git.
     pub fn commit(&self) -> Option<String> {
         let ended = self.git("rev-parse --short HEAD", OsStr::new("."))?;

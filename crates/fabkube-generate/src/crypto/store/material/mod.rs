@@ -15,7 +15,6 @@ use crate::crypto::x509::reissue::with_name_of_issuer;
 use crate::crypto::x509::secret::Secret;
 use fabkube_model::lock::{self, Lock};
 use fabkube_model::{Network, NodeId, Org, OrgId};
-use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 
 /// The keys and certificates of a network, in the order of its orgs, nodes and users.
@@ -124,16 +123,6 @@ impl PublicMaterial {
     /// public key of its first CA.
     pub fn salt(&self) -> &[u8] {
         self.orgs.first().map_or(&[], |org| &org.ca.public_key)
-    }
-
-    /// Identifies a set of orgs independently of their names: hex, from the keys of their CAs,
-    /// which do not change on renewal.
-    pub fn fingerprint(&self, orgs: &[OrgId]) -> String {
-        let keys: Vec<&str> = orgs
-            .iter()
-            .map(|id| self.org(*id).ca.key_fingerprint.as_str())
-            .collect();
-        hex::encode(Sha256::digest(keys.join(" ")))
     }
 }
 
