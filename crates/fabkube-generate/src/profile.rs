@@ -25,22 +25,14 @@ impl Profile {
     /// The profile for applications in the cluster, with the org's own peers and the orderers of
     /// its channels.
     pub fn new(network: &Network, org: &Org, public: &PublicMaterial) -> Self {
-        Self::of(&View {
-            network,
-            org,
-            public,
-            reached: Reached::Within,
-        })
+        Self::of(&View::new(network, org, public, Reached::Within))
     }
 
     /// The profile for applications that run beside `fabkube connect`.
     pub fn local(network: &Network, org: &Org, public: &PublicMaterial) -> Self {
-        Self::of(&View {
-            network,
-            org,
-            public,
-            reached: Reached::Locally(&network.forwards()),
-        })
+        let forwards = network.forwards();
+        let reached = Reached::Locally(&forwards);
+        Self::of(&View::new(network, org, public, reached))
     }
 
     /// The profile for applications outside the cluster, with the external addresses of the nodes.
@@ -50,12 +42,7 @@ impl Profile {
         public: &PublicMaterial,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
-        let view = View {
-            network,
-            org,
-            public,
-            reached: Reached::Outside,
-        };
+        let view = View::new(network, org, public, Reached::Outside);
         let nodes = org.nodes.iter().chain(view.orderers());
         let (mut exposed, not_exposed): (Vec<_>, Vec<_>) =
             nodes.partition(|node| node.exposure.is_some());
@@ -134,12 +121,7 @@ pub(crate) fn gateway_address(
     org: &Org,
     public: &PublicMaterial,
 ) -> Option<String> {
-    let view = View {
-        network,
-        org,
-        public,
-        reached: Reached::Within,
-    };
+    let view = View::new(network, org, public, Reached::Within);
     let gateway = view.gateway_address().map(|address| address.to_string());
     gateway.or_else(|| view.address(org.nodes.first()?))
 }
@@ -193,6 +175,20 @@ struct View<'a> {
 }
 
 impl<'a> View<'a> {
+    fn new(
+        network: &'a Network,
+        org: &'a Org,
+        public: &'a PublicMaterial,
+        reached: Reached<'a>,
+    ) -> Self {
+        Self {
+            network,
+            org,
+            public,
+            reached,
+        }
+    }
+
     fn channels(&self) -> Vec<&'a Channel> {
         self.network
             .channels
@@ -242,10 +238,7 @@ impl<'a> View<'a> {
                     .ports
                     .iter()
                     .find(|port| port.target == Listener::Grpc);
-                HostPort {
-                    host,
-                    port: port.map_or(port::PEER_GRPC, |port| port.port),
-                }
+                HostPort::new(host, port.map_or(port::PEER_GRPC, |port| port.port))
             }
             Reached::Outside => self.org.exposure.as_ref()?.address(Listener::Grpc)?,
             Reached::Locally(_) => return None,

@@ -153,11 +153,7 @@ pub(super) fn group_of(
     hosts: AddressForm,
 ) -> ConfigGroup {
     let mut problems = Problems::new();
-    let encoding = Encoding {
-        network,
-        public,
-        hosts,
-    };
+    let encoding = Encoding::new(network, public, hosts);
     let group = groups::new_channel_group(&network.channels[0], encoding, &mut problems).unwrap();
     assert!(problems.is_empty(), "{problems:?}");
     group

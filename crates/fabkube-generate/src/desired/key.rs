@@ -58,10 +58,7 @@ impl Key {
 
     /// The claim of this StatefulSet's only pod for one of its templates.
     pub fn claim(&self, template: &str) -> Key {
-        Key {
-            namespace: self.namespace.clone(),
-            name: format!("{template}-{self}-0"),
-        }
+        Key::new(&self.namespace, &format!("{template}-{self}-0"))
     }
 }
 

@@ -251,10 +251,7 @@ pub enum CouchDb {
 impl Node {
     /// The only pod of its StatefulSet.
     pub fn pod(&self) -> Key {
-        Key {
-            namespace: self.key.namespace.clone(),
-            name: format!("{}-0", self.key),
-        }
+        Key::new(&self.key.namespace, &format!("{}-0", self.key))
     }
 }
 

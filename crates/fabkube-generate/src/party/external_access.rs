@@ -128,12 +128,8 @@ impl Services {
 impl ExternalAccess {
     /// The external address of a node, if it is exposed and the address is known.
     pub fn address_of(&self, node: &Node) -> Option<HostPort> {
-        let at_machines = |port: u16| {
-            Some(HostPort {
-                host: self.machines.as_ref()?.host_of(node),
-                port,
-            })
-        };
+        let at_machines =
+            |port: u16| Some(HostPort::new(self.machines.as_ref()?.host_of(node), port));
         if let Some(services) = &self.services
             && let Some((service, port)) = services.of(node)
         {
@@ -141,10 +137,7 @@ impl ExternalAccess {
             let balancers = service.status.load_balancer.ingress.iter();
             let mut hosts = balancers.flat_map(|balancer| [&balancer.ip, &balancer.hostname]);
             return match hosts.find(|host| !host.is_empty()) {
-                Some(host) => Some(HostPort {
-                    host: host.clone(),
-                    port: port.port,
-                }),
+                Some(host) => Some(HostPort::new(host.clone(), port.port)),
                 None => at_machines(port.node_port?),
             };
         }

@@ -278,10 +278,7 @@ fn within(node: &Node) -> Option<HostPort> {
         .iter()
         .find(|port| port.target == Listener::Grpc)?
         .port;
-    Some(HostPort {
-        host: node.host.clone(),
-        port,
-    })
+    Some(HostPort::new(node.host.clone(), port))
 }
 
 /// Whether a node has the same address inside and outside its cluster, because it is dialled by its

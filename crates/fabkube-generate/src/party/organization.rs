@@ -91,10 +91,7 @@ pub(super) struct PartyNode {
 
 impl PartyNode {
     pub(super) fn address(&self) -> HostPort {
-        HostPort {
-            host: self.host.clone(),
-            port: self.port,
-        }
+        HostPort::new(self.host.clone(), self.port)
     }
 }
 

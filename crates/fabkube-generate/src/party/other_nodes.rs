@@ -54,10 +54,7 @@ fn known_nodes<'a>(
     let mut known = Vec::new();
     for org in &network.orgs {
         for node in &org.nodes {
-            let address = HostPort {
-                host: node.common_name.clone(),
-                port: port::grpc(node.role),
-            };
+            let address = HostPort::new(node.common_name.clone(), port::grpc(node.role));
             let exposed = node
                 .exposure
                 .as_ref()

@@ -244,11 +244,7 @@ fn encode_configs(
     problems: &mut Problems,
 ) -> Result<BTreeMap<String, Wanted>, Stop> {
     let local = channel::local_parts(network.channels_with_anchor_peers(), None, problems)?;
-    let encoding = Encoding {
-        network,
-        public: material.public(),
-        hosts: AddressForm::Deployed,
-    };
+    let encoding = Encoding::new(network, material.public(), AddressForm::Deployed);
     let mut all = channel::wanted(encoding, local, problems)?;
     let mut channels = network.channels.iter();
     if let Some(index) = channels.position(|channel| channel.created_by == CreatedBy::SystemBlock) {

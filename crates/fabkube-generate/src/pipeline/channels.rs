@@ -84,11 +84,7 @@ fn wanted(
     local: LocalParts,
     problems: &mut Problems,
 ) -> Result<channel::Wanted, Stop> {
-    let encoding = Encoding {
-        network,
-        public: material.public(),
-        hosts: project.hosts,
-    };
+    let encoding = Encoding::new(network, material.public(), project.hosts);
     let only = channel::wanted(encoding, local, problems)?.pop();
     only.ok_or_else(|| Stop::Internal("an update is of one channel".to_owned()))
 }

@@ -48,11 +48,7 @@ pub fn new_block(options: Options<'_>, problems: &mut Problems) -> Result<NewBlo
     }
 
     let (material, stores) = generate::keys(options, &network, Stage::Channels, problems)?;
-    let encoding = Encoding {
-        network: &network,
-        public: material.public(),
-        hosts: options.project.hosts,
-    };
+    let encoding = Encoding::new(&network, material.public(), options.project.hosts);
     let bytes = channel::genesis_block(&channel, encoding, problems)?;
     Ok(NewBlock {
         channel,

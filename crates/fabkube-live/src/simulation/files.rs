@@ -352,12 +352,10 @@ impl Config {
     }
 
     fn majority(&self, role: PrincipalRole) -> Rule {
-        let rules = self.members.iter().map(|member| {
-            Rule::SignedBy(Principal {
-                msp_id: member.clone(),
-                role,
-            })
-        });
+        let rules = self
+            .members
+            .iter()
+            .map(|member| Rule::SignedBy(Principal::new(member.clone(), role)));
         let all = u32::try_from(self.members.len()).unwrap();
         let is_shared = self.members.contains(PARTNER);
         Rule::OutOf {
@@ -371,10 +369,7 @@ impl Config {
         let mut add = |group: &[&str], part, (name, fact): (&str, &str)| {
             let guard = match group.first() {
                 Some(&"Application") => self.majority(PrincipalRole::Admin),
-                _ => Rule::SignedBy(Principal {
-                    msp_id: "o".into(),
-                    role: PrincipalRole::Admin,
-                }),
+                _ => Rule::SignedBy(Principal::new("o", PrincipalRole::Admin)),
             };
             let setting = Setting {
                 facts: [(name.into(), fact.into())].into(),

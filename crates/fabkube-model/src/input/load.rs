@@ -220,9 +220,8 @@ fn load_network(
 fn channel_option(project: &Project) -> Option<Spanned<ChannelEntry>> {
     let choice = project.channel.as_ref()?;
     let profile = choice.profile.as_ref()?;
-    let option = |text: &str, value: &str| Spanned {
-        value: value.to_owned(),
-        place: Place::option(&format!("{text} {value}")),
+    let option = |text: &str, value: &str| {
+        Spanned::new(value.to_owned(), Place::option(&format!("{text} {value}")))
     };
     let name = option("--channel", &choice.channel);
     let place = name.place.clone();

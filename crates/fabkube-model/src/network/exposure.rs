@@ -97,10 +97,7 @@ impl Exposure {
     /// The external address of a listener, if it is declared.
     pub fn address(&self, listener: Listener) -> Option<HostPort> {
         let port = self.ports.iter().find(|port| port.name == listener)?;
-        Some(HostPort {
-            host: self.host.clone()?,
-            port: port.port,
-        })
+        Some(HostPort::new(self.host.clone()?, port.port))
     }
 
     /// Whether it has this external host.

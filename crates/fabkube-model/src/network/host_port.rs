@@ -12,6 +12,13 @@ pub struct HostPort {
     pub port: u16,
 }
 
+impl HostPort {
+    pub fn new(host: impl Into<String>, port: u16) -> Self {
+        let host = host.into();
+        Self { host, port }
+    }
+}
+
 impl FromStr for HostPort {
     type Err = String;
 
@@ -32,10 +39,7 @@ impl FromStr for HostPort {
         if host.is_empty() {
             return Err(format!("`{text}` has no host: write `host:port`"));
         }
-        Ok(Self {
-            host: host.to_owned(),
-            port: check_port(port)?,
-        })
+        Ok(Self::new(host, check_port(port)?))
     }
 }
 

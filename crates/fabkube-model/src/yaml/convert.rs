@@ -124,16 +124,8 @@ mod tests {
 
     fn scalar(text: &str) -> Scalar {
         match text.strip_prefix('\'') {
-            Some(text) => Scalar {
-                text: text.trim_end_matches('\'').into(),
-                style: Style::Quoted,
-                tag: None,
-            },
-            None => Scalar {
-                text: text.into(),
-                style: Style::Plain,
-                tag: None,
-            },
+            Some(text) => Scalar::untagged(text.trim_end_matches('\''), Style::Quoted),
+            None => Scalar::untagged(text, Style::Plain),
         }
     }
 

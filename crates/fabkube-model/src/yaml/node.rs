@@ -30,6 +30,16 @@ pub struct Scalar {
     pub tag: Option<String>,
 }
 
+impl Scalar {
+    pub(super) fn untagged(text: impl Into<String>, style: Style) -> Self {
+        Self {
+            text: text.into(),
+            style,
+            tag: None,
+        }
+    }
+}
+
 /// Whether a scalar can be something other than a string.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Style {
@@ -54,11 +64,7 @@ impl Node {
     /// A scalar without quotes.
     pub fn plain(text: impl Into<String>, place: Place) -> Self {
         Self {
-            content: Content::Scalar(Scalar {
-                text: text.into(),
-                style: Style::Plain,
-                tag: None,
-            }),
+            content: Content::Scalar(Scalar::untagged(text, Style::Plain)),
             place,
         }
     }
@@ -66,11 +72,7 @@ impl Node {
     /// A string.
     pub fn string(text: impl Into<String>, place: Place) -> Self {
         Self {
-            content: Content::Scalar(Scalar {
-                text: text.into(),
-                style: Style::Quoted,
-                tag: None,
-            }),
+            content: Content::Scalar(Scalar::untagged(text, Style::Quoted)),
             place,
         }
     }

@@ -57,8 +57,5 @@ fn listed(group: &ConfigGroup, key: &str) -> Vec<HostPort> {
 }
 
 fn at(host: String, port: u32) -> Option<HostPort> {
-    Some(HostPort {
-        host,
-        port: u16::try_from(port).ok()?,
-    })
+    Some(HostPort::new(host, u16::try_from(port).ok()?))
 }

@@ -12,3 +12,17 @@ pub(crate) struct Encoding<'a> {
     pub public: &'a PublicMaterial,
     pub hosts: AddressForm,
 }
+
+impl<'a> Encoding<'a> {
+    pub(crate) fn new(
+        network: &'a Network,
+        public: &'a PublicMaterial,
+        hosts: AddressForm,
+    ) -> Self {
+        Self {
+            network,
+            public,
+            hosts,
+        }
+    }
+}

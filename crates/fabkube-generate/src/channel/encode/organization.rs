@@ -23,11 +23,7 @@ pub(crate) fn organization(
     problems: &mut Problems,
 ) -> Result<String, Stop> {
     let nobody = PublicMaterial { orgs: Vec::new() };
-    let encoding = Encoding {
-        network,
-        public: &nobody,
-        hosts,
-    };
+    let encoding = Encoding::new(network, &nobody, hosts);
     let section = match org {
         StandaloneOrg::Foreign | StandaloneOrg::Orderer(_) => "Orderer",
         StandaloneOrg::Application(_) => "Application",

@@ -69,11 +69,7 @@ pub(crate) fn encode(
     store: &Store,
     problems: &mut Problems,
 ) -> Result<Artifacts, Stop> {
-    let encoding = Encoding {
-        network,
-        public,
-        hosts: AddressForm::Deployed,
-    };
+    let encoding = Encoding::new(network, public, AddressForm::Deployed);
     let mut blocks = Vec::new();
     let mut made = Vec::new();
     for (channel, stored) in network.channels_with_block().zip(history.blocks) {

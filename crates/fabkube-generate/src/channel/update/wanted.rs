@@ -401,11 +401,7 @@ mod tests {
         let mut problems = Problems::new();
         let material = public(&network);
         let local = local_parts(network.channels.clone(), None, &mut problems).unwrap();
-        let encoding = Encoding {
-            network: &network,
-            public: &material,
-            hosts: AddressForm::AsWritten,
-        };
+        let encoding = Encoding::new(&network, &material, AddressForm::AsWritten);
         let bytes = wanted(encoding, local, &mut problems).unwrap()[0].to_bytes();
         let place = Place::option("mychannel.wanted");
         let updates = Wanted::read(&bytes, &place)

@@ -21,10 +21,7 @@ struct Case {
 }
 
 fn key(name: &str) -> Key {
-    Key {
-        namespace: "fabric".into(),
-        name: name.into(),
-    }
+    Key::new("fabric", name)
 }
 
 fn definition() -> lifecycle::Definition {

@@ -92,11 +92,7 @@ impl Reference {
             channel_creation(channel)
         } else {
             let public = public_in(&network, &self.dir);
-            let encoding = Encoding {
-                network: &network,
-                public: &public,
-                hosts: AddressForm::AsWritten,
-            };
+            let encoding = Encoding::new(&network, &public, AddressForm::AsWritten);
             genesis_block(channel, encoding, &mut problems)
         };
         made.unwrap_or_else(|e| panic!("{}: {e:?} {problems:?}", self.file.display()))

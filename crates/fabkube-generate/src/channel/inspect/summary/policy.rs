@@ -77,11 +77,7 @@ fn principal(identity: &Value) -> String {
         .into_iter()
         .find(|known| known.as_str() == role)
     {
-        return Principal {
-            msp_id: msp_id.to_owned(),
-            role,
-        }
-        .to_string();
+        return Principal::new(msp_id, role).to_string();
     }
     let unit = text(&principal["organizational_unit_identifier"]);
     if !unit.is_empty() {

@@ -49,11 +49,7 @@ pub(super) fn updates_of(
 ) -> (Result<Vec<Update>, Stop>, Problems) {
     let mut problems = Problems::new();
     let local = local_parts(network.channels.clone(), Some(current), &mut problems).unwrap();
-    let encoding = Encoding {
-        network: &network,
-        public,
-        hosts: AddressForm::AsWritten,
-    };
+    let encoding = Encoding::new(&network, public, AddressForm::AsWritten);
     let updates = wanted(encoding, local, &mut problems)
         .and_then(|mut wanted| wanted.remove(0).target(current, &mut problems))
         .and_then(|target| current.updates_to(target, Form::Bare, &mut problems));

@@ -122,10 +122,7 @@ impl<P> Rule<P> {
 impl Rule {
     /// The rule that any identity of an MSP satisfies.
     pub fn member_of(msp_id: &str) -> Self {
-        Rule::SignedBy(Principal {
-            msp_id: msp_id.to_owned(),
-            role: PrincipalRole::Member,
-        })
+        Rule::SignedBy(Principal::new(msp_id, PrincipalRole::Member))
     }
 
     /// Who commits chaincode definitions without a policy `LifecycleEndorsement`: most members
@@ -168,6 +165,13 @@ pub fn gate(n: u32, rules: &[String]) -> String {
 pub struct Principal {
     pub msp_id: String,
     pub role: PrincipalRole,
+}
+
+impl Principal {
+    pub fn new(msp_id: impl Into<String>, role: PrincipalRole) -> Self {
+        let msp_id = msp_id.into();
+        Self { msp_id, role }
+    }
 }
 
 impl fmt::Display for Principal {

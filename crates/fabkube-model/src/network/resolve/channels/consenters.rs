@@ -47,10 +47,7 @@ impl Reader<'_> {
         };
         let server = server?;
         let client = client?;
-        let written = HostPort {
-            host: host.value.clone(),
-            port: number,
-        };
+        let written = HostPort::new(host.value.clone(), number);
         let address = if let CertificateSource::NodeTls(node) = &server {
             self.check_host_of_certificate(&written, *node, &host.place);
             self.check_other_certificate("ClientTLSCert", &client, *node, &client_tls_cert.place);

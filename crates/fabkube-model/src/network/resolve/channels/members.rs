@@ -279,10 +279,7 @@ impl Reader<'_> {
         {
             return None;
         }
-        Some(HostPort {
-            host: entry.host.value.clone(),
-            port,
-        })
+        Some(HostPort::new(entry.host.value.clone(), port))
     }
 
     /// Whether a node belongs to this organization.

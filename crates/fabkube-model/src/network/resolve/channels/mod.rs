@@ -331,10 +331,7 @@ impl Reader<'_> {
             _ => written.host.clone(),
         };
         Address {
-            inside: HostPort {
-                host,
-                port: written.port,
-            },
+            inside: HostPort::new(host, written.port),
             outside: node.and_then(|node| self.exposures.outside(node, Listener::Grpc)),
             written,
             node,

@@ -20,6 +20,12 @@ pub(crate) struct Written<'a> {
     pub listener: Listener,
 }
 
+impl<'a> Written<'a> {
+    pub(crate) fn new(at: &'a HostPort, listener: Listener) -> Self {
+        Self { at, listener }
+    }
+}
+
 /// How a node is reached in the cluster.
 #[derive(Clone, Debug)]
 pub(crate) struct Endpoint {
@@ -76,10 +82,7 @@ fn endpoint(
     written: &[Written<'_>],
 ) -> Endpoint {
     let host = hosts::dialled(cx, node);
-    let discovered = discovery_port(cx, org, node).map(|port| HostPort {
-        host: host.clone(),
-        port,
-    });
+    let discovered = discovery_port(cx, org, node).map(|port| HostPort::new(host.clone(), port));
     let mut written = written.to_vec();
     let listener = Listener::Grpc;
     written.extend(discovered.iter().map(|at| Written { at, listener }));
@@ -131,20 +134,20 @@ fn written<'a>(
         let others = config.endpoints().map(|address| (address, Listener::Grpc));
         for (address, listener) in consenters.chain(others) {
             if let Some(node) = address.node {
-                addresses.entry(node).or_default().push(Written {
-                    at: &address.inside,
-                    listener,
-                });
+                addresses
+                    .entry(node)
+                    .or_default()
+                    .push(Written::new(&address.inside, listener));
             }
         }
     }
     // If the cluster's DNS resolves an external host to the Service, the Service must also offer
     // the external port.
     for ExternalAddress { node, listener, at } in outside {
-        addresses.entry(*node).or_default().push(Written {
-            at,
-            listener: *listener,
-        });
+        addresses
+            .entry(*node)
+            .or_default()
+            .push(Written::new(at, *listener));
     }
     addresses
 }
@@ -233,34 +236,16 @@ mod tests {
 
     #[test]
     fn consenters_and_clients_are_routed_to_separate_listeners() {
-        let address = |port: u16| HostPort {
-            host: "a".to_owned(),
-            port,
-        };
+        let address = |port: u16| HostPort::new("a", port);
         let clients = address(7053);
         let usual = address(7050);
         let consenters = address(8059);
-        let outside = HostPort {
-            host: "192.0.2.1".to_owned(),
-            port: 30000,
-        };
+        let outside = HostPort::new("192.0.2.1", 30000);
         let written = [
-            Written {
-                at: &outside,
-                listener: Listener::Grpc,
-            },
-            Written {
-                at: &clients,
-                listener: Listener::Grpc,
-            },
-            Written {
-                at: &usual,
-                listener: Listener::Grpc,
-            },
-            Written {
-                at: &consenters,
-                listener: Listener::Cluster,
-            },
+            Written::new(&outside, Listener::Grpc),
+            Written::new(&clients, Listener::Grpc),
+            Written::new(&usual, Listener::Grpc),
+            Written::new(&consenters, Listener::Cluster),
         ];
         let listeners = vec![
             (Listener::Grpc, 7050),

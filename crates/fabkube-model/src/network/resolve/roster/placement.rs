@@ -44,10 +44,11 @@ impl<'a> Placement<'a> {
             create: _,
         } = &cx.inputs.values.settings.namespaces;
         settings::choice(cx, mode, "namespace mode");
-        let option = cx.inputs.namespace.as_ref().map(|name| Spanned {
-            value: name.clone(),
-            place: Place::option(&format!("-n {name}")),
-        });
+        let option = cx
+            .inputs
+            .namespace
+            .as_ref()
+            .map(|name| Spanned::new(name.clone(), Place::option(&format!("-n {name}"))));
         if are_per_org(cx) {
             if !is_default(name) {
                 let message = "`namespaces.name` has no effect: each org has its own namespace";

@@ -12,10 +12,10 @@ use crate::yaml::Spanned;
 /// The version as the user wrote it; empty if it is not set.
 pub(crate) fn wanted(inputs: &Inputs) -> Spanned<String> {
     match &inputs.fabric_version {
-        Some(version) => Spanned {
-            value: version.clone(),
-            place: Place::option(&format!("--fabric-version {version}")),
-        },
+        Some(version) => Spanned::new(
+            version.clone(),
+            Place::option(&format!("--fabric-version {version}")),
+        ),
         None => inputs.values.settings.fabric.version.clone(),
     }
 }

@@ -108,10 +108,7 @@ fn service(cx: &Context<'_>, org: &OrgDraft, exposure: Option<&Exposure>) -> Opt
     let outside = exposure.and_then(|exposure| exposure.address(Listener::Grpc));
     let outside: Vec<Written> = outside
         .iter()
-        .map(|at| Written {
-            at,
-            listener: Listener::Grpc,
-        })
+        .map(|at| Written::new(at, Listener::Grpc))
         .collect();
     let (_, ports) = ports::ports(vec![(Listener::Grpc, port::grpc(org.role()))], &outside);
     Some(Service {

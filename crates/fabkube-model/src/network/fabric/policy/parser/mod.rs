@@ -309,10 +309,7 @@ fn principal(text: &str) -> Result<Principal, String> {
             "the MSP ID in `{text}` may contain only letters, digits, `.` and `-`"
         ));
     }
-    Ok(Principal {
-        msp_id: msp_id.to_owned(),
-        role,
-    })
+    Ok(Principal::new(msp_id, role))
 }
 
 #[cfg(test)]

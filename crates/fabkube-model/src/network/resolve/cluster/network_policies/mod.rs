@@ -7,7 +7,7 @@ use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::structures;
 use crate::network::{
     ChaincodeRuntime, DockerHost, DockerServer, FabricCa, Ingress, Kafka, Labels, Listener,
-    Namespace, NetworkPolicy, Node, Org, PodSet, PodSource, Port, Role, Sources, agent, names,
+    Namespace, NetworkPolicy, Node, Org, PodSource, Port, Role, Sources, Workload, agent, names,
 };
 use crate::yaml::{FreeMap, Spanned};
 use std::collections::BTreeSet;
@@ -269,15 +269,8 @@ impl<'a> Policies<'a> {
 
     /// For the Docker that an org's peers share. It accepts commands from everyone who reaches it.
     fn of_docker(&self, org: &Org, docker: &DockerServer) -> NetworkPolicy {
-        NetworkPolicy {
-            name: docker.name.clone(),
-            labels: docker.labels.clone(),
-            selector: self.own(docker.selector.clone()),
-            ingress: vec![Ingress {
-                ports: vec![docker.port],
-                from: only(vec![self.of_org(org, Role::Peer.as_str())], &[]),
-            }],
-        }
+        let peers = self.of_org(org, Role::Peer.as_str());
+        self.of_workload(docker, vec![from_pods(&[docker.port], vec![peers])])
     }
 
     /// For an org's Fabric CA, which everyone who has or needs a certificate calls.
@@ -289,12 +282,7 @@ impl<'a> Policies<'a> {
                 only(Vec::new(), &self.settings.monitoring),
             ),
         ];
-        NetworkPolicy {
-            name: ca.name.clone(),
-            labels: ca.labels.clone(),
-            selector: self.own(ca.selector.clone()),
-            ingress: ingress(ca.ports.iter(), rules),
-        }
+        self.of_workload(ca, ingress(ca.ports.iter(), rules))
     }
 
     /// Orderers and other brokers connect to brokers. Brokers and other servers connect to
@@ -308,28 +296,19 @@ impl<'a> Policies<'a> {
         });
         let mut clients = self.of_components(&["orderer"]);
         clients.push(of_brokers.clone());
-        let to_brokers = vec![Ingress {
-            ports: vec![kafka.port],
-            from: only(clients, &[]),
-        }];
+        let to_brokers = vec![from_pods(&[kafka.port], clients)];
         let ports = kafka.zookeeper.ports;
         let to_servers = vec![
-            Ingress {
-                ports: vec![ports.client],
-                from: only(vec![of_brokers], &[]),
-            },
-            Ingress {
-                ports: vec![ports.peer, ports.election],
-                from: only(vec![of_servers], &[]),
-            },
+            from_pods(&[ports.client], vec![of_brokers]),
+            from_pods(&[ports.peer, ports.election], vec![of_servers]),
         ];
         [
-            self.of_pod_set(brokers, to_brokers),
-            self.of_pod_set(servers, to_servers),
+            self.of_workload(brokers, to_brokers),
+            self.of_workload(servers, to_servers),
         ]
     }
 
-    fn of_pod_set(&self, pods: &PodSet, ingress: Vec<Ingress>) -> NetworkPolicy {
+    fn of_workload(&self, pods: &Workload, ingress: Vec<Ingress>) -> NetworkPolicy {
         NetworkPolicy {
             name: pods.name.clone(),
             labels: pods.labels.clone(),
@@ -372,6 +351,14 @@ impl<'a> Policies<'a> {
                 selector: names::component_selector(self.network, component),
             })
             .collect()
+    }
+}
+
+/// A rule that admits only these pods.
+fn from_pods(ports: &[u16], pods: Vec<PodSource>) -> Ingress {
+    Ingress {
+        ports: ports.to_vec(),
+        from: only(pods, &[]),
     }
 }
 

@@ -138,10 +138,7 @@ fn check_addresses(cx: &Context<'_>, exposures: &Exposures) {
         else {
             continue;
         };
-        let dialled = HostPort {
-            host: addresses::plain(&address.host),
-            port: address.port,
-        };
+        let dialled = HostPort::new(addresses::plain(&address.host), address.port);
         let Some((other, node_port)) = known.insert(dialled, (exposure, port.node_port)) else {
             continue;
         };
