@@ -347,10 +347,8 @@ pub struct Certificate {
 impl Desired {
     /// The StatefulSets that this run may stop.
     pub fn stateful_sets(&self) -> impl Iterator<Item = &Workload> {
-        self.workloads
-            .iter()
+        self.managed_workloads()
             .filter(|workload| workload.stateful_pods > 0)
-            .filter(|workload| self.manages(&workload.org))
     }
 
     pub fn orderers(&self) -> impl Iterator<Item = &Node> {
@@ -360,11 +358,7 @@ impl Desired {
     /// Whether the files make an orderer a consenter. Solo and Kafka have none, and channels that a
     /// transaction has created usually inherit theirs.
     pub fn is_consenter(&self, orderer: &Node, channel: &Channel) -> bool {
-        let system = self
-            .channels
-            .iter()
-            .find(|channel| channel.created_by == CreatedBy::SystemBlock);
-        let channel = match system {
+        let channel = match self.system_channel() {
             Some(system) if channel.consenters.is_empty() => system,
             _ => channel,
         };
@@ -505,11 +499,16 @@ impl Desired {
         }
     }
 
-    /// Whether orderers create channels themselves, and cannot join or leave them on request.
-    pub fn has_system_channel(&self) -> bool {
+    /// The system channel, if there is one.
+    pub fn system_channel(&self) -> Option<&Channel> {
         self.channels
             .iter()
-            .any(|channel| channel.created_by == CreatedBy::SystemBlock)
+            .find(|channel| channel.created_by == CreatedBy::SystemBlock)
+    }
+
+    /// Whether orderers create channels themselves, and cannot join or leave them on request.
+    pub fn has_system_channel(&self) -> bool {
+        self.system_channel().is_some()
     }
 
     /// Each chaincode, once for each of its channels.

@@ -311,10 +311,7 @@ fn starts(
     payload: &Payload,
     problems: &mut Problems,
 ) -> Result<Vec<Start>, Stop> {
-    let system = network
-        .channels
-        .iter()
-        .find(|channel| channel.created_by == CreatedBy::SystemBlock);
+    let system = network.system_channel();
     let mut all = Vec::new();
     for channel in &network.channels {
         let wanted = &payload.configs[&channel.name];

@@ -6,7 +6,7 @@ use crate::channel::AddressForm;
 use crate::crypto;
 use fabkube_model::lock::{Lock, LockPolicy, Replacements};
 use fabkube_model::{
-    Addressing, Code, CreatedBy, Immutable, Network, Place, Problem, Problems, Project, Stop,
+    Addressing, Code, Immutable, Network, Place, Problem, Problems, Project, Stop,
 };
 
 /// The lock file of a project; empty if it has none.
@@ -62,8 +62,7 @@ pub(super) fn remember_choices(network: &Network, lock: &mut Lock) {
         Addressing::Domain => "domain".to_owned(),
         Addressing::Service => String::new(),
     };
-    let mut channels = network.channels.iter();
-    if let Some(system) = channels.find(|channel| channel.created_by == CreatedBy::SystemBlock) {
+    if let Some(system) = network.system_channel() {
         lock.system_channel.clone_from(&system.name);
     }
 }

@@ -53,11 +53,7 @@ pub(super) struct Source<'a> {
 impl Live {
     /// The genesis block of a channel, from the first orderer that has it.
     pub async fn genesis_block(&self, channel: &str) -> Option<Vec<u8>> {
-        let orderers = self
-            .desired
-            .nodes
-            .iter()
-            .filter(|node| node.role == Role::Orderer);
+        let orderers = self.desired.orderers();
         for orderer in orderers.filter_map(|node| self.own_orderer(node, channel).ok()) {
             if let Ok(block) = orderer.blocks(channel).get(Position::Number(0)).await {
                 return Some(block.to_bytes());

@@ -221,6 +221,11 @@ impl Problems {
         self.list.iter().filter(|p| p.severity == severity).count()
     }
 
+    /// Whether a problem with this code was reported.
+    pub fn has(&self, code: Code) -> bool {
+        self.list.iter().any(|problem| problem.code == code)
+    }
+
     pub fn has_errors(&self) -> bool {
         self.count(Severity::Error) > 0
     }

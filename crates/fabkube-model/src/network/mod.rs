@@ -225,6 +225,13 @@ impl Network {
         self.channels.iter().find(|channel| channel.name == name)
     }
 
+    /// The system channel, if there is one.
+    pub fn system_channel(&self) -> Option<&Channel> {
+        self.channels
+            .iter()
+            .find(|channel| channel.created_by == CreatedBy::SystemBlock)
+    }
+
     /// Every node of every org.
     pub fn nodes(&self) -> impl Iterator<Item = &Node> {
         self.orgs.iter().flat_map(|org| &org.nodes)

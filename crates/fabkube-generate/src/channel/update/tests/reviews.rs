@@ -135,10 +135,7 @@ fn reviews(update: &[u8], channel: &Current) -> Option<Reviews> {
     let summary = update.summary(&[], &mut problems).ok()?;
     let summary = summary.replace(&update.fingerprint(), "");
     Some(Reviews {
-        has_ignored_field: summary.contains("orderers ignore")
-            || problems
-                .iter()
-                .any(|problem| problem.code == Code::UnknownFields),
+        has_ignored_field: summary.contains("orderers ignore") || problems.has(Code::UnknownFields),
         summary: format!("{summary}{problems:?}"),
         effects: match channel.review(&update, None) {
             Standing::Open(review) => review.changes.iter().map(Change::to_string).collect(),

@@ -269,9 +269,7 @@ fn check_pinned(
 
     let mut gone: Vec<_> = request.pinned.iter().collect();
     gone.retain(|pinned| !here.contains(&pinned.fingerprint));
-    let is_reported = problems
-        .iter()
-        .any(|problem| problem.code == Code::ChangedConsenterKey);
+    let is_reported = problems.has(Code::ChangedConsenterKey);
     if gone.is_empty() || is_reported {
         return Ok(());
     }

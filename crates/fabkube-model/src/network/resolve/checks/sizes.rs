@@ -3,7 +3,7 @@
 use crate::diag::{Code, Place, Problem};
 use crate::network::fabric::units;
 use crate::network::resolve::context::Context;
-use crate::network::{Channel, CreatedBy, Network, Node, Org, OrgKind, Role, StateDatabase};
+use crate::network::{Channel, Network, Node, Org, OrgKind, Role, StateDatabase};
 use crate::yaml::{Free, FreeMap};
 
 /// The default of `max_document_size` since CouchDB 3.0.
@@ -23,11 +23,7 @@ struct Largest<'a> {
 /// Compares the limits of each node with its channels.
 pub(super) fn check(cx: &Context<'_>, network: &Network) {
     // A channel without an Orderer section has that of the system channel.
-    let inherited = network
-        .channels
-        .iter()
-        .find(|channel| channel.created_by == CreatedBy::SystemBlock)
-        .and_then(absolute_max_bytes);
+    let inherited = network.system_channel().and_then(absolute_max_bytes);
     for org in &network.orgs {
         let largest = network
             .channels
