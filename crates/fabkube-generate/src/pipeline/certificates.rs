@@ -85,14 +85,9 @@ pub fn renew(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::Renewed>, Stop> {
-    let network = load::network_for(project, Stage::Keys, problems)?;
-    changing(
-        project,
-        &network,
-        problems,
-        progress,
-        |request, problems| crypto::renew(request, choice, problems, progress),
-    )
+    changing(project, problems, progress, |request, problems| {
+        crypto::renew(request, choice, problems, progress)
+    })
 }
 
 /// Replaces keys, revokes the old ones, and updates the lock file.
@@ -103,14 +98,9 @@ pub fn replace_keys(
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::Revoked>, Stop> {
     let save = |lock: &Lock| lock.save(&project.lock_file());
-    let network = load::network_for(project, Stage::Keys, problems)?;
-    changing(
-        project,
-        &network,
-        problems,
-        progress,
-        |request, problems| choice.replace(request, problems, save),
-    )
+    changing(project, problems, progress, |request, problems| {
+        choice.replace(request, problems, save)
+    })
 }
 
 /// Replaces CAs and all keys that they have certified, and updates the lock file.
@@ -121,14 +111,9 @@ pub fn replace_authorities(
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::NewAuthority>, Stop> {
     let save = |lock: &Lock| lock.save(&project.lock_file());
-    let network = load::network_for(project, Stage::Keys, problems)?;
-    changing(
-        project,
-        &network,
-        problems,
-        progress,
-        |request, problems| choice.replace(request, problems, save),
-    )
+    changing(project, problems, progress, |request, problems| {
+        choice.replace(request, problems, save)
+    })
 }
 
 /// Seals all private keys. A project without a key for backups gets one first, so that later
@@ -139,8 +124,7 @@ pub fn seal(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<crypto::Sealed, Stop> {
-    let network = load::network_for(project, Stage::Keys, problems)?;
-    changing(project, &network, problems, progress, |request, _| {
+    changing(project, problems, progress, |request, _| {
         let crypto::Request { network, store, .. } = *request;
         if crypto::backup_key(network, store)?.is_none() {
             crypto::generate_backup_key(network, store)?;
@@ -178,7 +162,7 @@ pub fn generate_backup_key(
     network: &Network,
     problems: &mut Problems,
 ) -> Result<BackupKey, Stop> {
-    changing(project, network, problems, &Silent, |request, _| {
+    changing_network(project, network, problems, &Silent, |request, _| {
         let known = crypto::backup_key(request.network, request.store)?;
         known.map_or_else(
             || crypto::generate_backup_key(request.network, request.store),
@@ -206,18 +190,24 @@ pub fn revoke(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::Revoked>, Stop> {
+    changing(project, problems, progress, |request, problems| {
+        crypto::revoke(request, names, problems)
+    })
+}
+
+/// Resolves the project's network, and changes its keys.
+fn changing<T>(
+    project: &Project,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+    change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
+) -> Result<T, Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
-    changing(
-        project,
-        &network,
-        problems,
-        progress,
-        |request, problems| crypto::revoke(request, names, problems),
-    )
+    changing_network(project, &network, problems, progress, change)
 }
 
 /// Runs a change that can add private keys.
-fn changing<T>(
+fn changing_network<T>(
     project: &Project,
     network: &Network,
     problems: &mut Problems,
