@@ -3,10 +3,9 @@
 use crate::grpc::{self, Grpc};
 use crate::{Error, Result};
 use fabric_proto::common::{Block, ChannelHeader, Empty, Header, Payload};
-use fabric_proto::required;
 use fabric_proto::rpc::blocks::{DeliverResponse, SeekInfo, SeekPosition, SeekSpecified};
 use fabric_proto::signer::{channel_header, signature_header, signed};
-use fabric_proto::{BlockHashes, Signer, ValidationCode};
+use fabric_proto::{BlockHashes, Signer, ValidationCode, required};
 use futures_util::stream::{self, BoxStream};
 use prost::Message;
 use std::sync::Arc;

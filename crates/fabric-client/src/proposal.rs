@@ -11,10 +11,8 @@ use fabric_proto::peer::{
     ChaincodeInput, ChaincodeInvocationSpec, ChaincodeProposalPayload, ChaincodeSpec, Endorsement,
     TransactionAction,
 };
-use fabric_proto::required;
-use fabric_proto::rpc;
 use fabric_proto::signer::{channel_header, signature_header, signed};
-use fabric_proto::{Effects, Signer};
+use fabric_proto::{Effects, Signer, required, rpc};
 use prost::Message;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};

@@ -5,8 +5,7 @@ use crate::cluster;
 use crate::reconcile::Observed;
 use crate::reconcile::action::Step;
 use crate::reconcile::observed::Object;
-use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::ObjectKey;
+use fabkube_generate::desired::{Desired, ObjectKey};
 use std::collections::BTreeMap;
 use std::time::Duration;
 

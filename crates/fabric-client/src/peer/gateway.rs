@@ -3,12 +3,11 @@
 //! in a network without TLS.
 
 use crate::{Commit, Peer, Proposal, Result, Transaction};
-use fabric_proto::ValidationCode;
-use fabric_proto::required;
 use fabric_proto::rpc::gateway::{
     CommitStatusRequest, CommitStatusResponse, EndorseResponse, EvaluateResponse, Request,
 };
 use fabric_proto::signer::signed;
+use fabric_proto::{ValidationCode, required};
 use prost::Message;
 
 impl Peer {

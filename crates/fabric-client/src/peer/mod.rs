@@ -12,9 +12,8 @@ pub use lifecycle::{Approvals, Committed};
 
 use crate::grpc::Grpc;
 use crate::{Blocks, Commit, Endorsed, Endpoint, Error, Invocation, Proposal, Result, Transaction};
-use fabric_proto::Signer;
-use fabric_proto::required;
 use fabric_proto::rpc::peer::ProposalResponse;
+use fabric_proto::{Signer, required};
 use prost::Message;
 use std::sync::Arc;
 use std::time::Duration;

@@ -8,8 +8,7 @@ use super::reach::ordering::Ordering;
 use super::reach::ports::Endpoints;
 use super::roster::Roster;
 use super::{chaincodes, channels, kafka};
-use crate::network::Stage;
-use crate::network::{Channel, Kafka};
+use crate::network::{Channel, Kafka, Stage};
 
 /// The decisions that pods are built from. It is never changed after [`Plan::new`].
 pub(super) struct Plan<'a> {

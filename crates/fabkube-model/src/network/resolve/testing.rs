@@ -6,8 +6,7 @@ use super::kafka;
 use super::roster::Roster;
 use crate::diag::Problems;
 use crate::input::Inputs;
-use crate::network::Stage;
-use crate::network::{Consensus, Network};
+use crate::network::{Consensus, Network, Stage};
 use crate::yaml::Spanned;
 
 /// Runs a step on inputs. Returns its result and the reported problems.

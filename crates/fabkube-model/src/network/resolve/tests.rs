@@ -3,8 +3,9 @@
 
 use crate::diag::{Code, Problems, Stop};
 use crate::input;
-use crate::network::Stage;
-use crate::network::{Address, Addressing, MemberOrg, Network, Node, OrgKind, resolve, sample};
+use crate::network::{
+    Address, Addressing, MemberOrg, Network, Node, OrgKind, Stage, resolve, sample,
+};
 use crate::project::Project;
 
 const ORGS: &str = r#"

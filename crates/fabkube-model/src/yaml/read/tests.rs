@@ -2,8 +2,7 @@
 
 use super::*;
 use crate::diag::{Problem, Problems};
-use crate::yaml::Dialect;
-use crate::yaml::{Ordered, Spanned, Value, parse, to_text};
+use crate::yaml::{Dialect, Ordered, Spanned, Value, parse, to_text};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;

@@ -1,6 +1,5 @@
 use super::*;
-use serde_json::Value;
-use serde_json::json;
+use serde_json::{Value, json};
 
 fn fixture(name: &str) -> Vec<u8> {
     let path = fabkube_model::fs::testing::repository()

@@ -8,14 +8,13 @@ use crate::input::given_text;
 use crate::input::network_file::ChaincodeEntry;
 use crate::input::sources::{self, Sources};
 use crate::input::values::{ChaincodeSettings, NodeSettings};
-use crate::network::Stage;
 use crate::network::addresses::{self, port};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
     AffinityNamespaces, Build, Chaincode, ChaincodeServer, ChaincodeTls, Content, EnvVar, Image,
-    OrgId, names,
+    OrgId, Stage, names,
 };
 use crate::yaml::Spanned;
 use std::collections::BTreeMap;

@@ -3,8 +3,7 @@
 
 use super::{InStore, Reader};
 use crate::diag::{Code, Place, Problem};
-use crate::input::configtx;
-use crate::input::given;
+use crate::input::{configtx, given};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::reach::hosts::ResolvedHost;
 use crate::network::resolve::roster::orgs::Known;

@@ -5,15 +5,13 @@ use super::members::{self, Section};
 use super::policies::Group;
 use super::{Reader, keys};
 use crate::diag::{Code, Place, Problem, names_or};
-use crate::input::configtx;
-use crate::input::given_text;
-use crate::network::Stage;
+use crate::input::{configtx, given_text};
 use crate::network::fabric::versions::{self, Level};
 use crate::network::resolve::roster::orgs::Known;
 use crate::network::resolve::wanted::Wanted;
 use crate::network::{
     Acl, ApplicationConfig, Capabilities, Channel, ChannelConfig, Consortium, CreatedBy, MemberOrg,
-    OrgId, OrgKind, take_definitions,
+    OrgId, OrgKind, Stage, take_definitions,
 };
 use crate::yaml::{Ordered, Spanned};
 

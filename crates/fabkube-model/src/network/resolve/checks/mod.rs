@@ -16,8 +16,7 @@ use super::context::Context;
 use super::roster::Roster;
 use super::roster::orgs::Known;
 use crate::diag::Stop;
-use crate::network::Network;
-use crate::network::Stage;
+use crate::network::{Network, Stage};
 
 /// Reports errors in a network. If there are none, reports possible improvements.
 pub(super) fn run(cx: &Context<'_>, roster: &Roster<'_>, network: &Network) -> Result<(), Stop> {

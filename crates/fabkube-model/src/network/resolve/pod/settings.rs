@@ -6,10 +6,11 @@ use crate::input::given;
 use crate::input::values::{ImageSettings, ResourceSettings, StorageSettings, TolerationSettings};
 use crate::network::fabric::versions;
 use crate::network::kubernetes::image_reference;
-use crate::network::quantity;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod;
-use crate::network::{FabricVersion, Image, Resources, Storage, Toleration, addresses, names};
+use crate::network::{
+    FabricVersion, Image, Resources, Storage, Toleration, addresses, names, quantity,
+};
 use crate::yaml::{Choice, Ordered, Spanned, Variants};
 use std::collections::BTreeMap;
 
