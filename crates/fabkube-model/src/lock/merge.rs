@@ -4,34 +4,17 @@
 use super::Lock;
 use crate::conflict::Conflict;
 use crate::diag::{Code, Place, Problem, Problems};
+use crate::yaml::{Ordered, Spanned};
 use serde::Deserialize;
-use serde::de::{Deserializer, MapAccess, Visitor};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
 /// YAML in which a key can be repeated.
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum Tree {
-    Map(#[serde(deserialize_with = "entries")] Vec<(String, Tree)>),
+    Map(Ordered<Tree>),
     Leaf(Value),
-}
-
-fn entries<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<(String, Tree)>, D::Error> {
-    struct Entries;
-    impl<'de> Visitor<'de> for Entries {
-        type Value = Vec<(String, Tree)>;
-
-        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            f.write_str("a map")
-        }
-
-        fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-            std::iter::from_fn(|| map.next_entry().transpose()).collect()
-        }
-    }
-    from.deserialize_map(Entries)
 }
 
 /// The values in one version of the file, by the keys that lead to them.
@@ -58,7 +41,7 @@ impl Facts {
             Tree::Leaf(value) => self.values.entry(path).or_default().push(value),
             Tree::Map(entries) => {
                 let mut seen = BTreeSet::new();
-                for (key, tree) in entries {
+                for (Spanned { value: key, .. }, tree) in entries.0 {
                     self.repeats_keys |= !seen.insert(key.clone());
                     self.add([path.as_slice(), &[key]].concat(), tree);
                 }
