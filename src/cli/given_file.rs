@@ -1,7 +1,7 @@
 //! Reads a file that is named on the command line; `-` is stdin.
 
 use fabkube_model::fs::{self, NamedPath};
-use fabkube_model::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::{Place, Problem, Problems, Stop};
 use std::io::Read;
 
 pub(super) struct GivenFile {
@@ -27,10 +27,7 @@ pub(super) fn read(
         });
     }
     let Some(bytes) = fs::named::read(file)? else {
-        let problem = Problem::new(
-            Code::FileNotFound,
-            format!("`{}` was not found", file.display()),
-        );
+        let problem = Problem::not_found(file);
         problems.push(problem.help(format!("check the path; {source} creates the file")));
         return Err(Stop::Reported);
     };

@@ -16,6 +16,7 @@ pub use numbers::{count, first, minute, more, names_or, timestamp};
 pub use place::Place;
 
 use std::fmt;
+use std::path::Path;
 
 /// How bad a problem is. Only errors stop a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -65,6 +66,12 @@ impl Problem {
             message: message.into(),
             help: None,
         }
+    }
+
+    /// A missing file.
+    pub fn not_found(file: &Path) -> Self {
+        let message = format!("`{}` was not found", file.display());
+        Self::new(Code::FileNotFound, message)
     }
 
     /// Adds a place. The first one is where the problem is.

@@ -107,16 +107,10 @@ fn load_crypto_config(
     let mut whole = CryptoConfig::default();
     for file in files {
         let Some(bytes) = fs::named::read(&project.named(file))? else {
-            problems.push(
-                Problem::new(
-                    Code::FileNotFound,
-                    format!("`{}` was not found", file.display()),
-                )
-                .help(
-                    "for a new network, create the files with `fabkube init`; if your files are \
+            problems.push(Problem::not_found(file).help(
+                "for a new network, create the files with `fabkube init`; if your files are \
                      in another folder, add `-C DIR`",
-                ),
-            );
+            ));
             continue;
         };
         let Some(tree) = parse(file, bytes, problems) else {
@@ -338,12 +332,6 @@ pub(super) fn parse(file: &Path, bytes: Vec<u8>, problems: &mut Problems) -> Opt
 /// Reports that a file does not exist, if the user named it. The default files are optional.
 fn report_missing(named: Option<&Path>, problems: &mut Problems) {
     if let Some(file) = named {
-        problems.push(
-            Problem::new(
-                Code::FileNotFound,
-                format!("`{}` was not found", file.display()),
-            )
-            .help("check the path"),
-        );
+        problems.push(Problem::not_found(file).help("check the path"));
     }
 }

@@ -7,7 +7,7 @@ use crate::ledger::Failure;
 use crate::reconcile::record::Signature;
 use fabkube_generate::desired::Node;
 use fabkube_generate::{Current, Edit, Signable, Standing};
-use fabkube_model::{CreatedBy, Place, Problems, Role};
+use fabkube_model::{Place, Problems, Role};
 use fabric_client::Transaction;
 use fabric_proto::Signer;
 use fabric_proto::configtx::{Config, ConfigSignature, ConfigUpdateEnvelope};
@@ -78,8 +78,7 @@ fn is_denied(failure: &Failure) -> bool {
 
 impl Executor<'_> {
     pub(super) async fn create(&self, channel: &str, signers: &[String]) -> Result<(), Error> {
-        let mut channels = self.live.desired.channels.iter();
-        let system = channels.find(|other| other.created_by == CreatedBy::SystemBlock);
+        let system = self.live.desired.system_channel();
         let orderers = self.serving(Role::Orderer, system.map_or("", |system| &system.name));
         let signers = self.signers(signers);
         let (Some(&node), Some(&sender)) = (orderers.first(), signers.first()) else {

@@ -214,15 +214,7 @@ fn delivery(published: impl Fn(Signature) -> Vec<Signature>) -> Option<Delivery>
     let mut case = with_partners(|_| {});
     let msp = SettingKey::new(&["Application", "a"], Part::Value("MSP".into()));
     case.comparison().wanted.get_mut(&msp).unwrap().digest = "new".into();
-    case.observed.inventory.signatures = published(Signature {
-        channel: "one".into(),
-        sequence: 0,
-        checksum: String::new(),
-        edit: Edit::Settings(vec![msp]),
-        msp_id: "b".into(),
-        header: String::new(),
-        signature: String::new(),
-    });
+    case.observed.inventory.signatures = published(signed_by_b(Edit::Settings(vec![msp])));
     case.plan().ready().find_map(|step| match step.action {
         Action::Update { delivery, .. } => Some(delivery),
         _ => None,
@@ -263,19 +255,26 @@ fn signatures_for_other_files_or_configurations_do_not_count() {
     );
 }
 
+fn signed_by_b(edit: Edit) -> Signature {
+    Signature {
+        channel: "one".into(),
+        sequence: 0,
+        checksum: String::new(),
+        edit,
+        msp_id: "b".into(),
+        header: String::new(),
+        signature: String::new(),
+    }
+}
+
 #[test]
 fn partner_cannot_request_changes_that_are_not_in_the_files() {
     let mut case = with_partners(|_| {});
     let member = SettingKey::new(&["Application", "a"], Part::Group);
-    case.observed.inventory.signatures.push(Signature {
-        channel: "one".into(),
-        sequence: 0,
-        checksum: String::new(),
-        edit: Edit::Settings(vec![member]),
-        msp_id: "b".into(),
-        header: String::new(),
-        signature: String::new(),
-    });
+    case.observed
+        .inventory
+        .signatures
+        .push(signed_by_b(Edit::Settings(vec![member])));
     assert_eq!(case.ready(), [""; 0]);
 }
 
