@@ -51,7 +51,7 @@ impl Args {
         })?;
         report::line("the other companies must see the same fingerprints when they import this:");
         export.fingerprints.iter().for_each(report::line);
-        Ok(terminal::exact().write_all(export.yaml.as_bytes())?)
+        Ok(terminal::raw_stdout().write_all(export.yaml.as_bytes())?)
     }
 
     fn outside(

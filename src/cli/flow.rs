@@ -63,7 +63,7 @@ impl Command {
         project
             .reporter
             .set_context(network.kube_context.as_deref());
-        output::stream(&objects, &mut super::terminal::exact())?;
+        output::stream(&objects, &mut super::terminal::raw_stdout())?;
         let logs: Vec<_> = objects.iter().filter_map(log).collect();
         project.reporter.next(&[format!(
             "after `kubectl apply`, follow the log: {}",

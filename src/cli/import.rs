@@ -42,7 +42,7 @@ impl Args {
         if import.has_redirections() {
             next.push(format!(
                 "before a channel uses these nodes, run {}, so that their names resolve",
-                deploy::command(&project.repeated())
+                deploy::command(&project.same_flags())
             ));
         }
         project.reporter.next(&next);

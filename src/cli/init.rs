@@ -168,7 +168,7 @@ impl Args {
         }
         // values.yaml has the namespace.
         let saved = format!(" -n {}", project.namespace().unwrap_or_default());
-        let again = project.repeated_in(&dir).replace(&saved, "");
+        let again = project.same_flags_in(&dir).replace(&saved, "");
         if self.join {
             project.reporter.next(&[
                 "expose your peers in values.yaml (`fabkube explain exposure`)".to_owned(),

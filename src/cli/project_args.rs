@@ -150,12 +150,12 @@ impl ProjectArgs {
     }
 
     /// The options with which another command works on the same network.
-    pub(super) fn repeated(&self) -> String {
-        self.repeated_in(self.dir())
+    pub(super) fn same_flags(&self) -> String {
+        self.same_flags_in(self.dir())
     }
 
     /// The same for a project in another folder.
-    pub(super) fn repeated_in(&self, dir: &Path) -> String {
+    pub(super) fn same_flags_in(&self, dir: &Path) -> String {
         let dir = (dir != Path::new(".")).then(|| dir.to_owned());
         let options = [
             paths("-C", dir.as_slice()),

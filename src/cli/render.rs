@@ -6,7 +6,7 @@ use super::template_args::TemplateArgs;
 use super::{deploy, print, report, terminal};
 use clap::ValueEnum;
 use fabkube_generate::pipeline::{self, Generated, Mode, Options, Saved, Stores};
-use fabkube_generate::{Manifest, PrivateKeys, Secrets, output};
+use fabkube_generate::{Manifest, PrivateKeys, SecretsMode, output};
 use fabkube_model::fs::Dir;
 use fabkube_model::lock::LockPolicy;
 use fabkube_model::{Code, Network, Problem, Problems, Project, Stop, Workload};
@@ -61,14 +61,14 @@ enum SecretsArg {
     Store,
 }
 
-impl From<SecretsArg> for Secrets {
+impl From<SecretsArg> for SecretsMode {
     fn from(arg: SecretsArg) -> Self {
         match arg {
-            SecretsArg::Include => Secrets::Include,
-            SecretsArg::Omit => Secrets::Omit,
-            SecretsArg::Only | SecretsArg::Store => Secrets::Only,
-            SecretsArg::Redact => Secrets::Redact,
-            SecretsArg::External => Secrets::External,
+            SecretsArg::Include => SecretsMode::Include,
+            SecretsArg::Omit => SecretsMode::Omit,
+            SecretsArg::Only | SecretsArg::Store => SecretsMode::Only,
+            SecretsArg::Redact => SecretsMode::Redact,
+            SecretsArg::External => SecretsMode::External,
         }
     }
 }
@@ -86,7 +86,7 @@ impl Args {
             .reported(|problems| self.render(&selected, folder.as_ref(), project, problems))?;
 
         if self.secrets == SecretsArg::Store {
-            return Ok(terminal::exact().write_all(rendered.entries.as_bytes())?);
+            return Ok(terminal::raw_stdout().write_all(rendered.entries.as_bytes())?);
         }
         match self.output_dir.as_deref().zip(folder.as_ref()) {
             Some((dir, folder)) if self.check => self.compare(&rendered.objects, dir, folder),
@@ -105,7 +105,7 @@ impl Args {
                 Ok(())
             }
             None => {
-                output::stream(&rendered.objects, &mut terminal::exact())?;
+                output::stream(&rendered.objects, &mut terminal::raw_stdout())?;
                 project.reporter.next(&rendered.next);
                 Ok(())
             }
@@ -207,7 +207,7 @@ impl Args {
         } else {
             Mode::Generate(LockPolicy::Merge)
         };
-        let private_keys = match Secrets::from(self.secrets).private_keys() {
+        let private_keys = match SecretsMode::from(self.secrets).private_keys() {
             PrivateKeys::Optional if mode == Mode::Frozen => PrivateKeys::Unopened,
             keys => keys,
         };
@@ -259,7 +259,7 @@ impl Args {
             report::line(format!(
                 "note: what this preview has generated is kept, and new certificates and blocks \
                  contain its addresses; settings for the cluster belong in `{}`",
-                project.own("values.yaml").display()
+                project.env_path("values.yaml").display()
             ));
         }
         Ok(saved)
@@ -281,7 +281,7 @@ impl Args {
         let mut build = pipeline::build(options, network, &templates, problems)?;
         self.check_immutable(project, &mut build.generated, problems);
 
-        let secrets = Secrets::from(self.secrets);
+        let secrets = SecretsMode::from(self.secrets);
         let (
             Generated {
                 network, stores, ..
@@ -294,9 +294,9 @@ impl Args {
         }
         self.choose(&mut objects, problems)?;
         if let Some(dir) = destination
-            && secrets != Secrets::Redact
+            && secrets != SecretsMode::Redact
         {
-            output::git::hide_secrets(&objects, dir)?;
+            output::git::ignore_secrets(&objects, dir)?;
         }
 
         let mut next: Vec<_> = network
@@ -304,7 +304,7 @@ impl Args {
             .into_iter()
             .collect();
         let saved = self.save(project, stores, problems)?;
-        next.extend(self.next_steps(project, &network, &saved, &args.repeated()));
+        next.extend(self.next_steps(project, &network, &saved, &args.same_flags()));
         // Pipelines have their own next steps.
         if self.frozen {
             next.clear();
@@ -313,7 +313,7 @@ impl Args {
         let mut entries = String::new();
         if self.secrets == SecretsArg::Store {
             for secret in &objects {
-                entries += &fabkube_generate::store_entry(secret, &network.external_secrets);
+                entries += &fabkube_generate::secret_store_entry(secret, &network.external_secrets);
             }
         }
         // The program ends soon, and freeing a large network takes time. The keys are still
@@ -348,7 +348,7 @@ impl Args {
         if project.has_overrides() && self.output_dir.is_some() {
             next.push(format!(
                 "to keep the settings of this preview, move them to `{}`",
-                project.own("values.yaml").display()
+                project.env_path("values.yaml").display()
             ));
         }
         if network.built_servers().next().is_some() {

@@ -4,7 +4,7 @@ use super::project_args::ProjectArgs;
 use super::terminal::{self, Text};
 use super::{print, report};
 use clap::ValueEnum;
-use fabkube_generate::Shown;
+use fabkube_generate::Masking;
 use fabkube_generate::pipeline::{self, Options};
 use fabkube_model::{
     Addressing, Channel, Consensus, CreatedBy, ExposedBy, Exposure, HostPort, Kafka, Namespace,
@@ -67,9 +67,12 @@ fn variables(project: &Project, problems: &mut Problems) -> Result<Value, Stop> 
             first(NAMED, ports.iter())
         ));
     }
-    let view =
-        fabkube_generate::View::new(&generated.network, &generated.material, Shown::Placeholders);
-    let scopes = view.map_scopes(&generated.artifacts, &generated.package_ids, |scope| scope);
+    let builder = fabkube_generate::ScopeBuilder::new(
+        &generated.network,
+        &generated.material,
+        Masking::TypeNames,
+    );
+    let scopes = builder.map_scopes(&generated.artifacts, &generated.package_ids, |scope| scope);
     let mut all = json!({});
     for scope in &scopes {
         let namesakes = scopes

@@ -40,7 +40,7 @@ impl Command {
         let mut problems = Problems::new();
         let result = match self {
             Self::List(args) => list(args, &project, &mut problems),
-            Self::Eject(args) => args.run(&project, &selected.repeated(), &mut problems),
+            Self::Eject(args) => args.run(&project, &selected.same_flags(), &mut problems),
         };
         print(&selected.reporter.reported(&mut problems, result)?)
     }

@@ -133,14 +133,14 @@ pub(super) fn eprint(text: impl Into<Text>) {
 
 /// Stdout for exact bytes: Secrets, and products that were checked and escaped when they were
 /// created.
-pub(super) fn exact() -> StdoutLock<'static> {
+pub(super) fn raw_stdout() -> StdoutLock<'static> {
     io::stdout().lock()
 }
 
 /// Clears the screen, if stdout is a terminal.
 pub(super) fn clear() -> io::Result<()> {
     if io::stdout().is_terminal() {
-        exact().write_all(b"\x1b[H\x1b[2J")?;
+        raw_stdout().write_all(b"\x1b[H\x1b[2J")?;
     }
     Ok(())
 }

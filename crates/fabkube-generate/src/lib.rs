@@ -41,5 +41,6 @@ pub use party::{
 };
 pub use profile::Profile;
 pub use render::{
-    Manifest, Origin, Secrets, Shown, Template, Templates, View, check_templates, store_entry,
+    Manifest, Masking, Origin, ScopeBuilder, SecretsMode, Template, Templates, check_templates,
+    secret_store_entry,
 };

@@ -94,7 +94,7 @@ impl Project {
             return vec![file.clone()];
         }
         let names = ["configtx.yaml", "configtx.yml"];
-        let mut files = names.map(|name| self.own(name)).to_vec();
+        let mut files = names.map(|name| self.env_path(name)).to_vec();
         if self.environment.is_some() {
             files.extend(names.map(|name| self.at(name)));
         }
@@ -111,26 +111,26 @@ impl Project {
     /// The values.yaml of the project, and then that of the environment. They need not exist.
     /// Values files that the user names override them, as in Helm.
     pub fn values_files(&self) -> Vec<PathBuf> {
-        let mut files = vec![self.at("values.yaml"), self.own("values.yaml")];
+        let mut files = vec![self.at("values.yaml"), self.env_path("values.yaml")];
         files.dedup();
         files
     }
 
     /// The `crypto-config` folder.
     pub fn crypto_store(&self) -> NamedPath {
-        let usual = self.own("crypto-config");
+        let usual = self.env_path("crypto-config");
         self.named(self.crypto_dir.as_ref().unwrap_or(&usual))
     }
 
     /// The folder of genesis blocks.
     pub fn artifacts_store(&self) -> NamedPath {
-        let usual = self.own("channel-artifacts");
+        let usual = self.env_path("channel-artifacts");
         self.named(self.artifacts_dir.as_ref().unwrap_or(&usual))
     }
 
     /// The lock file.
     pub fn lock_file(&self) -> NamedPath {
-        self.named(self.own("fabkube.lock"))
+        self.named(self.env_path("fabkube.lock"))
     }
 
     /// The folder of the user's templates.
@@ -140,7 +140,7 @@ impl Project {
 
     /// The folder for updates that other companies must sign.
     pub fn proposals(&self) -> NamedPath {
-        self.named(self.own("proposals"))
+        self.named(self.env_path("proposals"))
     }
 
     /// Whether the command line overrides a setting.
@@ -156,7 +156,7 @@ impl Project {
     pub fn base_of(&self, file: &Path) -> PathBuf {
         let name = file.file_name().unwrap_or_default();
         let shared = self.at(name);
-        let file = if file == self.own(name) {
+        let file = if file == self.env_path(name) {
             &shared
         } else {
             file
@@ -165,7 +165,7 @@ impl Project {
     }
 
     /// A path in the folder of the environment; without one, in the project.
-    pub fn own(&self, name: impl AsRef<Path>) -> PathBuf {
+    pub fn env_path(&self, name: impl AsRef<Path>) -> PathBuf {
         match &self.environment {
             Some(environment) => self.at(ENVIRONMENTS).join(environment).join(name),
             None => self.at(name),
@@ -174,7 +174,7 @@ impl Project {
 
     /// A broken link counts, so that it is reported, and the project's file is not used instead.
     fn replaceable(&self, name: &str) -> PathBuf {
-        let own = self.own(name);
+        let own = self.env_path(name);
         if own.exists() || own.is_symlink() {
             own
         } else {

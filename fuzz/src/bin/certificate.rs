@@ -20,7 +20,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
         files.insert("msp/crls/a.pem".to_owned(), list);
         let _ = fabkube_generate::check_of_others(&files, FabricVersion::new(2, 5, 16));
 
-        let msp = MspFolder::among(
+        let msp = MspFolder::from_files(
             files
                 .iter()
                 .map(|(path, text)| (Path::new(path), text.as_bytes())),

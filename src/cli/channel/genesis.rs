@@ -41,7 +41,7 @@ impl Genesis {
                  `--replace` generates a new one",
             );
         } else if self.found {
-            let again = project.repeated();
+            let again = project.same_flags();
             project.reporter.next(&[format!(
                 "send the output of `fabkube export{again}` to the other members, who must not \
                  create this channel again"

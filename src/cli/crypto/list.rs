@@ -33,7 +33,7 @@ enum Format {
 
 impl Args {
     pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
-        let again = args.repeated();
+        let again = args.same_flags();
         let mut problems = args.problems();
         let project = args.project(None);
         let result = pipeline::certificates(&project, &mut problems);

@@ -116,7 +116,7 @@ fn report_renewed(all: &[Renewed], project: &ProjectArgs) {
     let kept = first.kept.display();
     report::line(format!("the old certificates are kept, such as {kept}"));
 
-    let mut next = format!("deploy them: {}", deploy::command(&project.repeated()));
+    let mut next = format!("deploy them: {}", deploy::command(&project.same_flags()));
     if all
         .iter()
         .any(|renewed| matches!(renewed.holder, Holder::Node(_) | Holder::Authority(_)))
@@ -157,7 +157,7 @@ fn replace_authorities(
             "replaced `{name}`, and {keys} that it had certified"
         ));
     }
-    let apply = deploy::command(&project.repeated());
+    let apply = deploy::command(&project.same_flags());
     project.reporter.next(&[format!(
         "{apply} moves the network to the new keys, and asks before it drops the old CA"
     )]);

@@ -40,8 +40,8 @@ pub(super) fn line(revoked: &Revoked) -> Option<String> {
 }
 
 pub(super) fn next(project: &ProjectArgs) {
-    let apply = deploy::command(&project.repeated());
-    let backup = format!("`fabkube backup create{}`", project.repeated());
+    let apply = deploy::command(&project.same_flags());
+    let backup = format!("`fabkube backup create{}`", project.same_flags());
     project.reporter.next(&[
         format!("the old keys work until you run {apply}"),
         format!("then run {backup}, because older backups still accept them"),

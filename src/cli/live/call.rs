@@ -224,7 +224,7 @@ impl Call {
 
 /// Pipes and files get the exact bytes, and terminals whole lines without control characters.
 fn print_answer(answer: &[u8]) -> anyhow::Result<()> {
-    let mut out = terminal::exact();
+    let mut out = terminal::raw_stdout();
     if out.is_terminal() {
         for line in String::from_utf8_lossy(answer).lines() {
             terminal::print(format!("{line}\n"))?;

@@ -170,7 +170,7 @@ pub(super) fn commands(project: &ProjectArgs, cluster: &Cluster) -> Commands {
 /// The same for the name of a context.
 fn commands_for(project: &ProjectArgs, context: Option<&str>) -> Commands {
     Commands {
-        fabkube_options: project.repeated(),
+        fabkube_options: project.same_flags(),
         kubectl_options: context.map_or(String::new(), |name| option("--context", name)),
     }
 }

@@ -104,7 +104,7 @@ fn users_keep_their_ids_and_their_revocations() {
     let new = certificate(&project, USER);
     assert!((&new.subject, &new.issuer) == (&old.subject, &old.issuer));
     let files = project.tree(ORG);
-    let msp = MspFolder::among(files.iter().map(|(path, bytes)| (&**path, &**bytes)));
+    let msp = MspFolder::from_files(files.iter().map(|(path, bytes)| (&**path, &**bytes)));
     assert!(Revocations::of(&msp).has(&new));
     finish(&project);
     project.ok("check --deny-warnings");

@@ -19,7 +19,7 @@ fn certificate(project: &Project, user: &str) -> Certificate {
 
 fn msp(project: &Project) -> MspFolder {
     let files = project.tree(ORG);
-    MspFolder::among(
+    MspFolder::from_files(
         files
             .iter()
             .map(|(path, bytes)| (path.as_path(), bytes.as_slice())),

@@ -4,7 +4,7 @@ use crate::generated;
 use crate::support::cluster::Cluster;
 use crate::support::{Project, unlines};
 use fabkube_generate::pipeline::{self, Build, Mode, Options};
-use fabkube_generate::{DnsNames, Manifest, Outside, Secrets, Templates, dns_rewrites};
+use fabkube_generate::{DnsNames, Manifest, Outside, SecretsMode, Templates, dns_rewrites};
 use fabkube_model::Problems;
 use rayon::prelude::*;
 
@@ -109,7 +109,7 @@ pub fn case(
     let first = make(&folder, Mode::Plan, &context);
     first.generated.stores.save(&mut Problems::new()).unwrap();
     let made = make(&folder, Mode::Frozen, &context);
-    let objects = objects(&made, Secrets::Include);
+    let objects = objects(&made, SecretsMode::Include);
     // External host names resolve to the same nodes.
     let rewrites = dns_rewrites(
         &made.generated.network,
@@ -147,7 +147,7 @@ pub fn make(folder: &Project, mode: Mode, context: &dyn Fn() -> String) -> Build
 }
 
 /// Renders the network's objects.
-pub fn objects(made: &Build, secrets: Secrets) -> Vec<Manifest> {
+pub fn objects(made: &Build, secrets: SecretsMode) -> Vec<Manifest> {
     made.manifests_without_jobs(secrets, &mut Problems::new())
         .unwrap()
 }

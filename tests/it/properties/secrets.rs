@@ -2,7 +2,7 @@
 
 use super::case::{Case, make, objects};
 use fabkube_generate::pipeline::{Build, Mode};
-use fabkube_generate::{Manifest, Secrets};
+use fabkube_generate::{Manifest, SecretsMode};
 use std::collections::BTreeSet;
 
 /// Text that every PEM private key contains.
@@ -156,14 +156,14 @@ pub fn modes_agree(case: &Case) {
             .map(|object| object.text().to_owned())
             .collect::<Vec<String>>()
     };
-    let of_mode = |made: &Build, secrets: Secrets| text(&objects(made, secrets));
-    let omitted = of_mode(made, Secrets::Omit);
-    let only = of_mode(made, Secrets::Only);
+    let of_mode = |made: &Build, secrets: SecretsMode| text(&objects(made, secrets));
+    let omitted = of_mode(made, SecretsMode::Omit);
+    let only = of_mode(made, SecretsMode::Only);
     let both: BTreeSet<&String> = omitted.iter().chain(&only).collect();
     assert_eq!(both, text(included).iter().collect(), "{name}");
     assert_eq!(both.len(), omitted.len() + only.len());
 
-    let redacted = of_mode(made, Secrets::Redact);
+    let redacted = of_mode(made, SecretsMode::Redact);
     lacks(
         case,
         &confidential(case),
@@ -173,7 +173,7 @@ pub fn modes_agree(case: &Case) {
     folder.remove_private_keys(".");
     let without = make(folder, Mode::Frozen, &|| format!("{name}, without keys"));
     assert_eq!(
-        of_mode(&without, Secrets::Redact),
+        of_mode(&without, SecretsMode::Redact),
         redacted,
         "{name}: redacted without keys"
     );

@@ -2,7 +2,7 @@
 
 use crate::support::Project;
 use fabkube_generate::pipeline::{self, Mode, Options};
-use fabkube_generate::{Secrets, Templates};
+use fabkube_generate::{SecretsMode, Templates};
 use fabkube_model::Problems;
 
 const REDACT: &str = "render --secrets redact";
@@ -67,7 +67,7 @@ fn apply_creates_only_objects_that_reviewers_see() {
     let options = Options::new(&files, Mode::Plan);
     let build = pipeline::build(options, network, &templates, problems).unwrap();
     for applied in build
-        .manifests_without_jobs(Secrets::Redact, problems)
+        .manifests_without_jobs(SecretsMode::Redact, problems)
         .unwrap()
     {
         assert_contains!(reviewed, applied.text());

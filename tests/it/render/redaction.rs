@@ -2,7 +2,7 @@
 
 use crate::support::{Project, read, root};
 use fabkube_generate::pipeline::{self, Build, Mode, Options};
-use fabkube_generate::{Manifest, Secrets, Templates, Wallet, Wanted};
+use fabkube_generate::{Manifest, SecretsMode, Templates, Wallet, Wanted};
 use fabkube_model::{JoinBy, Problems, Stop};
 use serde_yaml::Value;
 
@@ -119,7 +119,7 @@ fn generate(project: &Project) -> Result<Build, Stop> {
 /// Everything of the files from which a plan can get a step: the objects, and the bundle.
 fn input_of_plan(build: &Build) -> Result<String, Stop> {
     let problems = &mut Problems::new();
-    let objects = build.manifests_without_jobs(Secrets::Include, problems)?;
+    let objects = build.manifests_without_jobs(SecretsMode::Include, problems)?;
     let wallets: Vec<_> = build
         .generated
         .material
@@ -147,9 +147,9 @@ fn input_of_plan(build: &Build) -> Result<String, Stop> {
 fn folders(build: Build) -> [String; 2] {
     let problems = &mut Problems::new();
     let without = build
-        .manifests_without_jobs(Secrets::Redact, problems)
+        .manifests_without_jobs(SecretsMode::Redact, problems)
         .unwrap();
-    let (_, with) = build.into_manifests(Secrets::Redact, problems).unwrap();
+    let (_, with) = build.into_manifests(SecretsMode::Redact, problems).unwrap();
     [without, with].map(|manifests| manifests.iter().map(Manifest::text).collect())
 }
 

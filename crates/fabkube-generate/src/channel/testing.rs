@@ -6,7 +6,7 @@ use super::config::consensus::{consenters, replace_consenters};
 use super::encode::groups;
 use super::{AddressForm, Encoding};
 use crate::crypto::{
-    Certificate, IdentityPublic, MspFolder, OrgPublic, PublicMaterial, Revocations, TlsPublic,
+    Certificate, MemberCerts, MspFolder, OrgCerts, PublicMaterial, Revocations, TlsCerts,
 };
 use fabkube_model::fs::testing::plain_path;
 use fabkube_model::{
@@ -59,7 +59,7 @@ pub(super) fn public_in(network: &Network, project: &Path) -> PublicMaterial {
     }
 }
 
-fn org_public(org: &Org, dir: &Path) -> OrgPublic {
+fn org_public(org: &Org, dir: &Path) -> OrgCerts {
     let parsed = |below: &Path| {
         Certificate::parse(
             &fabkube_model::fs::testing::read(&dir.join(org.dir()).join(below)).unwrap(),
@@ -73,14 +73,14 @@ fn org_public(org: &Org, dir: &Path) -> OrgPublic {
         // Blocks of Raft contain no signing certificates, so its fixture has none.
         let has_signing =
             fabkube_model::fs::named::exists(&plain_path(dir.join(org.dir()).join(&signing)));
-        IdentityPublic {
+        MemberCerts {
             msp: MspFolder::default(),
             certificate: if has_signing.unwrap() {
                 parsed(&signing)
             } else {
                 tls.clone()
             },
-            tls: TlsPublic {
+            tls: TlsCerts {
                 certificate: tls,
                 chain: String::new(),
                 ca: Vec::new(),
@@ -92,7 +92,7 @@ fn org_public(org: &Org, dir: &Path) -> OrgPublic {
         &org.dir().join("msp"),
     )
     .unwrap();
-    OrgPublic {
+    OrgCerts {
         revocations: Revocations::default(),
         revoked_nodes: Vec::new(),
         former: Vec::new(),

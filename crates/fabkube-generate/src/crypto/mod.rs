@@ -29,9 +29,9 @@ pub(crate) use store::layout::{exclude_keys, tls_root, user_dir};
 pub use store::match_keys::open_keys;
 pub(crate) use store::material::tls_chains::{TlsChains, stored_tls_chains};
 pub(crate) use store::material::{
-    IdentityPublic, Material, OrgPublic, OwnCertificates, PairKeys, PublicMaterial, TlsPublic,
+    Material, MemberCerts, MemberKeys, OrgCerts, OwnCertificates, PublicMaterial, TlsCerts,
 };
-pub(crate) use store::provenance::{issued, names_hosts_alone};
+pub(crate) use store::provenance::{issued, lacks_service_sans};
 pub(crate) use store::provision::provision;
 pub(crate) use store::public_keys::public_keys;
 pub(crate) use store::reader::retired::RetiredCa;
@@ -40,7 +40,7 @@ pub(crate) use store::request::{ConsenterKeyKind, KeyInBlock, OrgInBlock};
 pub use store::request::{PrivateKeys, Request};
 pub use store::sealed::backup_key::{BackupKey, backup_recipient};
 pub(crate) use store::sealed::backup_key::{
-    backup_key, generate_backup_key, keeping_proofs, trust_backup_key,
+    backup_key, generate_backup_key, keeping_backup_trust, trust_backup_key,
 };
 pub use store::sealed::encryption::{Identities, Recipient};
 pub use store::sealed::{Audience, Sealed, Unsealed, warn_of_unsealed};

@@ -4,7 +4,7 @@ use super::directory::{
     KUSTOMIZATION, files, is_obsolete, kustomization, read_text, read_to_compare, stale,
 };
 use super::stream::document;
-use crate::render::{Manifest, REDACTED, Secrets};
+use crate::render::{Manifest, REDACTED, SecretsMode};
 use fabkube_model::fs::{self, Dir};
 use fabkube_model::{Conflict, guard};
 use similar::TextDiff;
@@ -25,7 +25,7 @@ pub struct Differences {
 pub fn compare(
     objects: &[Manifest],
     dir: &Dir,
-    secrets: Secrets,
+    secrets: SecretsMode,
 ) -> Result<Differences, fs::Error> {
     let wanted = files(objects);
     let mut differences = compare_only(objects, dir, secrets)?;
@@ -50,7 +50,7 @@ pub fn compare(
 pub fn compare_only(
     objects: &[Manifest],
     dir: &Dir,
-    secrets: Secrets,
+    secrets: SecretsMode,
 ) -> Result<Differences, fs::Error> {
     let mut differences = Differences::default();
     for (path, object) in &files(objects) {
@@ -74,10 +74,10 @@ enum Content {
 impl Content {
     /// Secrets are hidden, unless both texts are redacted. The old text is checked separately: it
     /// may have been rendered with other options, or from other templates.
-    fn of(secrets: Secrets, old: &str, new: Option<&Manifest>) -> Self {
+    fn of(secrets: SecretsMode, old: &str, new: Option<&Manifest>) -> Self {
         let was_secret = old.lines().any(|line| line == "kind: Secret");
         let is_secret = was_secret || new.is_some_and(Manifest::is_secret);
-        let is_redacted = secrets == Secrets::Redact
+        let is_redacted = secrets == SecretsMode::Redact
             && (old.is_empty() || old.contains(REDACTED) || old.contains("\n    fingerprint: "));
         if is_secret && !is_redacted || guard::holds_key(old.as_bytes()) {
             Content::Hidden

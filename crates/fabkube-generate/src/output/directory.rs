@@ -2,7 +2,7 @@
 //! lists them. Other files do not change.
 
 use super::stream::{MARK, document};
-use crate::render::{Manifest, Secrets};
+use crate::render::{Manifest, SecretsMode};
 use fabkube_model::fs::{self, Dir, Mode, NamedPath};
 use fabkube_model::{Code, Conflict, Problem, Stop, names};
 use serde_json::json;
@@ -56,7 +56,7 @@ fn path(object: &Manifest) -> PathBuf {
 
 /// Fails if the folder has manifests for another network or purpose, which writing would delete or
 /// deploy with these objects.
-pub fn check_purpose(objects: &[Manifest], dir: &Dir, secrets: Secrets) -> Result<(), Stop> {
+pub fn check_purpose(objects: &[Manifest], dir: &Dir, secrets: SecretsMode) -> Result<(), Stop> {
     let wanted = files(objects);
     let stale = stale(dir, &wanted, secrets)?;
     let existing = dir.list(Path::new(""))?;
@@ -65,7 +65,7 @@ pub fn check_purpose(objects: &[Manifest], dir: &Dir, secrets: Secrets) -> Resul
         "other folders of manifests"
     } else if !stale.is_empty() && !namespaces.any(|name| existing.contains(name)) {
         "the manifests of another namespace"
-    } else if secrets == Secrets::Redact
+    } else if secrets == SecretsMode::Redact
         && our_side(&read_text(dir, KUSTOMIZATION.as_ref())?).starts_with(HEADER)
     {
         "manifests to deploy, which redacted ones cannot replace"
@@ -93,7 +93,7 @@ pub fn write_only(objects: &[Manifest], dir: &Dir) -> Result<(), fs::Error> {
 }
 
 /// Writes the folder: whole files, and only those that differ.
-pub fn write(objects: &[Manifest], dir: &Dir, secrets: Secrets) -> Result<Written, fs::Error> {
+pub fn write(objects: &[Manifest], dir: &Dir, secrets: SecretsMode) -> Result<Written, fs::Error> {
     let files = files(objects);
     write_only(objects, dir)?;
     let mut left = Vec::new();
@@ -125,13 +125,14 @@ pub fn write(objects: &[Manifest], dir: &Dir, secrets: Secrets) -> Result<Writte
 /// Whether to delete the file of an object that is no longer rendered. In a folder that is deployed,
 /// the files of nodes stay, because their channels may still need them. Those of Jobs and operators
 /// must go, because they would undo the work of their successors.
-pub(super) fn is_obsolete(text: &str, secrets: Secrets) -> bool {
+pub(super) fn is_obsolete(text: &str, secrets: SecretsMode) -> bool {
     let text = our_side(text);
     let Some(template) = text.strip_prefix(MARK) else {
         return false;
     };
     let folder = template.split('/').next().unwrap_or_default();
-    secrets == Secrets::Redact || secrets != Secrets::Only && ["agent", "job"].contains(&folder)
+    secrets == SecretsMode::Redact
+        || secrets != SecretsMode::Only && ["agent", "job"].contains(&folder)
 }
 
 /// The text of [`KUSTOMIZATION`]; `None` for reviews, for only the Secrets, and if the folder has
@@ -141,9 +142,9 @@ pub(super) fn kustomization(
     objects: &[Manifest],
     stale: &[PathBuf],
     dir: &Dir,
-    secrets: Secrets,
+    secrets: SecretsMode,
 ) -> Result<Option<String>, fs::Error> {
-    if matches!(secrets, Secrets::Redact | Secrets::Only) {
+    if matches!(secrets, SecretsMode::Redact | SecretsMode::Only) {
         return Ok(None);
     }
     let existing = dir.read(KUSTOMIZATION.as_ref())?;
@@ -153,7 +154,7 @@ pub(super) fn kustomization(
 
     // Secrets from a run with other options may be outdated, and git ignores them.
     let listed_stale = stale.iter().filter(|path| {
-        secrets == Secrets::Include || !path.to_string_lossy().ends_with(".secret.yaml")
+        secrets == SecretsMode::Include || !path.to_string_lossy().ends_with(".secret.yaml")
     });
     let paths: BTreeSet<_> = objects
         .iter()
@@ -185,7 +186,7 @@ resources:
 pub(super) fn stale(
     dir: &Dir,
     wanted: &BTreeMap<PathBuf, &Manifest>,
-    secrets: Secrets,
+    secrets: SecretsMode,
 ) -> Result<BTreeMap<PathBuf, String>, fs::Error> {
     let mut stale = BTreeMap::new();
     for path in dir.walk(Path::new(""))? {
@@ -222,9 +223,9 @@ const UNOPENED: &str = "kind: Secret\n";
 pub(super) fn read_to_compare(
     dir: &Dir,
     path: &Path,
-    secrets: Secrets,
+    secrets: SecretsMode,
 ) -> Result<String, fs::Error> {
-    if !matches!(secrets, Secrets::Include | Secrets::Only)
+    if !matches!(secrets, SecretsMode::Include | SecretsMode::Only)
         && super::git::is_real_secret(dir, path)?
     {
         return Ok(UNOPENED.to_owned());

@@ -14,7 +14,7 @@ const RULES: &str = "\n# Written by fabkube: private keys\n/.gitignore\n*.secret
 
 /// Makes git ignore real Secrets. Call it before they are written. Fails if git tracks one of
 /// their files, because no rule applies to those.
-pub fn hide_secrets(objects: &[Manifest], dir: &Dir) -> Result<(), Stop> {
+pub fn ignore_secrets(objects: &[Manifest], dir: &Dir) -> Result<(), Stop> {
     let secrets = secret_files(objects);
     if let Some(file) = dir.tracked().iter().find(|file| secrets.contains(*file)) {
         let file = dir.path(file);
@@ -37,7 +37,7 @@ pub fn hide_secrets(objects: &[Manifest], dir: &Dir) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Whether [`hide_secrets`] was called for this file, so that it is a real Secret.
+/// Whether [`ignore_secrets`] was called for this file, so that it is a real Secret.
 pub(super) fn is_real_secret(dir: &Dir, file: &Path) -> Result<bool, fs::Error> {
     Ok(fs::is_key_file(file)
         && dir.exists(file)?

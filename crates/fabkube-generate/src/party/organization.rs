@@ -29,7 +29,7 @@ impl Organization {
     /// Its MSP, from `files`.
     pub(super) fn msp(&self) -> MspFolder {
         let files = self.files.iter();
-        MspFolder::among(files.map(|(path, text)| (Path::new(path), text.as_bytes())))
+        MspFolder::from_files(files.map(|(path, text)| (Path::new(path), text.as_bytes())))
     }
 
     /// Its nodes by name, as the lock file has them.

@@ -1,11 +1,11 @@
 //! Builds everything that a network deploys, in one pass and in memory.
 
-use super::bundle::{self, Content};
+use super::bundle::{self, BundleContent};
 use super::{Generated, Options, generate, jobs, lock_file};
 use crate::channel::Faults;
 use crate::crypto::{self, Wallet};
 use crate::desired::{Bundle, digest};
-use crate::render::{self, Manifest, Object, Renderer, Secrets, Templates};
+use crate::render::{self, Manifest, Object, Renderer, SecretsMode, Templates};
 use fabkube_model::{Network, Problem, Problems, Severity, Stop};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,7 @@ pub struct Build {
     pub generated: Generated,
     /// By channel.
     pub faults: BTreeMap<String, Faults>,
-    pub(super) content: Content,
+    pub(super) content: BundleContent,
     pub(super) objects: Vec<Object>,
 }
 
@@ -35,7 +35,7 @@ pub fn build(
     let Generated {
         network, stores, ..
     } = &build.generated;
-    lock_file::warn_of_stages(&stores.old_lock, problems);
+    lock_file::warn_of_ca_rotation(&stores.old_lock, problems);
     for channel in &network.channels {
         problems.extend(build.faults[&channel.name].problems.iter().cloned());
     }
@@ -67,10 +67,10 @@ pub fn build_despite_faults(
     let mut of_templates = Problems::new();
     let (channels, mut objects) = rayon::join(
         || {
-            let content = Content::new(&generated, problems)?;
+            let content = BundleContent::new(&generated, problems)?;
             let faults = bundle::faults(network, material, &content.payload.configs);
             let descriptions = renderer
-                .view
+                .scopes
                 .detached()
                 .descriptions(&content.descriptions(&generated));
             let descriptions = renderer.scope(&descriptions, problems);
@@ -98,7 +98,7 @@ pub fn build_despite_faults(
     }
     let checksum = digest(bundle.as_bytes());
     for agent in &agents {
-        objects.extend(renderer.scope(&renderer.view.agent(agent, &bundle, &checksum), problems));
+        objects.extend(renderer.scope(&renderer.scopes.agent(agent, &bundle, &checksum), problems));
     }
     if network.agents.has_jobs {
         let jobs = jobs::JobRenderer {
@@ -143,7 +143,7 @@ impl Build {
     /// What `render` prints: all objects, or those of `apply` if the network has no Jobs.
     pub fn into_manifests(
         mut self,
-        secrets: Secrets,
+        secrets: SecretsMode,
         problems: &mut Problems,
     ) -> Result<(Generated, Vec<Manifest>), Stop> {
         let network = &self.generated.network;
@@ -157,7 +157,7 @@ impl Build {
     /// What `apply` creates: all objects but the Jobs and their Secrets.
     pub fn manifests_without_jobs(
         &self,
-        secrets: Secrets,
+        secrets: SecretsMode,
         problems: &mut Problems,
     ) -> Result<Vec<Manifest>, Stop> {
         let objects = self.objects.iter().filter(|object| !object.is_for_jobs);

@@ -10,7 +10,7 @@ use fabkube_model::{CreatedBy, Network, OrgId, Problem, Problems, Severity, Stop
 use std::collections::BTreeMap;
 
 /// The channels and chaincodes of a network, in Fabric's formats.
-pub(super) struct Content {
+pub(super) struct BundleContent {
     /// From public files only.
     pub desired: Desired,
     pub payload: Payload,
@@ -31,7 +31,7 @@ pub(super) struct Packed {
     pub package: Package,
 }
 
-impl Content {
+impl BundleContent {
     pub(super) fn new(generated: &Generated, problems: &mut Problems) -> Result<Self, Stop> {
         let mut packing_problems = Problems::new();
         let packages = pack(generated, &mut packing_problems)?;
@@ -178,7 +178,7 @@ fn add_keys(generated: &Generated, desired: &mut Desired) {
         wanted.has_revoked_key = org.revoked_nodes.contains(&node.common_name);
         wanted.secrets = [
             (node.secrets.msp.clone(), digest(&public.certificate.pem)),
-            (node.secrets.tls.clone(), digest(&public.tls.served())),
+            (node.secrets.tls.clone(), digest(&public.tls.served_chain())),
         ]
         .into();
     }

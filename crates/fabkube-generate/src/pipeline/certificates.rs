@@ -66,8 +66,8 @@ pub fn verify(
     let history = channel::history(&network, &blocks, &lock, problems)?;
     let store = crypto::open_keys(&project.crypto_store())?;
     let request = crypto::Request {
-        pinned: history.pinned(),
-        rooted: history.rooted(),
+        consenter_keys: history.consenter_keys(),
+        orgs_in_blocks: history.orgs_in_blocks(),
         is_frozen: false,
         private_keys: keys,
         ..crypto::Request::new(&network, &store, &lock)
@@ -216,7 +216,7 @@ fn changing_network<T>(
 ) -> Result<T, Stop> {
     exclusively(project, network, problems, progress, |request, problems| {
         let crypto::Request { network, store, .. } = *request;
-        let changed = crypto::keeping_proofs(network, store, || change(request, problems))?;
+        let changed = crypto::keeping_backup_trust(network, store, || change(request, problems))?;
         crypto::warn_of_unsealed(store, problems)?;
         Ok(changed)
     })

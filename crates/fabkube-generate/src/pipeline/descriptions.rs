@@ -2,7 +2,7 @@
 //! edit into the diff of the manifests.
 
 use super::Generated;
-use super::bundle::{Content, Packed};
+use super::bundle::{BundleContent, Packed};
 use crate::desired;
 use crate::render::Descriptions;
 use fabkube_model::job::chaincodes::{Defined, defined};
@@ -11,7 +11,7 @@ use fabkube_model::{Endorsement, Network, names};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
-impl Content {
+impl BundleContent {
     /// A file of YAML for each channel and each chaincode.
     pub(super) fn descriptions(&self, generated: &Generated) -> Descriptions {
         let network = &generated.network;

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 /// Fails if the selected environment has something that belongs to another one.
-pub(super) fn check_apart(
+pub(super) fn check_isolation(
     project: &Project,
     network: &Network,
     lock: &Lock,
@@ -106,7 +106,7 @@ impl Footprint {
             "the environments `{}` and `{}` have the same {what}",
             both[0].name, both[1].name
         );
-        Problem::new(code, message).at_all(both.map(|one| Place::file(&one.project.own(file))))
+        Problem::new(code, message).at_all(both.map(|one| Place::file(&one.project.env_path(file))))
     }
 
     fn shared_key(&self, other: &Self) -> Option<Problem> {
@@ -206,9 +206,11 @@ fn outer_addresses(network: &Network) -> BTreeSet<HostPort> {
 fn place_of_backups(project: &Project, network: &Network) -> Option<String> {
     let place = match &network.agents.backups.store {
         backup::Store::Claim { .. } => return None,
-        backup::Store::Folder { path } => {
-            fs::slashed(Dir::named(&project.named(project.own(path))).ok()?.real())
-        }
+        backup::Store::Folder { path } => fs::slashed(
+            Dir::named(&project.named(project.env_path(path)))
+                .ok()?
+                .real(),
+        ),
         backup::Store::S3 { url, .. } | backup::Store::Azure { url, .. } => url.clone(),
     };
     Some(format!("{}/", place.trim_end_matches('/')))

@@ -16,7 +16,7 @@ pub fn generate_blocks(options: Options<'_>, problems: &mut Problems) -> Result<
     }
     let mut stores = Stores::open(options, problems)?;
     let (material, _) = generate::keys_and_blocks(options, &network, &mut stores, problems)?;
-    lock_file::warn_of_stages(&stores.old_lock, problems);
+    lock_file::warn_of_ca_rotation(&stores.old_lock, problems);
     let configs = bundle::configs(&network, &material, problems)?;
     for faults in bundle::faults(&network, &material, &configs).into_values() {
         problems.extend(faults.problems);

@@ -3,7 +3,7 @@
 use super::{Build, Mode, Options, build_despite_faults, lock_file};
 use crate::crypto::PrivateKeys;
 use crate::desired::digest;
-use crate::render::{self, Manifest, Renderer, Secrets, Templates};
+use crate::render::{self, Manifest, Renderer, SecretsMode, Templates};
 use fabkube_model::agent::{Flow, missing_image};
 use fabkube_model::{Code, Network, Place, Problem, Problems, Project, Stop, names_or};
 
@@ -37,7 +37,7 @@ pub fn flow(
         mut objects,
         ..
     } = build_despite_faults(options, network, templates, problems)?;
-    lock_file::warn_of_stages(&generated.stores.old_lock, problems);
+    lock_file::warn_of_ca_rotation(&generated.stores.old_lock, problems);
 
     let bundle = content.bundle_text(&generated, &objects, problems)?;
     let checksum = digest(bundle.as_bytes());
@@ -45,10 +45,11 @@ pub fn flow(
     let renderer = Renderer::new(&network, &generated.material, templates)?;
     objects.retain(|object| object.is_for_jobs && object.manifest.template.starts_with("org/"));
     for agent in network.flows(flow, &image) {
-        objects.extend(renderer.scope(&renderer.view.agent(&agent, &bundle, &checksum), problems));
+        objects
+            .extend(renderer.scope(&renderer.scopes.agent(&agent, &bundle, &checksum), problems));
     }
     render::check_unique(&objects, problems);
-    let manifests = render::print(objects, Secrets::Include, &network, problems)?;
+    let manifests = render::print(objects, SecretsMode::Include, &network, problems)?;
     Ok((network, manifests))
 }
 

@@ -1,7 +1,7 @@
 //! Reads a project. Nothing here generates or writes anything.
 
 use super::Options;
-use super::environments::check_apart;
+use super::environments::check_isolation;
 use crate::{chaincode, channel, crypto};
 use fabkube_model::fs::Dir;
 use fabkube_model::lock::{Lock, LockPolicy};
@@ -60,7 +60,7 @@ pub(super) fn read(
     if revise_servers(project, &network, stage, &mut lock)? {
         network = resolve(project, &inputs, &mut lock, stage, problems)?;
     }
-    check_apart(project, &network, &lock, problems)?;
+    check_isolation(project, &network, &lock, problems)?;
     match &project.channel {
         Some(choice) => only(network, choice, problems),
         None => Ok(network),
@@ -86,7 +86,7 @@ pub(super) fn resolve(
     let keys = Store::open(&project.crypto_store())?;
     if let Ok(network) = &network
         && network.addressing == Addressing::Service
-        && crypto::names_hosts_alone(network, &keys)?
+        && crypto::lacks_service_sans(network, &keys)?
     {
         lock.addressing = "domain".into();
         // This finds the same problems again.

@@ -45,7 +45,7 @@ pub fn accept_immutable(
 }
 
 /// Only `plan` and `apply` can see whether the cluster is in the same stage.
-pub(super) fn warn_of_stages(lock: &Lock, problems: &mut Problems) {
+pub(super) fn warn_of_ca_rotation(lock: &Lock, problems: &mut Problems) {
     for org in lock.replacing.keys() {
         let message = format!("a CA of `{org}` is being replaced, so old keys are still in use");
         let help = "run `fabkube apply` until it has dropped the old CA, and commit `fabkube.lock`";

@@ -48,7 +48,7 @@ pub(super) fn check_blocks(
         "if the network runs in `{from}`, keep its orderers there: set `namespaces` in {}, and omit `-n`\n\
          if it has never run, set `{to}` there instead, and run {}\n\
          for a second network, add an environment: `fabkube explain environments`",
-        project.own("values.yaml").display(),
+        project.env_path("values.yaml").display(),
         commands.join(", then ")
     );
     Err(Problem::new(Code::BlockForOtherNamespace, message)

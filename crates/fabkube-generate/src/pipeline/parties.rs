@@ -82,7 +82,7 @@ pub fn import(
         }
         problem
     }));
-    super::environments::check_apart(project, &resolved?, &known, problems)?;
+    super::environments::check_isolation(project, &resolved?, &known, problems)?;
     problems.stop_on_errors()?;
     fs::named::check_writable(&project.lock_file())?;
     let generated = import.store(&keys, &blocks)?;

@@ -1,7 +1,7 @@
 //! Commands that build a network only to look at it. They open no private key, and save nothing.
 
 use super::{Generated, Options, build, network};
-use crate::render::{Secrets, Templates};
+use crate::render::{SecretsMode, Templates};
 use crate::{crypto, output};
 use fabkube_model::{Content, Problems, Project, Stop, Store, fs};
 use std::collections::BTreeSet;
@@ -20,7 +20,7 @@ pub fn check(
             network, stores, ..
         },
         manifests,
-    ) = build.into_manifests(Secrets::Redact, problems)?;
+    ) = build.into_manifests(SecretsMode::Redact, problems)?;
     network.check_immutable(&stores.old_lock, problems);
 
     // `--frozen` does not even add the copies of certificates in MSP folders.
@@ -44,7 +44,8 @@ pub fn images(
     let network = network(project, problems)?;
     let build =
         super::build_despite_faults(Options::for_review(project), network, templates, problems)?;
-    let (Generated { network, .. }, manifests) = build.into_manifests(Secrets::Omit, problems)?;
+    let (Generated { network, .. }, manifests) =
+        build.into_manifests(SecretsMode::Omit, problems)?;
     let mut images = output::images(&manifests);
 
     // Peers start these themselves, so they are in no pod of the manifests.

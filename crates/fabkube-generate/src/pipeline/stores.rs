@@ -108,7 +108,7 @@ impl Stores {
     pub fn save(mut self, problems: &mut Problems) -> Result<Saved, Stop> {
         problems.stop_on_errors()?;
         // Without private keys, new certificates are unsigned.
-        if self.mode == Mode::Frozen || self.keys.keys().is_none() {
+        if self.mode == Mode::Frozen || self.keys.key_dir().is_none() {
             return Ok(Saved::default());
         }
         let _dir_lock = match self.dir_lock.take() {

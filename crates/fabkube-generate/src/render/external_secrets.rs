@@ -58,7 +58,7 @@ fn external(secret: &Manifest, settings: &ExternalSecrets) -> Result<Manifest, S
 }
 
 /// The entry of a Secret in the store: its key, and its data as JSON in one line.
-pub fn store_entry(secret: &Manifest, settings: &ExternalSecrets) -> String {
+pub fn secret_store_entry(secret: &Manifest, settings: &ExternalSecrets) -> String {
     let secret_fields = secret.value();
     let mut data = json!(secret_fields["data"]);
     for (key, text) in secret_fields["stringData"]

@@ -22,11 +22,11 @@ mod supplied;
 mod templates;
 
 pub(crate) use context::{ConfigMapData, Descriptions, Scripts};
-pub use context::{Shown, View};
-pub use external_secrets::store_entry;
+pub use context::{Masking, ScopeBuilder};
+pub use external_secrets::secret_store_entry;
 pub use manifest::Manifest;
 pub(crate) use object::Object;
-pub use print::Secrets;
+pub use print::SecretsMode;
 pub(crate) use print::print;
 pub(crate) use scope::{Scope, ScopeKind};
 pub use templates::{Origin, Template, Templates};
@@ -43,7 +43,7 @@ pub(crate) const REDACTED: &str = "redacted:";
 
 /// Renders the scopes of one network.
 pub(crate) struct Renderer<'a> {
-    pub view: View<'a>,
+    pub scopes: ScopeBuilder<'a>,
     engine: Engine<'a>,
 }
 
@@ -54,7 +54,7 @@ impl<'a> Renderer<'a> {
         templates: &'a Templates,
     ) -> Result<Self, Stop> {
         Ok(Self {
-            view: View::new(network, material, Shown::Digests),
+            scopes: ScopeBuilder::new(network, material, Masking::Digests),
             engine: Engine::new(templates, material.public().salt())?,
         })
     }
@@ -66,7 +66,7 @@ impl<'a> Renderer<'a> {
         package_ids: &PackageIds,
         problems: &mut Problems,
     ) -> Vec<Object> {
-        let rendered = self.view.map_scopes(artifacts, package_ids, |scope| {
+        let rendered = self.scopes.map_scopes(artifacts, package_ids, |scope| {
             let mut found = Problems::new();
             (self.scope(&scope, &mut found), found)
         });
@@ -83,7 +83,7 @@ impl<'a> Renderer<'a> {
             }
             objects.extend(of_scope);
         }
-        mounts::check(self.view.network, &objects, problems);
+        mounts::check(self.scopes.network, &objects, problems);
         objects
     }
 

@@ -15,7 +15,7 @@ const LARGEST_SIZE: usize = 1024 * 1024;
 
 /// How to output Secrets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Secrets {
+pub enum SecretsMode {
     Include,
     /// All objects except Secrets.
     Omit,
@@ -28,12 +28,14 @@ pub enum Secrets {
     External,
 }
 
-impl Secrets {
+impl SecretsMode {
     /// What this output needs of the private keys.
     pub fn private_keys(self) -> PrivateKeys {
         match self {
-            Secrets::Include | Secrets::Only => PrivateKeys::Required,
-            Secrets::Omit | Secrets::Redact | Secrets::External => PrivateKeys::Optional,
+            SecretsMode::Include | SecretsMode::Only => PrivateKeys::Required,
+            SecretsMode::Omit | SecretsMode::Redact | SecretsMode::External => {
+                PrivateKeys::Optional
+            }
         }
     }
 }
@@ -42,22 +44,22 @@ impl Secrets {
 /// if an object is too large for Kubernetes.
 pub(crate) fn print(
     mut objects: Vec<Object>,
-    secrets: Secrets,
+    secrets: SecretsMode,
     network: &Network,
     problems: &mut Problems,
 ) -> Result<Vec<Manifest>, Stop> {
     check_sizes(&objects, problems);
     objects.retain(|object| match secrets {
-        Secrets::Include | Secrets::Redact | Secrets::External => true,
-        Secrets::Omit => !object.manifest.is_secret(),
-        Secrets::Only => object.manifest.is_secret(),
+        SecretsMode::Include | SecretsMode::Redact | SecretsMode::External => true,
+        SecretsMode::Omit => !object.manifest.is_secret(),
+        SecretsMode::Only => object.manifest.is_secret(),
     });
 
     let redactor = Redactor::default();
     let printed: Vec<_> = objects
         .into_par_iter()
         .map(|object| match secrets {
-            Secrets::Redact => Ok(redactor.redact(object)),
+            SecretsMode::Redact => Ok(redactor.redact(object)),
             _ => for_cluster(object, secrets),
         })
         .collect();
@@ -68,16 +70,16 @@ pub(crate) fn print(
             Err(problem) => problems.push(problem),
         }
     }
-    if secrets == Secrets::External {
+    if secrets == SecretsMode::External {
         external_secrets::replace(&mut manifests, &network.external_secrets, problems)?;
     }
     problems.stop_on_errors()?;
     Ok(manifests)
 }
 
-fn for_cluster(object: Object, secrets: Secrets) -> Result<Manifest, Problem> {
+fn for_cluster(object: Object, secrets: SecretsMode) -> Result<Manifest, Problem> {
     let mut manifest = object.manifest;
-    if secrets == Secrets::External {
+    if secrets == SecretsMode::External {
         object.secret_data.redact(&mut manifest, str::to_owned);
     } else {
         object.secret_data.reveal(&mut manifest)?;

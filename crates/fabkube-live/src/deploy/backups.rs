@@ -55,7 +55,7 @@ impl Backups {
 
         let mut location = network.agents.backups.store.clone();
         if let settings::Store::Folder { path } = &mut location {
-            *path = options.project.own(&path);
+            *path = options.project.env_path(&path);
         }
         let mut store = match &location {
             settings::Store::Folder { path }
@@ -98,7 +98,7 @@ impl Backups {
         if let settings::Store::Folder { path } = &self.network.agents.backups.store {
             user.note(&format!(
                 "note: it is only in `{}`, and not in git; keep a copy on another machine",
-                self.options.project.own(path).display()
+                self.options.project.env_path(path).display()
             ));
         }
         Ok(())

@@ -4,7 +4,7 @@ use crate::cluster::Manifests;
 use crate::engine::Deployment;
 use fabkube_generate::desired::{self, Bundle, Desired, RunLimits};
 use fabkube_generate::pipeline::{self, Build, Generated, add_checksums};
-use fabkube_generate::{Credentials, RetiredKeys, Secrets, Templates, Wallet};
+use fabkube_generate::{Credentials, RetiredKeys, SecretsMode, Templates, Wallet};
 use fabkube_model::fs::Mode;
 use fabkube_model::lock::{Lock, Replacements};
 use fabkube_model::{Code, CreatedBy, Network, Org, Problem, Problems, Project, Stop, Store};
@@ -24,10 +24,10 @@ pub enum AppliedBy {
 }
 
 impl AppliedBy {
-    fn secrets(self) -> Secrets {
+    fn secrets(self) -> SecretsMode {
         match self {
-            Self::Fabkube => Secrets::Include,
-            Self::Others => Secrets::Omit,
+            Self::Fabkube => SecretsMode::Include,
+            Self::Others => SecretsMode::Omit,
         }
     }
 }

@@ -264,7 +264,7 @@ fn load_values(project: &Project, problems: &mut Problems) -> Result<LoadedValue
     let mut tree = values::defaults(problems).ok_or(Stop::Reported)?;
     let usual = project.values_files();
     // The user's values without the defaults, so that a null resets a setting to its default.
-    let mut own = Node::empty_map(Place::file(&project.own("values.yaml")));
+    let mut own = Node::empty_map(Place::file(&project.env_path("values.yaml")));
     for file in usual.iter().chain(&project.values) {
         let Some(bytes) = fs::named::read(&project.named(file))? else {
             if !usual.contains(file) {

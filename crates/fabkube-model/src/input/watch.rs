@@ -41,7 +41,7 @@ impl Watch {
         files.insert(project.network_file());
         files.extend(project.values_files());
         // An environment may get these later.
-        files.extend(["crypto-config.yaml", "network.yaml"].map(|name| project.own(name)));
+        files.extend(["crypto-config.yaml", "network.yaml"].map(|name| project.env_path(name)));
         files.extend(project.values.iter().cloned());
 
         if let Ok(inputs) = load(project, ignored)

@@ -62,7 +62,7 @@ impl Store {
     }
 
     /// `None` unless it comes from [`Store::with_keys`].
-    pub fn keys(&self) -> Option<&KeyDir> {
+    pub fn key_dir(&self) -> Option<&KeyDir> {
         self.keys.as_ref()
     }
 

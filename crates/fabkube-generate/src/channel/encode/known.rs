@@ -3,7 +3,7 @@
 use super::input::Encoding;
 use crate::channel::config::policy::endorsement;
 use crate::channel::config::trial::{Identity, Kind, Known};
-use crate::crypto::IdentityPublic;
+use crate::crypto::MemberCerts;
 use fabkube_model::job::chaincodes::defined;
 use fabkube_model::{Channel, Lifecycle, OrgKind, Role};
 use std::collections::BTreeMap;
@@ -25,7 +25,7 @@ pub(crate) fn known(channel: &Channel, encoding: Encoding<'_>) -> Known {
             continue;
         }
         let public = encoding.public.org(org.id);
-        let identity = |kind: Kind, public: &IdentityPublic| Identity {
+        let identity = |kind: Kind, public: &MemberCerts| Identity {
             msp_id: org.msp_id.clone(),
             kind: kind.into(),
             certificate: public.certificate.pem.clone(),

@@ -19,8 +19,8 @@ pub(crate) struct History {
     absent: Vec<String>,
     /// In the order of [`Network::channels_with_block`].
     pub(super) blocks: Vec<Option<Stored>>,
-    pinned: Vec<KeyInBlock>,
-    rooted: Vec<OrgInBlock>,
+    consenter_keys: Vec<KeyInBlock>,
+    orgs_in_blocks: Vec<OrgInBlock>,
     /// The name of the network's former system channel, if the files no longer define one.
     pub(super) former_system: Option<String>,
 }
@@ -28,13 +28,13 @@ pub(crate) struct History {
 impl History {
     /// The keys of this network's consenters in the stored blocks. They cannot be replaced, because
     /// the blocks contain their certificates.
-    pub(crate) fn pinned(&self) -> &[KeyInBlock] {
-        &self.pinned
+    pub(crate) fn consenter_keys(&self) -> &[KeyInBlock] {
+        &self.consenter_keys
     }
 
     /// The orgs of this network whose CAs are in the stored blocks.
-    pub(crate) fn rooted(&self) -> &[OrgInBlock] {
-        &self.rooted
+    pub(crate) fn orgs_in_blocks(&self) -> &[OrgInBlock] {
+        &self.orgs_in_blocks
     }
 
     /// Reports the channels without a block, for a command that must not create one.
@@ -83,8 +83,8 @@ pub(crate) fn history(
     let mut history = History {
         absent: Vec::new(),
         blocks: Vec::new(),
-        pinned: Vec::new(),
-        rooted: Vec::new(),
+        consenter_keys: Vec::new(),
+        orgs_in_blocks: Vec::new(),
         former_system: None,
     };
     let is_system = |channel: &Channel| channel.created_by == CreatedBy::SystemBlock;
@@ -106,10 +106,16 @@ pub(crate) fn history(
         let stored = bytes.and_then(|bytes| stored(channel, path, bytes, known, problems));
         if let Some(stored) = &stored {
             brokers::check(stored, channel, network, problems);
-            history.pinned.extend(pinned(network, channel, stored));
-            for rooted in rooted(channel, stored) {
-                if !history.rooted.iter().any(|known| known.org == rooted.org) {
-                    history.rooted.push(rooted);
+            history
+                .consenter_keys
+                .extend(consenter_keys(network, channel, stored));
+            for in_block in orgs_in_blocks(channel, stored) {
+                if !history
+                    .orgs_in_blocks
+                    .iter()
+                    .any(|known| known.org == in_block.org)
+                {
+                    history.orgs_in_blocks.push(in_block);
                 }
             }
         }
@@ -210,7 +216,7 @@ fn stored(
 
 /// The keys of a block's consenters that are nodes of this network. Finds nodes by a consenter's
 /// address in the files, else by their names.
-fn pinned(network: &Network, channel: &Channel, stored: &Stored) -> Vec<KeyInBlock> {
+fn consenter_keys(network: &Network, channel: &Channel, stored: &Stored) -> Vec<KeyInBlock> {
     let mut found = Vec::new();
     for named in consenters(&stored.group) {
         let same =
@@ -248,7 +254,7 @@ fn pinned(network: &Network, channel: &Channel, stored: &Stored) -> Vec<KeyInBlo
 }
 
 /// The orgs of this network that have an MSP in the block.
-fn rooted(channel: &Channel, stored: &Stored) -> Vec<OrgInBlock> {
+fn orgs_in_blocks(channel: &Channel, stored: &Stored) -> Vec<OrgInBlock> {
     channel
         .config
         .orgs()

@@ -47,10 +47,10 @@ fn the_keys_of_our_consenters_are_pinned() {
     fabkube_model::fs::testing::write(&dir.path().join("mychannel.block"), &reference_block())
         .unwrap();
     let store = Store::open(&plain_path(dir.path())).unwrap();
-    let pinned = |network: &Network| {
+    let consenter_keys = |network: &Network| {
         history(network, &store, &Lock::default(), &mut Problems::new())
             .unwrap()
-            .pinned()
+            .consenter_keys()
             .to_vec()
     };
     let public = public(&network);
@@ -60,7 +60,7 @@ fn the_keys_of_our_consenters_are_pinned() {
         .map(|node| node.tls.certificate.key_fingerprint.clone())
         .collect();
     assert_eq!(
-        pinned(&network)
+        consenter_keys(&network)
             .into_iter()
             .map(|p| p.fingerprint)
             .collect::<Vec<_>>(),
@@ -71,7 +71,7 @@ fn the_keys_of_our_consenters_are_pinned() {
     consenters[0].server_tls_cert = CertificateSource::File("their.crt".into());
     consenters.pop();
     assert_eq!(
-        pinned(&network)
+        consenter_keys(&network)
             .into_iter()
             .map(|p| p.fingerprint)
             .collect::<Vec<_>>(),

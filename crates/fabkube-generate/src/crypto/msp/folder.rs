@@ -180,7 +180,7 @@ impl MspFolder {
     }
 
     /// The folder `msp` among public files, which are given by paths like `msp/cacerts/ca.pem`.
-    pub fn among<'a>(files: impl Iterator<Item = (&'a Path, &'a [u8])>) -> Self {
+    pub fn from_files<'a>(files: impl Iterator<Item = (&'a Path, &'a [u8])>) -> Self {
         let mut msp = Self::default();
         for (path, bytes) in files {
             let folder = path
@@ -408,7 +408,7 @@ mod tests {
     #[test]
     fn config_yaml_refers_to_files_in_certificate_folders() {
         let paths = ["msp/cacerts/ca.pem", "msp/crls/ca.pem"];
-        let msp = MspFolder::among(paths.iter().map(|path| (Path::new(path), &b""[..])));
+        let msp = MspFolder::from_files(paths.iter().map(|path| (Path::new(path), &b""[..])));
         for path in [
             "cacerts/ca.pem",
             "/cacerts/ca.pem",
@@ -436,7 +436,7 @@ mod tests {
     fn every_folder_is_read_into_its_own_list() {
         let names = MspFolder::default().folders().map(|(folder, _)| folder);
         let paths = names.map(|folder| format!("msp/{folder}/{folder}.pem"));
-        let msp = MspFolder::among(paths.iter().map(|path| (Path::new(path), &b""[..])));
+        let msp = MspFolder::from_files(paths.iter().map(|path| (Path::new(path), &b""[..])));
         for (folder, files) in msp.folders() {
             assert!(
                 matches!(files, [file] if file.name == format!("{folder}.pem")),

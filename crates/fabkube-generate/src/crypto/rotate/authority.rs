@@ -5,7 +5,7 @@ use super::{Holder, Renewal};
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::{Pair, StoredCa, StoredOrg};
 use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::profile::{Profile, Usage};
+use crate::crypto::x509::profile::{CertProfile, Usage};
 use crate::crypto::x509::{bundle, reissue};
 use fabkube_model::{Code, Org, Problem, Problems};
 use std::collections::BTreeSet;
@@ -42,10 +42,13 @@ impl Renewal<'_> {
             let pair = found.authority(authority);
             let place = self.request.store.place(&pair.path);
             let renewed = match &pair.pair {
-                Pair::Whole(old, key) => {
-                    reissue::authority(old, key, &Profile::of_authority(org, authority), self.now)
-                        .map(|new| (old, new))
-                }
+                Pair::WithKey(old, key) => reissue::authority(
+                    old,
+                    key,
+                    &CertProfile::of_authority(org, authority),
+                    self.now,
+                )
+                .map(|new| (old, new)),
                 Pair::Missing => Err("its certificate was not found".to_owned()),
                 Pair::Certificate(_) | Pair::Broken => {
                     Err("its private key was not found".to_owned())
@@ -146,7 +149,7 @@ pub(super) fn files<'f>(org: &'f Org, found: &'f StoredOrg) -> Vec<(PathBuf, &'f
     let mut files: Vec<(PathBuf, &[u8])> = Vec::new();
     for authority in Usage::BOTH {
         let dir = layout::authority_dir(org, authority);
-        let StoredCa { pair, above } = found.with_above(authority);
+        let StoredCa { pair, above } = found.stored_ca(authority);
         for file in above {
             files.push((dir.join(&file.name), &file.bytes));
         }

@@ -4,7 +4,7 @@ use super::{Job, Renewal, authority};
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::{StoredOrg, StoredPair};
 use crate::crypto::x509::issue;
-use crate::crypto::x509::profile::{Member, Profile, Usage};
+use crate::crypto::x509::profile::{CertProfile, Member, Usage};
 use fabkube_model::{Code, NodeOus, Org, Place, Problem, Problems, lock};
 use std::iter::zip;
 
@@ -115,7 +115,7 @@ impl Renewal<'_> {
 
     pub(super) fn check(&self, job: &Job<'_>, problems: &mut Problems) {
         let place = self.request.store.place(job.path);
-        if let Err(reason) = issue::check(&Profile::of_member(job.org, job.member, job.usage)) {
+        if let Err(reason) = issue::check(&CertProfile::of_member(job.org, job.member, job.usage)) {
             let help = "change the name in crypto-config.yaml";
             problems.report_at(Code::InvalidSubjectName, &place, reason, help);
         }

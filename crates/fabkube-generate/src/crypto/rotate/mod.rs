@@ -19,7 +19,7 @@ use super::x509::bundle;
 use super::x509::certificate::Certificate;
 use super::x509::certificate::signature::Signed;
 use super::x509::issue::{self, Issuer};
-use super::x509::profile::{Member, Profile, Usage};
+use super::x509::profile::{CertProfile, Member, Usage};
 use super::x509::reissue::OldNames;
 use fabkube_model::{
     Code, NodeOus, Org, OrgKind, Place, Problem, Problems, Progress, Role, Stop, Store, more,
@@ -303,7 +303,7 @@ impl<'a> Renewal<'a> {
     }
 
     fn issue(&self, job: &Job<'_>, issuer: &Issuer) -> Result<Replacement, Stop> {
-        let profile = Profile::of_member(job.org, job.member, job.usage);
+        let profile = CertProfile::of_member(job.org, job.member, job.usage);
         let old_names = self.choice.old_names;
         let new = issuer.reissue(job.old, &profile, job.role, old_names, self.now)?;
         let admincerts = match job.usage {
@@ -377,7 +377,7 @@ fn issuer(
     remedy: &str,
 ) -> Result<Issuer, Obstacle> {
     match &found.authority(usage).pair {
-        Pair::Whole(certificate, key) => match renewed.unwrap_or(certificate) {
+        Pair::WithKey(certificate, key) => match renewed.unwrap_or(certificate) {
             ended if ended.not_after <= issue::now() => Err(Obstacle::new(
                 format!("the CA expired on {}", ended.not_after.date()),
                 format!(

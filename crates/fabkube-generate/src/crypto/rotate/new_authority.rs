@@ -20,7 +20,7 @@ use crate::crypto::x509::bundle;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::key::signer;
-use crate::crypto::x509::profile::{Profile, Usage};
+use crate::crypto::x509::profile::{CertProfile, Usage};
 use crate::crypto::x509::reissue::{self, OldNames};
 use fabkube_model::lock::{self, CaRotation, Lock, RotationStage};
 use fabkube_model::{Code, Network, Org, OrgKind, Problem, Problems, Stop, Store, guard};
@@ -169,7 +169,7 @@ impl<'a> Succession<'a> {
         for holder in self.holders().filter(|holder| holder.member.has_hsm()) {
             let pair = &holder.found.identity;
             if let Some(old) = pair.certificate()
-                && !matches!(&self.found.ca.pair.pair, Pair::Whole(ca, _) if holder.owns(old, ca))
+                && !matches!(&self.found.ca.pair.pair, Pair::WithKey(ca, _) if holder.owns(old, ca))
             {
                 let message = format!(
                     "fabkube cannot tell that the key of `{}` is the one in your HSM",
@@ -189,8 +189,8 @@ impl<'a> Succession<'a> {
             let member = holder.member;
             let pairs = self.pairs(holder, &self.usages);
             let without_key = pairs.iter().find(|usage| {
-                member.generated().contains(usage)
-                    && !matches!(holder.found.pair(**usage).pair, Pair::Whole(..))
+                member.pairs_on_disk().contains(usage)
+                    && !matches!(holder.found.pair(**usage).pair, Pair::WithKey(..))
             });
             if let Some(&usage) = without_key {
                 let message = format!(
@@ -281,7 +281,7 @@ impl<'a> Succession<'a> {
             pinned.clone_from(&issuer.certificate.key_fingerprint);
             issuers.push((former.usage, issuer));
         }
-        if let Pair::Whole(certificate, key) = &found.tlsca.pair.pair
+        if let Pair::WithKey(certificate, key) = &found.tlsca.pair.pair
             && !usages.contains(&Usage::Tls)
         {
             issuers.extend(Issuer::open(certificate, key).map(|issuer| (Usage::Tls, issuer)));
@@ -333,7 +333,7 @@ impl<'a> Succession<'a> {
         let usage = former.usage;
         let old = &former.certificate;
         let now = issue::now();
-        let profile = Profile::of_authority(org, usage);
+        let profile = CertProfile::of_authority(org, usage);
         let key = signer::new_key(org.ca.key_algorithm)?;
         let new = reissue::namesake(old, &profile, &key, now)?;
         let issuer = Issuer::open(&new, &key).map_err(Stop::Internal)?;

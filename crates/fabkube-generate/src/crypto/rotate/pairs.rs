@@ -7,7 +7,7 @@ use crate::crypto::store::{layout, spare_keys};
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::key::{PrivateKey, signer};
-use crate::crypto::x509::profile::{Member, Profile, Usage};
+use crate::crypto::x509::profile::{CertProfile, Member, Usage};
 use crate::crypto::x509::reissue::{OldNames, with_key_of};
 use fabkube_model::lock::{self, Lock};
 use fabkube_model::{Code, Network, Org, Problem, Role, Stop, Store, fs};
@@ -86,11 +86,11 @@ impl Holder<'_> {
         old_names: OldNames,
     ) -> Result<NewPair, Stop> {
         let Self { org, member, found } = self;
-        let profile = Profile::of_member(org, member, usage);
+        let profile = CertProfile::of_member(org, member, usage);
         let now = issue::now();
         let old = found.pair(usage).certificate();
         if let Some(old) = old
-            && !member.generated().contains(&usage)
+            && !member.pairs_on_disk().contains(&usage)
         {
             return Ok(NewPair {
                 usage,
@@ -162,7 +162,7 @@ impl Holder<'_> {
         let kept = keep_in(store, &dir, &files, issue::now().date())?;
         for &usage in usages {
             let path = kept.join(within(&layout::key(self.org, self.member, usage)));
-            if let Pair::Whole(_, key) = &self.found.pair(usage).pair {
+            if let Pair::WithKey(_, key) = &self.found.pair(usage).pair {
                 spare_keys::put(store, &path, key.pem().as_bytes())?;
             }
         }

@@ -88,8 +88,8 @@ fn rewind_member(
     };
     let is_needed = request.private_keys == PrivateKeys::Required && member.has_secret();
     if is_needed
-        && member.generated().contains(&former.usage)
-        && !matches!(kept.pair.pair, Pair::Whole(..))
+        && member.pairs_on_disk().contains(&former.usage)
+        && !matches!(kept.pair.pair, Pair::WithKey(..))
     {
         let message = format!(
             "`{}` needs its old private key until channels trust the new CA",

@@ -20,7 +20,7 @@ pub(crate) fn issued(network: &Network, store: &Store) -> Result<Option<PathBuf>
 
 /// Whether a node's first TLS certificate contains no Service names, so that the node must be
 /// dialled by the hosts in the user's files.
-pub(crate) fn names_hosts_alone(network: &Network, store: &Store) -> Result<bool, Stop> {
+pub(crate) fn lacks_service_sans(network: &Network, store: &Store) -> Result<bool, Stop> {
     let found = first_of(network, store, |_, certificate| {
         !certificate.dns_names.iter().any(|name| is_service(name))
     })?;

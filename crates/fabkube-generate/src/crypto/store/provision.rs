@@ -6,7 +6,7 @@ use super::material::{Material, assemble};
 use super::missing::Missing;
 use super::reader::{self, StoredOrg};
 use super::request::Request;
-use super::sealed::backup_key::keeping_proofs;
+use super::sealed::backup_key::keeping_backup_trust;
 use fabkube_model::{Network, Problems, Progress, Stop};
 use rayon::prelude::*;
 
@@ -43,7 +43,7 @@ pub(crate) fn provision(
         return assemble::assemble(request, found, Vec::new());
     }
 
-    let Completed { found, made } = keeping_proofs(network, store, || {
+    let Completed { found, made } = keeping_backup_trust(network, store, || {
         generate::generate(request, found, &missing, progress)
     })?;
     if !missing_of(network, &found).iter().all(Missing::is_empty) {

@@ -10,8 +10,8 @@ pub struct Request<'a> {
     /// `crypto-config/`.
     pub store: &'a Store,
     pub lock: &'a Lock,
-    pub pinned: &'a [KeyInBlock],
-    pub rooted: &'a [OrgInBlock],
+    pub consenter_keys: &'a [KeyInBlock],
+    pub orgs_in_blocks: &'a [OrgInBlock],
     /// Whether missing files are errors, instead of being generated.
     pub is_frozen: bool,
     pub private_keys: PrivateKeys,
@@ -26,8 +26,8 @@ impl<'a> Request<'a> {
             network,
             store,
             lock,
-            pinned: &[],
-            rooted: &[],
+            consenter_keys: &[],
+            orgs_in_blocks: &[],
             is_frozen: true,
             private_keys: PrivateKeys::Optional,
             checks_hosts: true,

@@ -11,7 +11,7 @@ use std::path::Path;
 
 /// Moves the keys that are in the way of a new pair to [`layout::unused`].
 pub(crate) fn set_aside(store: &Store, pair: &StoredPair) -> Result<(), Stop> {
-    if store.keys().is_none() {
+    if store.key_dir().is_none() {
         return Ok(());
     }
     pair.others

@@ -3,7 +3,7 @@
 
 use super::ca_rotation;
 use super::inventory::{self, Entry};
-use super::material::OrgPublic;
+use super::material::OrgCerts;
 use super::reader::retired::RetiredCa;
 use super::reader::{self, StoredMember};
 use super::request::Request;
@@ -73,7 +73,7 @@ pub fn wallets(request: &Request<'_>, problems: &mut Problems) -> Result<Vec<Wal
 
 impl Wallet {
     /// The wallet of someone who has no private keys.
-    pub fn public(org: &OrgPublic) -> Self {
+    pub fn public(org: &OrgCerts) -> Self {
         Self::of_authorities(&org.authorities, &org.former)
     }
 

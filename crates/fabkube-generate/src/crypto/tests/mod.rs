@@ -27,7 +27,7 @@ pub(crate) struct Case {
     pub network: Network,
     dir: tempfile::TempDir,
     pub lock: Lock,
-    pub pinned: Vec<KeyInBlock>,
+    pub consenter_keys: Vec<KeyInBlock>,
 
     pub keys: PrivateKeys,
 }
@@ -39,7 +39,7 @@ impl Case {
             network: sample::two_orgs(),
             dir: tempfile::tempdir().unwrap(),
             lock: Lock::default(),
-            pinned: vec![],
+            consenter_keys: vec![],
 
             keys: PrivateKeys::Required,
         }
@@ -77,7 +77,7 @@ impl Case {
     pub(crate) fn run(&self) -> (Result<Material, Stop>, Problems) {
         let store = Store::with_keys(&plain_path(self.dir.path())).unwrap();
         let request = Request {
-            pinned: &self.pinned,
+            consenter_keys: &self.consenter_keys,
             is_frozen: false,
             private_keys: self.keys,
             ..Request::new(&self.network, &store, &self.lock)

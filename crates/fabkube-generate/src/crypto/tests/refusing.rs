@@ -87,7 +87,7 @@ fn pinned_key_can_belong_to_a_removed_orderer() {
     let mut case = Case::made();
     let pem = fs::testing::read(&case.path(&format!("{ORDERER}/tls/server.crt"))).unwrap();
     let fingerprint = key_fingerprint(&pem).unwrap();
-    case.pinned = vec![KeyInBlock {
+    case.consenter_keys = vec![KeyInBlock {
         fingerprint,
         key: ConsenterKeyKind::Tls,
         holder: "o:7050 in b.block".into(),

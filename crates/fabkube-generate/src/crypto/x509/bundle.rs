@@ -48,14 +48,14 @@ mod tests {
     use super::*;
     use crate::crypto::x509::issue;
     use crate::crypto::x509::key::signer;
-    use crate::crypto::x509::profile::{Profile, Usage};
+    use crate::crypto::x509::profile::{CertProfile, Usage};
     use fabkube_model::{KeyAlgorithm, sample};
 
     fn certificate() -> String {
         let key = signer::new_key(KeyAlgorithm::Ecdsa).unwrap();
         let org = sample::two_orgs().orgs.remove(1);
-        issue::authority(
-            &Profile::of_authority(&org, Usage::Identity),
+        issue::root_ca(
+            &CertProfile::of_authority(&org, Usage::Identity),
             &key,
             issue::now(),
         )

@@ -74,7 +74,7 @@ impl<'a> Member<'a> {
     }
 
     /// The pairs that fabkube can generate.
-    pub(crate) fn generated(self) -> &'static [Usage] {
+    pub(crate) fn pairs_on_disk(self) -> &'static [Usage] {
         if self.has_hsm() {
             &[Usage::Tls]
         } else {
@@ -183,7 +183,7 @@ pub(crate) enum Purpose {
 
 /// The contents of a certificate, except keys, serial number and start date.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Profile {
+pub(crate) struct CertProfile {
     /// In order, without empty ones.
     pub subject: Vec<(DnType, String)>,
     pub purpose: Purpose,
@@ -192,7 +192,7 @@ pub(crate) struct Profile {
     pub lifetime: Duration,
 }
 
-impl Profile {
+impl CertProfile {
     /// The certificate of an authority.
     pub(crate) fn of_authority(org: &Org, usage: Usage) -> Self {
         let own = [

@@ -5,7 +5,7 @@ use crate::channel::{self, AddressForm, AnchorsOf, Start};
 use crate::crypto::MspFolder;
 use crate::desired::joins;
 use crate::pipeline::Generated;
-use crate::pipeline::bundle::{Content, Packed};
+use crate::pipeline::bundle::{BundleContent, Packed};
 use crate::render::{ConfigMapData, Object, Scripts};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::agent::Agent;
@@ -47,7 +47,7 @@ struct ChannelFiles {
 impl<'a> ScriptFiles<'a> {
     pub(super) fn new(
         generated: &'a Generated,
-        content: &'a Content,
+        content: &'a BundleContent,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
         let network = &generated.network;
@@ -192,7 +192,7 @@ impl<'a> ScriptFiles<'a> {
                 files.insert(node.secrets.msp.clone(), certificate.bytes.clone());
             }
             keys.insert(node.secrets.tls.clone(), "tls.crt");
-            files.insert(node.secrets.tls.clone(), public.tls.served());
+            files.insert(node.secrets.tls.clone(), public.tls.served_chain());
         }
         (keys, checksum(&files))
     }

@@ -3,7 +3,7 @@
 mod files;
 
 use super::Generated;
-use super::bundle::Content;
+use super::bundle::BundleContent;
 use crate::channel::Start;
 use crate::desired::digest;
 use crate::render::{Object, Renderer, Scope, Scripts};
@@ -23,7 +23,7 @@ impl JobRenderer<'_> {
     /// The Job of each namespace, with its other objects. `bundle` is for Jobs that run fabkube.
     pub(super) fn render_all(
         &self,
-        content: &Content,
+        content: &BundleContent,
         bundle: &str,
         problems: &mut Problems,
     ) -> Result<Vec<Object>, Stop> {
@@ -36,7 +36,7 @@ impl JobRenderer<'_> {
         let mut objects = Vec::new();
         for job in network.jobs() {
             let scripts = files.as_ref().map(|files| files.of_job(&job, self.objects));
-            let scope = self.renderer.view.agent(&job, bundle, &checksum);
+            let scope = self.renderer.scopes.agent(&job, bundle, &checksum);
             objects.extend(self.render(job, &scope, &scripts.unwrap_or_default(), problems));
         }
         for object in &mut objects {
@@ -59,7 +59,7 @@ impl JobRenderer<'_> {
         let mut objects = renderer.scope(of_agent, problems);
         // The second call reports the same problems.
         let draft = renderer
-            .view
+            .scopes
             .job(&job, of_agent, &scripts.without_contents());
         let draft = renderer.scope(&draft, &mut Problems::new());
 
@@ -77,7 +77,7 @@ impl JobRenderer<'_> {
         let digest = hex::encode(&hash.finalize()[..5]);
         job.workload.name = names::job(&network.name, "job", &digest);
 
-        objects.extend(renderer.scope(&renderer.view.job(&job, of_agent, scripts), problems));
+        objects.extend(renderer.scope(&renderer.scopes.job(&job, of_agent, scripts), problems));
         objects
     }
 }

@@ -1,6 +1,6 @@
 //! The variables of pods that act as administrators.
 
-use super::View;
+use super::ScopeBuilder;
 use crate::render::scope::variable;
 use crate::render::{Scope, ScopeKind};
 use fabkube_model::agent::{Agent, admin_folder};
@@ -47,7 +47,7 @@ pub struct ConfigMapData {
     pub binary: BTreeMap<String, String>,
 }
 
-impl View<'_> {
+impl ScopeBuilder<'_> {
     /// The scope of an agent, which gets the bundle with this text and checksum.
     pub fn agent(&self, agent: &Agent, bundle: &str, checksum: &str) -> Scope {
         let mut rest = bundle;

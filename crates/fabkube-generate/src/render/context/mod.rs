@@ -12,7 +12,7 @@ use super::supplied::Supplied;
 use super::{Scope, ScopeKind};
 use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
-use crate::crypto::{self, Material, OrgPublic};
+use crate::crypto::{self, Material, OrgCerts};
 use crate::profile::{self, Profile};
 use fabkube_model::{
     CreatedBy, Kafka, Network, Node, Org, Role, StateDatabase, Workload, backup, names,
@@ -24,11 +24,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// How secret and long values are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Shown {
+pub enum Masking {
     /// Secret values are replaced by digests of their public parts.
     Digests,
     /// Every value of a Secret is replaced by its type.
-    Placeholders,
+    TypeNames,
 }
 
 /// The ConfigMaps that describe channels and chaincodes.
@@ -41,7 +41,7 @@ pub struct Descriptions {
 }
 
 /// Builds a scope when it is needed.
-type LazyScope<'a> = Box<dyn FnOnce(&View<'_>) -> Scope + Send + 'a>;
+type LazyScope<'a> = Box<dyn FnOnce(&ScopeBuilder<'_>) -> Scope + Send + 'a>;
 
 /// The variable `network`, which every scope has. Omits what other scopes contain.
 fn network_variable(network: &Network) -> Variable {
@@ -95,10 +95,10 @@ fn org_variable(org: &Org) -> Variable {
 }
 
 /// Turns the model, keys and certificates into variables.
-pub struct View<'a> {
+pub struct ScopeBuilder<'a> {
     pub(super) network: &'a Network,
     material: &'a Material,
-    shown: Shown,
+    masking: Masking,
     /// What the scope that is being built has got so far.
     supplied: Mutex<Supplied>,
     network_variable: Variable,
@@ -106,20 +106,20 @@ pub struct View<'a> {
     orgs: Arc<[Variable]>,
 }
 
-impl<'a> View<'a> {
+impl<'a> ScopeBuilder<'a> {
     /// Its variables never contain a secret value.
-    pub fn new(network: &'a Network, material: &'a Material, shown: Shown) -> Self {
+    pub fn new(network: &'a Network, material: &'a Material, masking: Masking) -> Self {
         Self {
             network,
             material,
-            shown,
+            masking,
             supplied: Mutex::default(),
             network_variable: network_variable(network),
             orgs: network.orgs.par_iter().map(org_variable).collect(),
         }
     }
 
-    /// A copy that has supplied nothing. Each view builds one scope at a time.
+    /// A copy that has supplied nothing. Each builder makes one scope at a time.
     pub fn detached(&self) -> Self {
         Self {
             supplied: Mutex::default(),
@@ -145,17 +145,19 @@ impl<'a> View<'a> {
         let network = self.network;
         let mut scopes: Vec<LazyScope<'_>> = Vec::new();
         for namespace in &network.namespaces {
-            scopes.push(Box::new(move |view| view.namespace(namespace, artifacts)));
+            scopes.push(Box::new(move |builder| {
+                builder.namespace(namespace, artifacts)
+            }));
         }
         for org in &network.orgs {
-            scopes.push(Box::new(move |view| view.org(org)));
+            scopes.push(Box::new(move |builder| builder.org(org)));
         }
         for scope in network.orgs.iter().filter_map(|org| self.ca(org)) {
             scopes.push(Box::new(|_| scope));
         }
         for org in &network.orgs {
             if let Some(cli) = &org.cli {
-                scopes.push(Box::new(move |view| view.cli(org, cli)));
+                scopes.push(Box::new(move |builder| builder.cli(org, cli)));
             }
         }
         for org in &network.orgs {
@@ -167,13 +169,13 @@ impl<'a> View<'a> {
             scopes.push(Box::new(|_| scope));
         }
         for node in network.nodes() {
-            scopes.push(Box::new(move |view| view.node(node)));
+            scopes.push(Box::new(move |builder| builder.node(node)));
         }
         if let Some(kafka) = &network.kafka {
-            scopes.push(Box::new(move |view| view.zookeeper(kafka)));
-            scopes.push(Box::new(move |view| view.kafka(kafka)));
+            scopes.push(Box::new(move |builder| builder.zookeeper(kafka)));
+            scopes.push(Box::new(move |builder| builder.kafka(kafka)));
         }
-        scopes.push(Box::new(|view| view.whole_network()));
+        scopes.push(Box::new(|builder| builder.whole_network()));
 
         scopes
             .into_par_iter()
@@ -234,7 +236,7 @@ impl<'a> View<'a> {
         self.workload_scope(ScopeKind::Kafka, &kafka.pods, own)
     }
 
-    fn summary(&self, org: &Org) -> Variable {
+    fn org_variable(&self, org: &Org) -> Variable {
         self.orgs[org.id.index()].clone()
     }
 
@@ -249,7 +251,7 @@ impl<'a> View<'a> {
             .filter_map(|index| self.application_secret(org, index))
             .collect();
         let mut variables = vec![
-            ("org", self.summary(org)),
+            ("org", self.org_variable(org)),
             ("msp", variable(self.msp(&public.msp, None))),
             ("nodes", variable(nodes)),
             ("certificates", variable(self.certificates(org, public))),
@@ -261,9 +263,9 @@ impl<'a> View<'a> {
             variables.push(("admin", variable(identity)));
         }
         if org.connection_profile.is_some() {
-            let (json, yaml) = match self.shown {
-                Shown::Placeholders => ("<json>".to_owned(), "<yaml>".to_owned()),
-                Shown::Digests => {
+            let (json, yaml) = match self.masking {
+                Masking::TypeNames => ("<json>".to_owned(), "<yaml>".to_owned()),
+                Masking::Digests => {
                     let profile = Profile::new(self.network, org, self.material.public());
                     (profile.json(), profile.yaml())
                 }
@@ -279,8 +281,8 @@ impl<'a> View<'a> {
         let job = &self.network.scheduled_backup()?.workload;
         let keys = self.material.backup_secret()?;
         let data = json!({
-            backup::RECIPIENT: self.public(keys.recipient.as_bytes()),
-            backup::HMAC_KEY: self.secret(&keys.hmac_key),
+            backup::RECIPIENT: self.public_file(keys.recipient.as_bytes()),
+            backup::HMAC_KEY: self.placeholder(&keys.hmac_key),
         });
         Some(json!({
             "name": job.name, "namespace": job.namespace, "labels": job.labels, "data": data,
@@ -298,25 +300,25 @@ impl<'a> View<'a> {
         let mut data = json!({
             "address": self.public_text("address", &address),
             "msp-id": self.public_text("msp-id", &org.msp_id),
-            "ca.crt": self.public(&public.org(org.id).tls_roots()),
-            "cert.pem": self.public(&own.certificate.pem),
-            "key.pem": self.secret(keys.identity.as_ref()?),
+            "ca.crt": self.public_file(&public.org(org.id).tls_roots()),
+            "cert.pem": self.public_file(&own.certificate.pem),
+            "key.pem": self.placeholder(keys.identity.as_ref()?),
         });
         if self.network.has_mutual_tls {
-            data["tls.crt"] = self.public(&own.tls.certificate.pem).into();
-            data["tls.key"] = self.secret(&keys.tls).into();
+            data["tls.crt"] = self.public_file(&own.tls.certificate.pem).into();
+            data["tls.key"] = self.placeholder(&keys.tls).into();
         }
         let name = names::user_secret(&org.name, user.short_name());
         Some(json!({ "name": name, "namespace": namespace, "data": data }))
     }
 
     /// When the certificates of an org expire, in seconds since 1970.
-    fn certificates(&self, org: &Org, public: &OrgPublic) -> Vec<Value> {
+    fn certificates(&self, org: &Org, public: &OrgCerts) -> Vec<Value> {
         let mut entries = Vec::new();
         for held in public.certificates(org) {
-            let end = match self.shown {
-                Shown::Placeholders => json!("<seconds>"),
-                Shown::Digests => {
+            let end = match self.masking {
+                Masking::TypeNames => json!("<seconds>"),
+                Masking::Digests => {
                     json!(held.certificate.not_after.unix_timestamp())
                 }
             };
@@ -335,7 +337,10 @@ impl<'a> View<'a> {
         let public = self.material.public().node(node.id);
         let keys = self.material.node_keys(node.id);
         let mut identity = self.identity(public, keys);
-        let mut variables = vec![("org", self.summary(org)), (kind.folder(), variable(node))];
+        let mut variables = vec![
+            ("org", self.org_variable(org)),
+            (kind.folder(), variable(node)),
+        ];
         if let Some(StateDatabase::CouchDb(couchdb)) = &node.state_database {
             let (certificate, key) = match &keys.identity {
                 Some(key) => (&public.certificate, key),
@@ -349,7 +354,7 @@ impl<'a> View<'a> {
             ]);
             let data = BTreeMap::from([
                 ("username", self.public_text("username", &couchdb.user)),
-                ("password", self.secret(&password)),
+                ("password", self.placeholder(&password)),
             ]);
             variables.push(("couchdb", variable(json!({ "data": data }))));
         }
@@ -365,7 +370,7 @@ impl<'a> View<'a> {
             identity
                 .tls
                 .data
-                .insert("admins.crt".to_owned(), self.public(&admins));
+                .insert("admins.crt".to_owned(), self.public_file(&admins));
         }
         variables.push(("identity", variable(identity)));
         self.workload_scope(kind, node, variables)

@@ -1,6 +1,6 @@
 //! The scopes of an org's Fabric CA, CLI pod, Docker and chaincodes, and of a namespace.
 
-use super::View;
+use super::ScopeBuilder;
 use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::{self, Usage};
@@ -9,7 +9,7 @@ use fabkube_model::{Cli, Namespace, Org};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-impl View<'_> {
+impl ScopeBuilder<'_> {
     /// Includes the genesis block if its orderers start with one.
     pub(super) fn namespace(&self, namespace: &Namespace, artifacts: &Artifacts) -> Scope {
         let mut variables = vec![("namespace", variable(namespace))];
@@ -27,7 +27,7 @@ impl View<'_> {
                 .iter()
                 .find(|block| block.channel == genesis.channel);
             let data: BTreeMap<&str, String> = block
-                .map(|block| ("genesis.block", self.public(&block.bytes)))
+                .map(|block| ("genesis.block", self.public_file(&block.bytes)))
                 .into_iter()
                 .collect();
             variables.push(("genesis", variable(json!({ "data": data }))));
@@ -39,7 +39,7 @@ impl View<'_> {
     /// The administrator's files, and the root certificates of all nodes that the pod connects to.
     pub(super) fn cli(&self, org: &Org, cli: &Cli) -> Scope {
         let own = vec![
-            ("org", self.summary(org)),
+            ("org", self.org_variable(org)),
             ("cli", variable(cli)),
             ("admin", variable(self.administrator(org))),
             ("roots", self.roots(cli)),
@@ -64,10 +64,10 @@ impl View<'_> {
         let mut data = json!({});
         for root in &cli.roots {
             let pem = self.material.public().org(root.org).tls_roots();
-            data[&root.file] = self.public(&pem).into();
+            data[&root.file] = self.public_file(&pem).into();
         }
         data.sort_all_objects();
-        data["endpoints.sh"] = self.public(cli.endpoints.as_bytes()).into();
+        data["endpoints.sh"] = self.public_file(cli.endpoints.as_bytes()).into();
         variable(json!({ "data": data }))
     }
 
@@ -95,9 +95,12 @@ impl View<'_> {
         for (name, chain, key) in authorities {
             let own = chain.first().map(String::as_str).unwrap_or_default();
             let chain = chain.concat();
-            data.insert(format!("{name}-cert.pem"), self.public(own.as_bytes()));
-            data.insert(format!("{name}-chain.pem"), self.public(chain.as_bytes()));
-            data.insert(format!("{name}-key.pem"), self.secret(key));
+            data.insert(format!("{name}-cert.pem"), self.public_file(own.as_bytes()));
+            data.insert(
+                format!("{name}-chain.pem"),
+                self.public_file(chain.as_bytes()),
+            );
+            data.insert(format!("{name}-key.pem"), self.placeholder(key));
             parts.extend([chain.into_bytes(), key.digest().as_bytes().to_vec()]);
         }
         parts.extend([
@@ -108,9 +111,9 @@ impl View<'_> {
 
         let login = BTreeMap::from([
             ("username", self.public_text("username", &ca.user)),
-            ("password", self.secret(&password)),
+            ("password", self.placeholder(&password)),
         ]);
-        let bootstrap = json!({ "data": login, "password": self.secret(&password) });
+        let bootstrap = json!({ "data": login, "password": self.placeholder(&password) });
 
         // A new CA starts with empty databases. Whoever has the old key can derive the registrar's
         // old password, and may have registered users.
@@ -121,7 +124,7 @@ impl View<'_> {
             "fabric-ca-server.db".to_owned()
         };
         let own = vec![
-            ("org", self.summary(org)),
+            ("org", self.org_variable(org)),
             ("ca", variable(ca)),
             ("database", variable(database)),
             ("keys", variable(json!({ "data": data }))),
@@ -140,7 +143,7 @@ impl View<'_> {
         let mut scopes = Vec::new();
         for server in &org.chaincodes {
             let mut own = vec![
-                ("org", self.summary(org)),
+                ("org", self.org_variable(org)),
                 ("chaincode", variable(server)),
                 ("package_id", variable(ids.of(server).unwrap_or_default())),
             ];
@@ -162,7 +165,10 @@ impl View<'_> {
 
     pub(super) fn docker(&self, org: &Org) -> Option<Scope> {
         let docker = org.docker.as_ref()?;
-        let own = vec![("org", self.summary(org)), ("docker", variable(docker))];
+        let own = vec![
+            ("org", self.org_variable(org)),
+            ("docker", variable(docker)),
+        ];
         Some(self.workload_scope(ScopeKind::Docker, docker, own))
     }
 }

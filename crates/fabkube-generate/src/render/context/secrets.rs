@@ -1,7 +1,7 @@
 //! Certificates and keys as the data of Secrets, and checksums of them.
 
-use super::{Shown, View};
-use crate::crypto::{IdentityPublic, MspFolder, PairKeys, PemFile, Secret, TlsPublic};
+use super::{Masking, ScopeBuilder};
+use crate::crypto::{MemberCerts, MemberKeys, MspFolder, PemFile, Secret, TlsCerts};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde::Serialize;
@@ -10,22 +10,22 @@ use std::collections::BTreeMap;
 
 /// The content of a Secret, and how a pod mounts it as a folder.
 #[derive(Clone, Debug, Default, Serialize)]
-pub(super) struct Files {
+pub(super) struct SecretVolume {
     /// Base64 by key: a Secret's `data`.
     pub data: BTreeMap<String, String>,
     /// The path of each key below the mount.
-    pub items: Vec<Item>,
+    pub items: Vec<KeyToPath>,
 }
 
-impl Files {
+impl SecretVolume {
     fn add(&mut self, key: String, path: String, value: String) {
         self.data.insert(key.clone(), value);
-        self.items.push(Item { key, path });
+        self.items.push(KeyToPath { key, path });
     }
 }
 
 #[derive(Clone, Debug, Serialize)]
-pub(super) struct Item {
+pub(super) struct KeyToPath {
     key: String,
     path: String,
 }
@@ -33,27 +33,27 @@ pub(super) struct Item {
 /// An identity and its TLS pair.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Identity {
-    msp: Files,
-    pub tls: Files,
+    msp: SecretVolume,
+    pub tls: SecretVolume,
     /// Changes with the content. Computed only from public parts.
     pub checksum: String,
 }
 
-impl View<'_> {
+impl ScopeBuilder<'_> {
     /// A TLS key pair in the format of Kubernetes' TLS Secrets.
-    pub(super) fn tls(&self, public: &TlsPublic, key: &Secret) -> Files {
+    pub(super) fn tls(&self, public: &TlsCerts, key: &Secret) -> SecretVolume {
         let data = [
-            ("tls.crt", self.public(&public.served())),
-            ("tls.key", self.secret(key)),
-            ("ca.crt", self.public(&public.ca)),
+            ("tls.crt", self.public_file(&public.served_chain())),
+            ("tls.key", self.placeholder(key)),
+            ("ca.crt", self.public_file(&public.ca)),
         ];
-        Files {
+        SecretVolume {
             data: data.map(|(key, value)| (key.to_owned(), value)).into(),
             items: Vec::new(),
         }
     }
 
-    pub(super) fn identity(&self, public: &IdentityPublic, keys: &PairKeys) -> Identity {
+    pub(super) fn identity(&self, public: &MemberCerts, keys: &MemberKeys) -> Identity {
         let msp = self.msp(&public.msp, Some(keys));
         let tls = self.tls(&public.tls, &keys.tls);
         let public_files = files(&public.msp)
@@ -61,7 +61,7 @@ impl View<'_> {
             .flat_map(|(path, bytes)| [path.into_bytes(), bytes.to_vec()]);
         let identity = keys.identity.iter().map(|key| key.digest().into());
         let parts = public_files.chain(identity).chain([
-            public.tls.served(),
+            public.tls.served_chain(),
             public.tls.ca.clone(),
             keys.tls.digest().as_bytes().to_vec(),
         ]);
@@ -73,47 +73,47 @@ impl View<'_> {
     }
 
     pub(super) fn checksum<T: AsRef<[u8]>>(&self, parts: impl IntoIterator<Item = T>) -> String {
-        match self.shown {
-            Shown::Placeholders => "<checksum>".to_owned(),
-            Shown::Digests => checksum(parts),
+        match self.masking {
+            Masking::TypeNames => "<checksum>".to_owned(),
+            Masking::Digests => checksum(parts),
         }
     }
 
     /// An MSP folder as a Secret with one key per file. Mounting restores the folders. A verifying
     /// MSP has no private key and no certificate of its own.
-    pub(super) fn msp(&self, msp: &MspFolder, keys: Option<&PairKeys>) -> Files {
-        let mut content = Files::default();
+    pub(super) fn msp(&self, msp: &MspFolder, keys: Option<&MemberKeys>) -> SecretVolume {
+        let mut content = SecretVolume::default();
         for (folder, pem_files) in msp.folders() {
             if folder == "signcerts" && keys.is_none() || folder == "crls" {
                 continue;
             }
             for (i, PemFile { name, bytes, .. }) in pem_files.iter().enumerate() {
                 let path = format!("{folder}/{name}");
-                content.add(key_name(folder, i), path, self.public(bytes));
+                content.add(key_name(folder, i), path, self.public_file(bytes));
             }
         }
         if let Some(config) = &msp.config {
             let name = "config.yaml".to_owned();
-            content.add(name.clone(), name, self.public(config));
+            content.add(name.clone(), name, self.public_file(config));
         }
         if let Some(key) = keys.and_then(|keys| keys.identity.as_ref()) {
             let path = "keystore/key.pem".to_owned();
-            content.add("key.pem".to_owned(), path, self.secret(key));
+            content.add("key.pem".to_owned(), path, self.placeholder(key));
         }
         // CRLs come last and are numbered, so that a revocation only appends an item.
         for (i, file) in msp.crls.iter().enumerate() {
             let name = key_name("crls", i);
             let path = format!("crls/{name}");
-            content.add(name, path, self.public(&file.bytes));
+            content.add(name, path, self.public_file(&file.bytes));
         }
         content
     }
 
     /// A public file in base64.
-    pub(super) fn public(&self, bytes: &[u8]) -> String {
-        match self.shown {
-            Shown::Placeholders => "<base64>".to_owned(),
-            Shown::Digests => self.supplied().add_file(bytes),
+    pub(super) fn public_file(&self, bytes: &[u8]) -> String {
+        match self.masking {
+            Masking::TypeNames => "<base64>".to_owned(),
+            Masking::Digests => self.supplied().add_file(bytes),
         }
     }
 
@@ -125,10 +125,10 @@ impl View<'_> {
     }
 
     /// The placeholder of a secret. Templates never get its value.
-    pub(super) fn secret(&self, secret: &Secret) -> String {
-        match self.shown {
-            Shown::Placeholders => "<secret>".to_owned(),
-            Shown::Digests => self.supplied().add_secret(secret),
+    pub(super) fn placeholder(&self, secret: &Secret) -> String {
+        match self.masking {
+            Masking::TypeNames => "<secret>".to_owned(),
+            Masking::Digests => self.supplied().add_secret(secret),
         }
     }
 }

@@ -35,7 +35,7 @@ pub fn warn_of_committable_keys(store: &Store, problems: &mut Problems) {
 
 /// Unreadable files are reported by the code that needs them.
 fn holds_key(store: &Store, file: &Path) -> bool {
-    let Some(keys) = store.keys() else {
+    let Some(keys) = store.key_dir() else {
         // A review goes by names. An empty file only keeps its folder in git.
         return fs::is_key_file(file)
             && store

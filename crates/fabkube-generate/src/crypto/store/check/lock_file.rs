@@ -31,9 +31,11 @@ pub(crate) fn check(
     if !is_reported {
         check_pinned(request, found, problems)?;
     }
-    for rooted in request.rooted {
-        let index = rooted.org.index();
-        if !without_ca.contains(&index) && !check_rooted(request, rooted, &found[index], problems) {
+    for in_block in request.orgs_in_blocks {
+        let index = in_block.org.index();
+        if !without_ca.contains(&index)
+            && !check_org_in_block(request, in_block, &found[index], problems)
+        {
             without_ca.insert(index);
         }
     }
@@ -74,13 +76,13 @@ fn check_shared(request: &Request<'_>, found: &[StoredOrg], problems: &mut Probl
 }
 
 /// Returns false if a CA that the block contains is missing.
-fn check_rooted(
+fn check_org_in_block(
     request: &Request<'_>,
-    rooted: &OrgInBlock,
+    in_block: &OrgInBlock,
     found: &StoredOrg,
     problems: &mut Problems,
 ) -> bool {
-    let org = request.network.org(rooted.org);
+    let org = request.network.org(in_block.org);
     let Some(authority) = Usage::BOTH
         .into_iter()
         .find(|&usage| matches!(found.authority(usage).pair, Pair::Missing))
@@ -89,11 +91,11 @@ fn check_rooted(
     };
     let message = format!(
         "the genesis block of channel `{}` contains a CA of `{}`, but this CA was not found",
-        rooted.channel, org.domain
+        in_block.channel, org.domain
     );
     problems.push(
         Problem::new(Code::BlockWithOtherCas, message)
-            .at(&rooted.place)
+            .at(&in_block.place)
             .at(&request.store.place(&layout::authority_dir(org, authority)))
             .help(
                 "restore the CA from a backup, because the channel accepts no other CA; if the \
@@ -267,26 +269,26 @@ fn check_pinned(
         here.extend(org.replaced.iter().cloned());
     }
 
-    let mut gone: Vec<_> = request.pinned.iter().collect();
-    gone.retain(|pinned| !here.contains(&pinned.fingerprint));
+    let mut gone: Vec<_> = request.consenter_keys.iter().collect();
+    gone.retain(|consenter| !here.contains(&consenter.fingerprint));
     let is_reported = problems.has(Code::ChangedConsenterKey);
     if gone.is_empty() || is_reported {
         return Ok(());
     }
     let strays = strays(request.store)?;
-    gone.retain(|pinned| !strays.contains(&pinned.fingerprint));
-    for pinned in gone {
+    gone.retain(|consenter| !strays.contains(&consenter.fingerprint));
+    for consenter in gone {
         let message = format!(
             "the genesis block identifies the consenter `{}` by a {} that was not found",
-            pinned.holder,
-            pinned.key.as_str()
+            consenter.holder,
+            consenter.key.as_str()
         );
         let help = format!(
             "restore the orderer's `{}` folder from a backup; if this block belongs to \
              another network, move the block file to another folder",
-            pinned.key.folder()
+            consenter.key.folder()
         );
-        problems.report_at(Code::BlockNamesMissingKey, &pinned.place, message, help);
+        problems.report_at(Code::BlockNamesMissingKey, &consenter.place, message, help);
     }
     Ok(())
 }

@@ -12,7 +12,7 @@ mod pair;
 mod revoked;
 
 use super::layout;
-use super::missing::{Content, Missing, PublicFile};
+use super::missing::{FileSource, Missing, PublicFile};
 use super::reader::{StoredMember, StoredOrg, StoredPair};
 use super::request::{PrivateKeys, Request};
 use crate::crypto::msp::chains::Authorities;
@@ -343,12 +343,12 @@ fn planned(org: &Org, found: &StoredOrg, missing: &Missing) -> MspFolder {
     let dir = layout::org_msp(org);
     for file in &missing.files {
         let bytes = match &file.content {
-            Content::Bytes(bytes) => Some(bytes),
-            Content::Authority(authority) => {
+            FileSource::Bytes(bytes) => Some(bytes),
+            FileSource::Authority(authority) => {
                 let ca = found.authority(*authority).certificate();
                 ca.map(|certificate| &certificate.pem)
             }
-            Content::Member(_) => None,
+            FileSource::Member(_) => None,
         };
         let folder = file
             .path

@@ -18,7 +18,7 @@ pub fn check_of_others(
     files: &BTreeMap<String, String>,
     fabric_version: FabricVersion,
 ) -> Result<(), String> {
-    let msp = MspFolder::among(
+    let msp = MspFolder::from_files(
         files
             .iter()
             .map(|(path, text)| (Path::new(path), text.as_bytes())),

@@ -1,8 +1,8 @@
 //! Generates what a member lacks: a whole new folder, or the missing files of an existing one.
 
-use super::{File, NewMember, NewPairs, OrgGenerator, Sources};
+use super::{CertsToCopy, File, NewMember, NewPairs, OrgGenerator};
 use crate::crypto::msp::folder::MspFolder;
-use crate::crypto::store::missing::{Content, PublicFile};
+use crate::crypto::store::missing::{FileSource, PublicFile};
 use crate::crypto::store::reader::{self, Pair, StoredMember, StoredPair};
 use crate::crypto::store::{layout, spare_keys};
 use crate::crypto::x509::profile::Usage;
@@ -12,10 +12,10 @@ use fabkube_model::{Added, Stop};
 impl OrgGenerator<'_> {
     /// Writes the folder of a member, or what it lacks. Returns its public part if the whole folder
     /// is new.
-    pub(super) fn member(
+    pub(super) fn write_member(
         &self,
         made: &NewPairs<'_>,
-        sources: Sources<'_>,
+        sources: CertsToCopy<'_>,
     ) -> Result<Option<NewMember>, Stop> {
         let member = self.members[made.missing.index];
         let dir = layout::member_dir(self.org, member);
@@ -46,13 +46,13 @@ impl OrgGenerator<'_> {
         let tls_ca_path = layout::tls_ca(self.org, member);
         let tls_ca = files.iter().find(|file| file.path == tls_ca_path);
         Ok(Some(NewMember {
-            msp: MspFolder::among(relative),
+            msp: MspFolder::from_files(relative),
             tls_ca: tls_ca.map(|file| file.bytes.to_vec()),
         }))
     }
 
     /// The completed member with its index.
-    pub(super) fn found(
+    pub(super) fn stored_member(
         &self,
         mut made: NewPairs<'_>,
         new: Option<NewMember>,
@@ -62,7 +62,7 @@ impl OrgGenerator<'_> {
         let mut whole = |usage: Usage| {
             let position = made.pairs.iter().position(|pair| pair.usage == usage)?;
             let pair = made.pairs.swap_remove(position);
-            let pair = Pair::Whole(pair.certificate, pair.key);
+            let pair = Pair::WithKey(pair.certificate, pair.key);
             let path = layout::certificate(self.org, member, usage);
             Some(StoredPair::new(path, pair))
         };
@@ -88,7 +88,7 @@ impl OrgGenerator<'_> {
     pub(super) fn public_files<'f>(
         &'f self,
         files: &'f [PublicFile],
-        sources: Sources<'f>,
+        sources: CertsToCopy<'f>,
     ) -> Result<Vec<File<'f>>, Stop> {
         files
             .iter()
@@ -99,10 +99,14 @@ impl OrgGenerator<'_> {
             .collect()
     }
 
-    fn content<'c>(&'c self, content: &'c Content, sources: Sources<'c>) -> Result<&'c [u8], Stop> {
+    fn content<'c>(
+        &'c self,
+        content: &'c FileSource,
+        sources: CertsToCopy<'c>,
+    ) -> Result<&'c [u8], Stop> {
         let bytes = match content {
-            Content::Bytes(bytes) => Some(bytes.as_slice()),
-            Content::Authority(authority) => Some(
+            FileSource::Bytes(bytes) => Some(bytes.as_slice()),
+            FileSource::Authority(authority) => Some(
                 sources
                     .authorities
                     .get(*authority)
@@ -110,7 +114,7 @@ impl OrgGenerator<'_> {
                     .pem
                     .as_slice(),
             ),
-            Content::Member(index) => match self.found.members[*index].identity.certificate() {
+            FileSource::Member(index) => match self.found.members[*index].identity.certificate() {
                 Some(certificate) => Some(certificate.pem.as_slice()),
                 None => sources
                     .made

@@ -12,7 +12,7 @@ use crate::crypto::msp::folder::MspFolder;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::key::{PrivateKey, PublicKey, signer};
-use crate::crypto::x509::profile::{Member, Profile, Usage};
+use crate::crypto::x509::profile::{CertProfile, Member, Usage};
 use fabkube_model::fs::{Mode, NewFile};
 use fabkube_model::{Added, Org, Progress, Stop, Store, lock};
 use rayon::prelude::*;
@@ -150,7 +150,7 @@ struct NewPairs<'a> {
 
 /// The new certificates that are copied into other public files.
 #[derive(Clone, Copy)]
-struct Sources<'a> {
+struct CertsToCopy<'a> {
     authorities: &'a Authorities,
     made: &'a [NewPairs<'a>],
 }
@@ -181,24 +181,24 @@ impl OrgGenerator<'_> {
             .missing
             .members
             .par_iter()
-            .map(|missing| self.pairs(missing, &authorities))
+            .map(|missing| self.issue_pairs(missing, &authorities))
             .collect::<Result<_, _>>()?;
         // Other folders can have copies of an administrator's certificate, so a killed run must
         // have saved its key first.
         made.sort_by_key(|new| !self.members[new.missing.index].is_admin());
-        let sources = Sources {
+        let sources = CertsToCopy {
             authorities: &authorities,
             made: &made,
         };
         let folders = made
             .iter()
-            .map(|member| self.member(member, sources))
+            .map(|member| self.write_member(member, sources))
             .collect::<Result<Vec<_>, _>>()?;
         let files = self.public_files(&self.missing.files, sources)?;
         self.add(&layout::org_msp(self.org), &files)?;
         made.into_par_iter()
             .zip(folders)
-            .map(|(made, folder)| self.found(made, folder))
+            .map(|(made, folder)| self.stored_member(made, folder))
             .collect()
     }
 
@@ -221,8 +221,8 @@ impl OrgGenerator<'_> {
         }
         spare_keys::set_aside(self.store, found)?;
         let key = &signer::new_key(self.org.ca.key_algorithm)?;
-        let profile = Profile::of_authority(self.org, authority);
-        let pem = issue::authority(&profile, key, self.now)?;
+        let profile = CertProfile::of_authority(self.org, authority);
+        let pem = issue::root_ca(&profile, key, self.now)?;
         let dir = layout::authority_dir(self.org, authority);
         let path = layout::authority_certificate(self.org, authority);
         let files = [
@@ -239,7 +239,7 @@ impl OrgGenerator<'_> {
         })
     }
 
-    fn pairs<'l>(
+    fn issue_pairs<'l>(
         &'l self,
         missing: &'l MissingOfMember,
         authorities: &Authorities,
@@ -251,7 +251,7 @@ impl OrgGenerator<'_> {
             let public = key.public().ok_or_else(|| {
                 Stop::Internal("a certificate was planned for a key that cannot sign".to_owned())
             })?;
-            let profile = Profile::of_member(self.org, member, usage);
+            let profile = CertProfile::of_member(self.org, member, usage);
             let certificate = self.issue(authorities.get(usage), &profile, public)?;
             pairs.push(NewPair {
                 usage,
@@ -265,11 +265,11 @@ impl OrgGenerator<'_> {
     fn issue(
         &self,
         ca: &IssuingCa,
-        profile: &Profile,
+        profile: &CertProfile,
         key: &PublicKey,
     ) -> Result<Certificate, Stop> {
         let Some(issuer) = &ca.issuer else {
-            if self.store.keys().is_some() {
+            if self.store.key_dir().is_some() {
                 return Err(Stop::Internal("the key of a CA is missing".to_owned()));
             }
             return issue::plan(&ca.certificate, profile, key, self.now);

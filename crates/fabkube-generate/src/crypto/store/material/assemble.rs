@@ -1,7 +1,7 @@
 //! Builds the material of a network from files that have been checked.
 
 use super::{
-    FabricCaKeys, IdentityPublic, Material, OrgKeys, OrgPublic, PairKeys, PublicMaterial, TlsPublic,
+    FabricCaKeys, Material, MemberCerts, MemberKeys, OrgCerts, OrgKeys, PublicMaterial, TlsCerts,
 };
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::store::ca_rotation;
@@ -34,7 +34,7 @@ pub(crate) fn assemble(
     })
 }
 
-fn of_org(org: &Org, found: StoredOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
+fn of_org(org: &Org, found: StoredOrg) -> Result<(OrgCerts, OrgKeys), Stop> {
     let authorities = Usage::BOTH.map(|authority| found.authorities(authority));
     // In the order of [`Member::all`].
     let mut members = found.members.into_iter();
@@ -74,7 +74,7 @@ fn of_org(org: &Org, found: StoredOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
 
     let names = org.nodes.iter().map(|node| &node.common_name);
     let revoked = names.filter(|name| !found.revoked.of_holder(name).is_empty());
-    let public = OrgPublic {
+    let public = OrgCerts {
         revocations: Revocations::of(&found.msp),
         revoked_nodes: revoked.cloned().collect(),
         msp: found.msp,
@@ -103,30 +103,30 @@ fn of_org(org: &Org, found: StoredOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
 
 fn identities(
     members: impl Iterator<Item = StoredMember>,
-) -> Result<(Vec<IdentityPublic>, Vec<PairKeys>), Stop> {
+) -> Result<(Vec<MemberCerts>, Vec<MemberKeys>), Stop> {
     members.map(member).collect()
 }
 
-fn member(found: StoredMember) -> Result<(IdentityPublic, PairKeys), Stop> {
+fn member(found: StoredMember) -> Result<(MemberCerts, MemberKeys), Stop> {
     let (certificate, identity) = certificate_and_key(found.identity, "identity key")?;
     let (tls_certificate, tls) = certificate_and_key(found.tls, "tls key")?;
-    let public = IdentityPublic {
+    let public = MemberCerts {
         msp: found.msp,
         certificate,
-        tls: tls_public(tls_certificate, found.tls_ca),
+        tls: tls_certs(tls_certificate, found.tls_ca),
     };
     let identity = Some(identity);
-    Ok((public, PairKeys { identity, tls }))
+    Ok((public, MemberKeys { identity, tls }))
 }
 
 /// The TLS pair of a Fabric CA or a chaincode server.
-fn server(found: StoredMember) -> Result<(TlsPublic, Secret), Stop> {
+fn server(found: StoredMember) -> Result<(TlsCerts, Secret), Stop> {
     let (certificate, key) = certificate_and_key(found.tls, "tls key")?;
-    Ok((tls_public(certificate, found.tls_ca), key))
+    Ok((tls_certs(certificate, found.tls_ca), key))
 }
 
-fn tls_public(certificate: Certificate, ca: Option<Vec<u8>>) -> TlsPublic {
-    TlsPublic {
+fn tls_certs(certificate: Certificate, ca: Option<Vec<u8>>) -> TlsCerts {
+    TlsCerts {
         certificate,
         chain: String::new(),
         ca: ca.unwrap_or_default(),
@@ -136,7 +136,7 @@ fn tls_public(certificate: Certificate, ca: Option<Vec<u8>>) -> TlsPublic {
 /// The certificate and the secret of a pair.
 fn certificate_and_key(found: StoredPair, purpose: &str) -> Result<(Certificate, Secret), Stop> {
     let (certificate, key) = match found.pair {
-        Pair::Whole(certificate, key) => (certificate, Some(key)),
+        Pair::WithKey(certificate, key) => (certificate, Some(key)),
         Pair::Certificate(certificate) => (certificate, None),
         Pair::Missing | Pair::Broken => {
             return Err(Stop::Internal(format!(

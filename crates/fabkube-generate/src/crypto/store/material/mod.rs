@@ -30,12 +30,12 @@ pub struct Material {
 #[derive(Debug)]
 pub struct PublicMaterial {
     /// In the order of [`Network::orgs`].
-    pub orgs: Vec<OrgPublic>,
+    pub orgs: Vec<OrgCerts>,
 }
 
 /// The public material of an org.
 #[derive(Debug)]
-pub struct OrgPublic {
+pub struct OrgCerts {
     /// Its verifying MSP.
     pub msp: MspFolder,
     /// Those in its MSP.
@@ -45,31 +45,31 @@ pub struct OrgPublic {
     pub ca: Certificate,
     pub tlsca: Certificate,
     /// In the order of `Org::nodes`.
-    pub nodes: Vec<IdentityPublic>,
+    pub nodes: Vec<MemberCerts>,
     /// In the order of `Org::users`.
-    pub users: Vec<IdentityPublic>,
+    pub users: Vec<MemberCerts>,
     /// In the order of [`Usage::BOTH`]: all certificates that count as the org's CA.
     pub authorities: [Vec<Certificate>; 2],
     /// The CAs that were replaced, the newest first.
     pub former: Vec<RetiredCa>,
     /// The TLS certificate of the org's Fabric CA, if it has one.
-    pub fabric_ca: Option<TlsPublic>,
+    pub fabric_ca: Option<TlsCerts>,
     /// Those of `Org::chaincodes` with TLS, in the same order.
-    pub chaincodes: Vec<TlsPublic>,
+    pub chaincodes: Vec<TlsCerts>,
 }
 
 /// The public material of a node or a user.
 #[derive(Debug)]
-pub struct IdentityPublic {
+pub struct MemberCerts {
     pub msp: MspFolder,
     /// Its signing certificate.
     pub certificate: Certificate,
-    pub tls: TlsPublic,
+    pub tls: TlsCerts,
 }
 
 /// A TLS pair without its key.
 #[derive(Debug)]
-pub struct TlsPublic {
+pub struct TlsCerts {
     pub certificate: Certificate,
     /// For a node or a Fabric CA: each [`RetiredCa::successor`] of TLS, as PEM.
     pub chain: String,
@@ -77,16 +77,16 @@ pub struct TlsPublic {
     pub ca: Vec<u8>,
 }
 
-impl TlsPublic {
+impl TlsCerts {
     /// The certificates that it sends to the other side, as PEM.
-    pub fn served(&self) -> Vec<u8> {
+    pub fn served_chain(&self) -> Vec<u8> {
         [&self.certificate.pem, self.chain.as_bytes()].concat()
     }
 }
 
 /// The private keys of a node or a user, as PEM.
 #[derive(Debug)]
-pub struct PairKeys {
+pub struct MemberKeys {
     /// `None` if it is in an HSM.
     pub identity: Option<Secret>,
     pub tls: Secret,
@@ -102,20 +102,20 @@ pub struct FabricCaKeys {
 
 #[derive(Debug)]
 pub(crate) struct OrgKeys {
-    pub nodes: Vec<PairKeys>,
-    pub users: Vec<PairKeys>,
+    pub nodes: Vec<MemberKeys>,
+    pub users: Vec<MemberKeys>,
     /// Only a Fabric CA gets the keys of the org's CAs.
     pub fabric_ca: Option<FabricCaKeys>,
-    /// In the order of [`OrgPublic::chaincodes`].
+    /// In the order of [`OrgCerts::chaincodes`].
     pub chaincodes: Vec<Secret>,
 }
 
 impl PublicMaterial {
-    pub fn org(&self, id: OrgId) -> &OrgPublic {
+    pub fn org(&self, id: OrgId) -> &OrgCerts {
         &self.orgs[id.index()]
     }
 
-    pub fn node(&self, id: NodeId) -> &IdentityPublic {
+    pub fn node(&self, id: NodeId) -> &MemberCerts {
         &self.org(id.org()).nodes[id.index()]
     }
 
@@ -159,7 +159,7 @@ pub struct HeldCertificate<'a> {
     pub certificate: &'a Certificate,
 }
 
-impl OrgPublic {
+impl OrgCerts {
     /// The certificates that the org cannot run without: those of its CAs, its nodes, its
     /// administrators and its Fabric CA.
     pub fn certificates(&self, org: &Org) -> Vec<HeldCertificate<'_>> {
@@ -208,7 +208,7 @@ impl OrgPublic {
     }
 
     /// The public material of its `Admin`.
-    pub fn admin(&self, org: &Org) -> Option<&IdentityPublic> {
+    pub fn admin(&self, org: &Org) -> Option<&MemberCerts> {
         self.users
             .get(org.users.iter().position(|user| user.admin)?)
     }
@@ -236,7 +236,7 @@ impl OrgPublic {
     /// The CA key to record in the lock file: the recorded one as long as it belongs to one of the
     /// org's CAs, otherwise that of a CA that issued to members, because an MSP may contain
     /// unused CAs.
-    fn pin(&self, authority: Usage, pinned: &str) -> String {
+    fn ca_fingerprint(&self, authority: Usage, pinned: &str) -> String {
         let (own, all) = match authority {
             Usage::Identity => (&self.ca, &self.authorities[0]),
             Usage::Tls => (&self.tlsca, &self.authorities[1]),
@@ -260,16 +260,16 @@ impl Material {
         &self.public
     }
 
-    pub fn node_keys(&self, id: NodeId) -> &PairKeys {
+    pub fn node_keys(&self, id: NodeId) -> &MemberKeys {
         &self.keys[id.org().index()].nodes[id.index()]
     }
 
     /// `user` is an index in `Org::users`.
-    pub fn user_keys(&self, org: OrgId, user: usize) -> &PairKeys {
+    pub fn user_keys(&self, org: OrgId, user: usize) -> &MemberKeys {
         &self.keys[org.index()].users[user]
     }
 
-    /// The keys of an org's chaincode servers, in the order of [`OrgPublic::chaincodes`].
+    /// The keys of an org's chaincode servers, in the order of [`OrgCerts::chaincodes`].
     pub fn chaincode_keys(&self, org: OrgId) -> &[Secret] {
         &self.keys[org.index()].chaincodes
     }
@@ -303,8 +303,8 @@ impl Material {
             if network.has_member(&org.msp_id) {
                 known.msp_id.clone_from(&org.msp_id);
             }
-            known.ca = public.pin(Usage::Identity, &known.ca);
-            known.tlsca = public.pin(Usage::Tls, &known.tlsca);
+            known.ca = public.ca_fingerprint(Usage::Identity, &known.ca);
+            known.tlsca = public.ca_fingerprint(Usage::Tls, &known.tlsca);
             if let Some(admin) = public.admin(org) {
                 known.admin.clone_from(&admin.certificate.key_fingerprint);
             }

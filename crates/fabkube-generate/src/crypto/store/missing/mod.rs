@@ -6,7 +6,7 @@ use super::layout;
 use super::reader::{self, Pair, StoredOrg};
 use super::request::{PrivateKeys, Request};
 use crate::crypto::x509::issue::{self, Issuer};
-use crate::crypto::x509::profile::{Member, Profile, Usage};
+use crate::crypto::x509::profile::{CertProfile, Member, Usage};
 use fabkube_model::{Code, Org, Place, Problem, Problems, more};
 use msp_files::MspFiles;
 use std::path::{Path, PathBuf};
@@ -35,12 +35,12 @@ pub(crate) struct MissingOfMember {
 #[derive(Debug)]
 pub(crate) struct PublicFile {
     pub path: PathBuf,
-    pub content: Content,
+    pub content: FileSource,
 }
 
 /// The content of a public file.
 #[derive(Clone, Debug)]
-pub(crate) enum Content {
+pub(crate) enum FileSource {
     Bytes(Vec<u8>),
     /// The certificate of an authority.
     Authority(Usage),
@@ -58,7 +58,7 @@ impl Missing {
         let mut members = Vec::new();
         for (index, (member, found)) in found.members_of(org).enumerate() {
             let pairs: Vec<Usage> = member
-                .generated()
+                .pairs_on_disk()
                 .iter()
                 .copied()
                 .filter(|usage| found.pair(*usage).lacks_certificate())
@@ -214,7 +214,7 @@ impl Missing {
             }
         };
         for &authority in &self.authorities {
-            let profile = Profile::of_authority(org, authority);
+            let profile = CertProfile::of_authority(org, authority);
             report(layout::check_name(&org.domain), &org.place);
             report(layout::check_name(&authority.ca_name(org)), &org.place);
             report(issue::check(&profile), &org.place);
@@ -227,7 +227,10 @@ impl Missing {
             };
             report(layout::check_name(member.common_name()), place);
             for &usage in &missing.pairs {
-                report(issue::check(&Profile::of_member(org, member, usage)), place);
+                report(
+                    issue::check(&CertProfile::of_member(org, member, usage)),
+                    place,
+                );
             }
         }
     }
@@ -252,7 +255,7 @@ impl Obstacle {
 fn obstacle(request: &Request<'_>, found: &StoredOrg, authority: Usage) -> Option<Obstacle> {
     let pair = found.authority(authority);
     match &pair.pair {
-        Pair::Whole(..) | Pair::Certificate(_) if !found.msp_knows_issuer(authority) => {
+        Pair::WithKey(..) | Pair::Certificate(_) if !found.msp_knows_issuer(authority) => {
             Some(Obstacle::new(
                 "the org's MSP does not contain this CA",
                 "restore the org's own CA; or, to issue certificates with this new CA, add its \
@@ -274,7 +277,7 @@ fn obstacle(request: &Request<'_>, found: &StoredOrg, authority: Usage) -> Optio
                 ),
             },
         ),
-        Pair::Whole(certificate, key) => {
+        Pair::WithKey(certificate, key) => {
             let help = "issue the certificate with the tool that created the CA, and copy it and \
                         its key into the `crypto-config` folder";
             Issuer::open(certificate, key)

@@ -1,7 +1,7 @@
 //! Defines the public files of MSP folders (the CAs and the administrators), and finds the missing
 //! ones.
 
-use super::{Content, PublicFile};
+use super::{FileSource, PublicFile};
 use crate::crypto::msp::chains::upwards;
 use crate::crypto::msp::folder::{self, MspFolder, PemFile};
 use crate::crypto::store::layout;
@@ -12,12 +12,12 @@ use fabkube_model::{NodeOus, Org};
 use std::path::{Path, PathBuf};
 
 /// The files of one folder, by name.
-type Files = Vec<(String, Content)>;
+type Files = Vec<(String, FileSource)>;
 
 fn as_found(files: &[PemFile]) -> Files {
     files
         .iter()
-        .map(|file| (file.name.clone(), Content::Bytes(file.bytes.clone())))
+        .map(|file| (file.name.clone(), FileSource::Bytes(file.bytes.clone())))
         .collect()
 }
 
@@ -26,9 +26,9 @@ pub(crate) struct MspFiles {
     /// The root CAs and the intermediate CAs for each of [`Usage::BOTH`].
     authorities: [[Files; 2]; 2],
     admincerts: Files,
-    config: Option<Content>,
+    config: Option<FileSource>,
     /// The TLS CA, and the CAs above it.
-    tls_ca: Content,
+    tls_ca: FileSource,
     /// The files that the org's own MSP lacks.
     pub missing: Vec<PublicFile>,
 }
@@ -41,20 +41,20 @@ impl MspFiles {
             authorities: Usage::BOTH
                 .map(|authority| msp.authorities(authority).map(|(_, files)| as_found(files))),
             admincerts: as_found(&msp.admincerts),
-            config: msp.config.clone().map(Content::Bytes),
-            tls_ca: Content::Authority(Usage::Tls),
+            config: msp.config.clone().map(FileSource::Bytes),
+            tls_ca: FileSource::Authority(Usage::Tls),
             missing: Vec::new(),
         };
         let [signing, tls] = Usage::BOTH.map(|authority| Line::of(org, found, authority));
         if tls.certificates.len() > 1 {
             let blocks = tls.certificates.iter().map(|(_, ca)| ca.block());
-            shape.tls_ca = Content::Bytes(blocks.collect::<String>().into_bytes());
+            shape.tls_ca = FileSource::Bytes(blocks.collect::<String>().into_bytes());
         }
         if signing.place(msp).is_none() {
             return shape;
         }
         let dir = layout::org_msp(org);
-        let mut add = |path: PathBuf, content: &Content| {
+        let mut add = |path: PathBuf, content: &FileSource| {
             shape.missing.push(PublicFile {
                 path: dir.join(path),
                 content: content.clone(),
@@ -74,7 +74,7 @@ impl MspFiles {
         if shape.config.is_none() && shape.admincerts.is_empty() {
             if org.node_ous.has_roles(org.kind) {
                 let config = node_ous_config(org, found, &signing);
-                let content = Content::Bytes(config.into_bytes());
+                let content = FileSource::Bytes(config.into_bytes());
                 add(PathBuf::from("config.yaml"), &content);
                 shape.config = Some(content);
             }
@@ -83,8 +83,11 @@ impl MspFiles {
                 && let Some(user) = org.admin()
             {
                 let name = layout::certificate_name(&user.common_name);
-                add(Path::new("admincerts").join(&name), &Content::Member(index));
-                shape.admincerts.push((name, Content::Member(index)));
+                add(
+                    Path::new("admincerts").join(&name),
+                    &FileSource::Member(index),
+                );
+                shape.admincerts.push((name, FileSource::Member(index)));
             }
         }
         shape
@@ -113,7 +116,7 @@ impl MspFiles {
         if is_of_another || !member.pairs().contains(&Usage::Identity) {
             return files;
         }
-        let mut add = |path: PathBuf, content: &Content| {
+        let mut add = |path: PathBuf, content: &FileSource| {
             files.push(PublicFile {
                 path: dir.join(path),
                 content: content.clone(),
@@ -140,7 +143,10 @@ impl MspFiles {
             } else if self.config.is_none() || !self.admincerts.is_empty() {
                 // As in cryptogen: where administrators are listed, every user is the administrator
                 // of its own MSP folder.
-                add(Path::new("admincerts").join(&own), &Content::Member(index));
+                add(
+                    Path::new("admincerts").join(&own),
+                    &FileSource::Member(index),
+                );
             }
         }
         files
@@ -161,7 +167,7 @@ struct Line {
 impl Line {
     fn of(org: &Org, found: &StoredOrg, authority: Usage) -> Self {
         let name = layout::certificate_name(&authority.ca_name(org));
-        let StoredCa { pair, above } = found.with_above(authority);
+        let StoredCa { pair, above } = found.stored_ca(authority);
         let others = found
             .msp
             .authorities(authority)
@@ -174,7 +180,7 @@ impl Line {
         Self {
             name,
             authority,
-            issues: matches!(pair.pair, Pair::Whole(..)),
+            issues: matches!(pair.pair, Pair::WithKey(..)),
             certificates: upwards(own, others, |(_, certificate)| certificate),
         }
     }
@@ -212,15 +218,15 @@ impl Line {
         for (name, certificate) in &self.certificates {
             // The CA's own file is copied as it is, unless it contains a whole chain.
             if contents.is_empty() && folder::split(Path::new(name), &certificate.pem).len() == 1 {
-                contents.push((self.name.clone(), Content::Authority(self.authority)));
+                contents.push((self.name.clone(), FileSource::Authority(self.authority)));
             } else {
                 let block = certificate.block().into_bytes();
-                contents.push((name.clone(), Content::Bytes(block)));
+                contents.push((name.clone(), FileSource::Bytes(block)));
             }
         }
         let root = contents
             .pop()
-            .unwrap_or_else(|| (self.name.clone(), Content::Authority(self.authority)));
+            .unwrap_or_else(|| (self.name.clone(), FileSource::Authority(self.authority)));
         [vec![root], contents]
     }
 }

@@ -67,10 +67,10 @@ impl<T> Read<T> {
 
 impl StoredOrg {
     pub(crate) fn authority(&self, authority: Usage) -> &StoredPair {
-        &self.with_above(authority).pair
+        &self.stored_ca(authority).pair
     }
 
-    pub(crate) fn with_above(&self, authority: Usage) -> &StoredCa {
+    pub(crate) fn stored_ca(&self, authority: Usage) -> &StoredCa {
         match authority {
             Usage::Identity => &self.ca,
             Usage::Tls => &self.tlsca,
@@ -80,7 +80,7 @@ impl StoredOrg {
     /// All signing CAs or all TLS CAs of the org: the one that issues, the others in its folder,
     /// and those in the org's MSP.
     pub(crate) fn authorities(&self, authority: Usage) -> Vec<Certificate> {
-        let StoredCa { pair, above } = self.with_above(authority);
+        let StoredCa { pair, above } = self.stored_ca(authority);
         let above = above.iter().filter_map(|file| file.certificate().ok());
         pair.certificate()
             .into_iter()

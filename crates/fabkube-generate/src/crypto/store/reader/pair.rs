@@ -25,7 +25,7 @@ pub(crate) struct StoredPair {
 pub(crate) enum Pair {
     Missing,
     Certificate(Certificate),
-    Whole(Certificate, PrivateKey),
+    WithKey(Certificate, PrivateKey),
     /// A file cannot be read; the problem has been reported.
     Broken,
 }
@@ -33,7 +33,7 @@ pub(crate) enum Pair {
 impl StoredPair {
     pub(crate) fn certificate(&self) -> Option<&Certificate> {
         match &self.pair {
-            Pair::Certificate(certificate) | Pair::Whole(certificate, _) => Some(certificate),
+            Pair::Certificate(certificate) | Pair::WithKey(certificate, _) => Some(certificate),
             Pair::Missing | Pair::Broken => None,
         }
     }
@@ -41,7 +41,7 @@ impl StoredPair {
     /// Its private key, if that is here.
     pub(crate) fn key(&self) -> Option<&PrivateKey> {
         match &self.pair {
-            Pair::Whole(_, key) => Some(key),
+            Pair::WithKey(_, key) => Some(key),
             Pair::Missing | Pair::Certificate(_) | Pair::Broken => None,
         }
     }
@@ -146,7 +146,7 @@ fn with_key(path: PathBuf, certificate: Certificate, files: Vec<KeyFile>) -> Sto
     for file in files {
         match file.key {
             Some(key) => match key.fits(&certificate) {
-                Fit::Yes => return StoredPair::new(path, Pair::Whole(certificate, key)),
+                Fit::Yes => return StoredPair::new(path, Pair::WithKey(certificate, key)),
                 Fit::Unknown => unknown = unknown.or(Some(key)),
                 Fit::No => others.push(file.path),
             },
@@ -155,7 +155,7 @@ fn with_key(path: PathBuf, certificate: Certificate, files: Vec<KeyFile>) -> Sto
         }
     }
     match unknown {
-        Some(key) => StoredPair::new(path, Pair::Whole(certificate, key)),
+        Some(key) => StoredPair::new(path, Pair::WithKey(certificate, key)),
         None => StoredPair {
             path,
             pair: Pair::Certificate(certificate),

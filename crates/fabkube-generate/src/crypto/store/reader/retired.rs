@@ -162,7 +162,7 @@ pub(crate) fn pair(
     for file in files_with_keys(store, &certificates)? {
         if let Ok(certificate) = Certificate::parse(file.bytes.expose()) {
             let pair = match key_in(store, &keys, &certificate)? {
-                Some(key) => reader::Pair::Whole(certificate, key),
+                Some(key) => reader::Pair::WithKey(certificate, key),
                 None => reader::Pair::Certificate(certificate),
             };
             return Ok(Some(StoredPair::new(certificates.join(file.name), pair)));
@@ -176,7 +176,7 @@ type Pair = (Certificate, Zeroizing<String>);
 
 fn whole(found: StoredPair) -> Option<Pair> {
     match found.pair {
-        reader::Pair::Whole(certificate, key) => Some((certificate, key.into_pem())),
+        reader::Pair::WithKey(certificate, key) => Some((certificate, key.into_pem())),
         _ => None,
     }
 }

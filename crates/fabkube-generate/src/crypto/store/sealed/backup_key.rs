@@ -394,7 +394,7 @@ fn has_admin_key(network: &Network, store: &Store) -> Result<bool, Stop> {
 
 /// Runs something that may give administrators new keys. These confirm the key for backups if the
 /// old ones did.
-pub(crate) fn keeping_proofs<T>(
+pub(crate) fn keeping_backup_trust<T>(
     network: &Network,
     store: &Store,
     change: impl FnOnce() -> Result<T, Stop>,

@@ -77,7 +77,7 @@ fn deployed_keys(org: &Org, found: &StoredOrg) -> BTreeMap<PathBuf, String> {
     let mut keys = BTreeMap::new();
     for (member, found) in found.members_of(org) {
         if member.has_secret() {
-            for &usage in member.generated() {
+            for &usage in member.pairs_on_disk() {
                 let path = layout::key(org, member, usage);
                 keys.extend(found.pair(usage).fingerprint().map(|key| (path, key)));
             }

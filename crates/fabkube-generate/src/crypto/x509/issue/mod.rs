@@ -3,7 +3,7 @@
 use super::certificate::{Attributes, Certificate};
 use super::key::signer::{Signer, random};
 use super::key::{PrivateKey, PublicKey};
-use super::profile::{CA_LIFETIME, Profile, Purpose};
+use super::profile::{CA_LIFETIME, CertProfile, Purpose};
 use super::{armor, der};
 use fabkube_model::Stop;
 use rcgen::string::{Ia5String, PrintableString};
@@ -24,27 +24,27 @@ pub(crate) fn now() -> OffsetDateTime {
 
 /// The start date of a certificate that is issued at `now`: the nearest minute, minus five minutes
 /// for clocks that are behind.
-fn begin(now: OffsetDateTime) -> OffsetDateTime {
+fn not_before(now: OffsetDateTime) -> OffsetDateTime {
     let seconds = (now.unix_timestamp() + 30).div_euclid(60) * 60 - 5 * 60;
     OffsetDateTime::from_unix_timestamp(seconds).unwrap_or(now)
 }
 
 /// A self-signed certificate, as PEM.
-pub(crate) fn authority(
-    profile: &Profile,
+pub(crate) fn root_ca(
+    profile: &CertProfile,
     key: &PrivateKey,
     now: OffsetDateTime,
 ) -> Result<String, Stop> {
     let (signer, public) = Signer::open(key)
         .zip(key.public())
         .ok_or_else(|| Stop::Internal("a CA was planned with a key that cannot sign".to_owned()))?;
-    let params = params(profile, public, begin(now)).map_err(Stop::Internal)?;
+    let params = params(profile, public, not_before(now)).map_err(Stop::Internal)?;
     let made = params.self_signed(public).map_err(failed)?;
     pem(Some(&signer), made.der(), None)
 }
 
 /// Checks that a certificate can contain the values of the profile.
-pub(crate) fn check(profile: &Profile) -> Result<(), String> {
+pub(crate) fn check(profile: &CertProfile) -> Result<(), String> {
     subject(profile)?;
     sans(profile).map(drop)
 }
@@ -78,7 +78,7 @@ impl Issuer {
     /// A certificate for this key, as PEM.
     pub(crate) fn issue(
         &self,
-        profile: &Profile,
+        profile: &CertProfile,
         key: &PublicKey,
         now: OffsetDateTime,
     ) -> Result<String, Stop> {
@@ -127,7 +127,7 @@ impl Issuer {
 /// The certificate that a CA would issue for this key, without opening the CA's key.
 pub(crate) fn plan(
     ca: &Certificate,
-    profile: &Profile,
+    profile: &CertProfile,
     key: &PublicKey,
     now: OffsetDateTime,
 ) -> Result<Certificate, Stop> {
@@ -140,12 +140,13 @@ pub(crate) fn plan(
 
 fn leaf_params(
     ca: &Certificate,
-    profile: &Profile,
+    profile: &CertProfile,
     key: &PublicKey,
     now: OffsetDateTime,
 ) -> Result<CertificateParams, Stop> {
     // Fabric verifies a chain as of the start date of the leaf, so the CA must be valid then.
-    let mut params = params(profile, key, begin(now).max(ca.not_before)).map_err(Stop::Internal)?;
+    let mut params =
+        params(profile, key, not_before(now).max(ca.not_before)).map_err(Stop::Internal)?;
     // A certificate is useless when its CA has expired, and lists should show that. An expired CA
     // is reported elsewhere.
     if ca.not_after > now {
@@ -208,7 +209,7 @@ fn failed(error: impl std::fmt::Display) -> Stop {
 }
 
 fn params(
-    profile: &Profile,
+    profile: &CertProfile,
     key: &PublicKey,
     not_before: OffsetDateTime,
 ) -> Result<CertificateParams, String> {
@@ -255,7 +256,7 @@ fn params(
     Ok(params)
 }
 
-fn subject(profile: &Profile) -> Result<DistinguishedName, String> {
+fn subject(profile: &CertProfile) -> Result<DistinguishedName, String> {
     let mut name = DistinguishedName::new();
     for (attribute, value) in &profile.subject {
         if value.chars().any(char::is_control) {
@@ -271,7 +272,7 @@ fn subject(profile: &Profile) -> Result<DistinguishedName, String> {
     Ok(name)
 }
 
-fn sans(profile: &Profile) -> Result<Vec<SanType>, String> {
+fn sans(profile: &CertProfile) -> Result<Vec<SanType>, String> {
     let typed = profile.sans.iter().map(|san| match san.parse::<IpAddr>() {
         Ok(address) => Ok(SanType::IpAddress(address)),
         Err(_) => Ia5String::try_from(san.as_str())

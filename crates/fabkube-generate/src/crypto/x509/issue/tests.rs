@@ -15,14 +15,19 @@ fn org() -> (Org, Certificate, Issuer, PrivateKey) {
     org.ca.subject.street_address = "1 Canal Street".into();
     org.ca.subject.postal_code = "3511 AB".into();
     let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
-    let pem = authority(&Profile::of_authority(&org, Usage::Identity), &key, now()).unwrap();
+    let pem = root_ca(
+        &CertProfile::of_authority(&org, Usage::Identity),
+        &key,
+        now(),
+    )
+    .unwrap();
     let certificate = Certificate::parse(pem.as_bytes()).unwrap();
     let issuer = Issuer::open(&certificate, &key).unwrap();
     (org, certificate, issuer, key)
 }
 
 fn leaf(org: &Org, issuer: &Issuer, usage: Usage) -> Certificate {
-    let profile = Profile::of_member(org, Member::Node(&org.nodes[0]), usage);
+    let profile = CertProfile::of_member(org, Member::Node(&org.nodes[0]), usage);
     let pem = issuer
         .issue(
             &profile,
@@ -49,8 +54,8 @@ fn signatures_are_low_s() {
 fn leaf_validity_never_starts_before_its_ca() {
     let (org, certificate, issuer, key) = org();
     assert!(leaf(&org, &issuer, Usage::Tls).not_before >= certificate.not_before);
-    let profile = Profile::of_authority(&org, Usage::Identity);
-    let pem = authority(&profile, &key, now() + Duration::days(1)).unwrap();
+    let profile = CertProfile::of_authority(&org, Usage::Identity);
+    let pem = root_ca(&profile, &key, now() + Duration::days(1)).unwrap();
     let certificate = Certificate::parse(pem.as_bytes()).unwrap();
     let later = Issuer::open(&certificate, &key).unwrap();
     let made = leaf(&org, &later, Usage::Tls);
@@ -63,8 +68,9 @@ fn leaf_validity_never_starts_before_its_ca() {
 
 #[test]
 fn validity_begins_five_minutes_before_the_nearest_minute() {
-    let at =
-        |seconds| begin(OffsetDateTime::from_unix_timestamp(seconds).unwrap()).unix_timestamp();
+    let at = |seconds| {
+        not_before(OffsetDateTime::from_unix_timestamp(seconds).unwrap()).unix_timestamp()
+    };
     assert_eq!(
         (at(1000 * 60 + 29), at(1000 * 60 + 30)),
         (995 * 60, 996 * 60)

@@ -4,7 +4,7 @@ use super::certificate::Certificate;
 use super::issue::{self, Issuer};
 use super::key::PrivateKey;
 use super::key::signer::Signer;
-use super::profile::Profile;
+use super::profile::CertProfile;
 use super::{armor, der};
 use fabkube_model::Stop;
 use time::OffsetDateTime;
@@ -49,7 +49,7 @@ impl Issuer {
     pub(crate) fn reissue(
         &self,
         old: &Certificate,
-        profile: &Profile,
+        profile: &CertProfile,
         role: Option<&str>,
         old_names: OldNames,
         now: OffsetDateTime,
@@ -87,7 +87,7 @@ impl Issuer {
 pub(crate) fn authority(
     old: &Certificate,
     key: &PrivateKey,
-    profile: &Profile,
+    profile: &CertProfile,
     now: OffsetDateTime,
 ) -> Result<Certificate, String> {
     let damaged = || "its X.509 structure cannot be parsed".to_owned();
@@ -96,7 +96,7 @@ pub(crate) fn authority(
     }
     let Issuer { signer, .. } = Issuer::open(old, key)?;
     issue::check(profile)?;
-    let fresh = issue::authority(profile, key, now).map_err(|stop| stop.to_string())?;
+    let fresh = issue::root_ca(profile, key, now).map_err(|stop| stop.to_string())?;
     let fresh = Certificate::parse(fresh.as_bytes())?;
     let ((fresh, algorithm), (mut fields, _)) =
         parts(&fresh).zip(parts(old)).ok_or_else(damaged)?;
@@ -123,19 +123,19 @@ pub(crate) fn authority(
 /// The self-signed certificate of a CA with the name of another one.
 pub(crate) fn namesake(
     old: &Certificate,
-    profile: &Profile,
+    profile: &CertProfile,
     key: &PrivateKey,
     now: OffsetDateTime,
 ) -> Result<Certificate, Stop> {
     let signer = Issuer::open(old, key).map_err(Stop::Internal)?.signer;
-    renamed(&issue::authority(profile, key, now)?, &old.subject, &signer)
+    renamed(&issue::root_ca(profile, key, now)?, &old.subject, &signer)
 }
 
 impl Issuer {
     /// A CA certificate for the key of another CA with the same name.
     pub(crate) fn certify_namesake(
         &self,
-        profile: &Profile,
+        profile: &CertProfile,
         other: &Self,
         now: OffsetDateTime,
     ) -> Result<Certificate, Stop> {

@@ -14,7 +14,12 @@ fn org() -> Org {
 
 fn authority(org: &Org, authority: Usage) -> (Certificate, PrivateKey) {
     let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
-    let pem = issue::authority(&Profile::of_authority(org, authority), &key, issue::now()).unwrap();
+    let pem = issue::root_ca(
+        &CertProfile::of_authority(org, authority),
+        &key,
+        issue::now(),
+    )
+    .unwrap();
     (Certificate::parse(pem.as_bytes()).unwrap(), key)
 }
 
@@ -23,7 +28,7 @@ fn renewal_keeps_key_subject_and_sans_and_adds_new_sans() {
     let mut org = org();
     let (ca, ca_key) = authority(&org, Usage::Tls);
     let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
-    let profile = Profile::of_member(&org, Member::Node(&org.nodes[0]), Usage::Tls);
+    let profile = CertProfile::of_member(&org, Member::Node(&org.nodes[0]), Usage::Tls);
     let issuer = Issuer::open(&ca, &ca_key).unwrap();
     let old = Certificate::parse(
         issuer
@@ -34,7 +39,7 @@ fn renewal_keeps_key_subject_and_sans_and_adds_new_sans() {
     .unwrap();
     org.nodes[0].sans = vec!["peer.example.net".into(), "10.0.0.1".into()];
     org.ca.subject.country = "NL".into();
-    let profile = Profile::of_member(&org, Member::Node(&org.nodes[0]), Usage::Tls);
+    let profile = CertProfile::of_member(&org, Member::Node(&org.nodes[0]), Usage::Tls);
     let reissuer = Issuer::open(&ca, &ca_key).unwrap();
     let made = reissuer
         .reissue(&old, &profile, None, OldNames::Dropped, issue::now())
@@ -43,7 +48,7 @@ fn renewal_keeps_key_subject_and_sans_and_adds_new_sans() {
     let made = reissuer
         .reissue(
             &made,
-            &Profile {
+            &CertProfile {
                 sans: old.sans(),
                 ..profile
             },
@@ -90,7 +95,7 @@ fn adding_a_role_keeps_fabric_ca_attributes_and_names() {
             && old.key_kind == crate::crypto::KeyKind::Ecdsa("P-384".into()),
         "{old:?}"
     );
-    let profile = Profile::of_member(&org, Member::User(&org.users[0]), Usage::Identity);
+    let profile = CertProfile::of_member(&org, Member::User(&org.users[0]), Usage::Identity);
     let made = Issuer::open(&ca, &ca_key)
         .unwrap()
         .reissue(&old, &profile, Some("client"), OldNames::Kept, issue::now())
@@ -115,7 +120,7 @@ fn adding_a_role_keeps_fabric_ca_attributes_and_names() {
 fn ca_is_reissued_only_with_its_own_key() {
     let org = org();
     let (ca, ca_key) = authority(&org, Usage::Identity);
-    let profile = Profile::of_authority(&org, Usage::Identity);
+    let profile = CertProfile::of_authority(&org, Usage::Identity);
     let later = issue::now() + time::Duration::days(400);
     let made = super::authority(&ca, &ca_key, &profile, later).unwrap();
     assert_eq!(

@@ -70,7 +70,7 @@ impl OrgDraft {
     /// Chooses the bootstrap node. It stays the same as long as the node exists, because a change
     /// restarts all pods. A new org takes the first node of the Template, or else its first
     /// node.
-    pub(crate) fn first(&self, deployed: &DeployedOrgs) -> Option<NodeId> {
+    pub(crate) fn choose_bootstrap(&self, deployed: &DeployedOrgs) -> Option<NodeId> {
         let known = deployed.get(&self.deployed_key());
         self.nodes
             .iter()

@@ -1,6 +1,6 @@
 //! The names of an org: its short name, its name in Kubernetes, and its MSP ID.
 
-use super::orgs::Expansion;
+use super::orgs::OrgExpander;
 use crate::diag::Code;
 use crate::input::configtx::ConfigTx;
 use crate::input::crypto_config::OrgSpec;
@@ -8,7 +8,7 @@ use crate::input::given;
 use crate::network::{OrgKind, names};
 use crate::yaml::Spanned;
 
-impl Expansion<'_> {
+impl OrgExpander<'_> {
     /// The name of an org in values.yaml.
     fn wanted_name(&self, spec: &OrgSpec) -> Option<&Spanned<String>> {
         let orgs = &self.cx.inputs.values.settings.orgs;

@@ -2,14 +2,14 @@
 
 use super::drafts::{NodeDraft, OrgDraft, Source};
 use super::go_template;
-use super::orgs::{Expansion, bad_template, check_file_name, ignored};
+use super::orgs::{OrgExpander, bad_template, check_file_name, ignored};
 use crate::diag::{Code, Place, Problem, Severity};
 use crate::input::crypto_config::NodeSpec;
 use crate::input::{given, given_or, place_or};
 use crate::network::{KeyAlgorithm, NodeId, names};
 use crate::yaml::Spanned;
 
-impl Expansion<'_> {
+impl OrgExpander<'_> {
     /// Adds the nodes of Specs first, then those of Template.
     pub(super) fn add_nodes(&self, org: &mut OrgDraft) {
         let spec = &self.spec.value;

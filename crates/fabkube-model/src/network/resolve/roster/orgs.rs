@@ -48,7 +48,7 @@ pub(crate) fn expand(cx: &Context<'_>, placement: &Placement<'_>) -> (Vec<OrgDra
     let mut orgs: Vec<OrgDraft> = Vec::new();
     for (kind, specs) in sections {
         for spec in specs {
-            let expansion = Expansion {
+            let expansion = OrgExpander {
                 cx,
                 placement,
                 kind,
@@ -80,7 +80,7 @@ pub(crate) fn expand(cx: &Context<'_>, placement: &Placement<'_>) -> (Vec<OrgDra
     (orgs, if left_out { Known::Some } else { Known::All })
 }
 
-pub(super) struct Expansion<'a> {
+pub(super) struct OrgExpander<'a> {
     pub(super) cx: &'a Context<'a>,
     pub(super) placement: &'a Placement<'a>,
     pub(super) kind: OrgKind,
@@ -88,7 +88,7 @@ pub(super) struct Expansion<'a> {
     pub(super) id: OrgId,
 }
 
-impl Expansion<'_> {
+impl OrgExpander<'_> {
     fn org(&self) -> Option<OrgDraft> {
         let spec = &self.spec.value;
         let domain = spec.domain.value.clone();
@@ -147,7 +147,7 @@ impl Expansion<'_> {
             domain,
         };
         self.add_nodes(&mut org);
-        org.bootstrap = org.first(&self.cx.lock.deployed);
+        org.bootstrap = org.choose_bootstrap(&self.cx.lock.deployed);
         Some(org)
     }
 

@@ -1,6 +1,6 @@
 //! The users of an org: those of cryptogen, and the named ones of values.yaml.
 
-use super::orgs::{Expansion, check_file_name, ignored};
+use super::orgs::{OrgExpander, check_file_name, ignored};
 use crate::diag::Code;
 use crate::input::choices::UserRole;
 use crate::input::given;
@@ -9,7 +9,7 @@ use crate::network::resolve::pod::settings::choice;
 use crate::network::{KeyAlgorithm, NamedUser, NodeOus, OrgKind, User, names};
 use crate::yaml::Spanned;
 
-impl Expansion<'_> {
+impl OrgExpander<'_> {
     pub(super) fn users(&self, node_ous: NodeOus) -> Vec<User> {
         let users = &self.spec.users;
         let domain = &self.spec.domain.value;
