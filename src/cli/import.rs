@@ -2,7 +2,7 @@
 
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
-use super::{deploy, given_file, print, report};
+use super::{given_file, print, report};
 use fabkube_generate::PartyFile;
 use fabkube_generate::pipeline::{self, Imported};
 use fabkube_model::{Problems, Stop};
@@ -41,8 +41,9 @@ impl Args {
         ];
         if import.has_redirections() {
             next.push(format!(
-                "before a channel uses these nodes, run {}, so that their names resolve",
-                deploy::command(&project.same_flags())
+                "before a channel uses these nodes, run `fabkube apply{}`, so that their names \
+                 resolve",
+                project.same_flags()
             ));
         }
         project.reporter.next(&next);

@@ -65,16 +65,6 @@ enum SampleArg {
     Java,
 }
 
-impl From<SampleArg> for Sample {
-    fn from(given: SampleArg) -> Self {
-        match given {
-            SampleArg::Go => Self::Go,
-            SampleArg::Node => Self::Node,
-            SampleArg::Java => Self::Java,
-        }
-    }
-}
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum ConsensusArg {
     Raft,
@@ -87,15 +77,6 @@ enum DatabaseArg {
     Couchdb,
     /// About twice as fast, but reads only keys and ranges of keys
     Leveldb,
-}
-
-impl From<DatabaseArg> for DatabaseKind {
-    fn from(given: DatabaseArg) -> Self {
-        match given {
-            DatabaseArg::Couchdb => Self::CouchDb,
-            DatabaseArg::Leveldb => Self::LevelDb,
-        }
-    }
 }
 
 fn channel(text: &str) -> Result<Channel, String> {
@@ -167,7 +148,7 @@ impl Args {
             report::line(format!("wrote {}", file.display()));
         }
         // values.yaml has the namespace.
-        let saved = format!(" -n {}", project.namespace().unwrap_or_default());
+        let saved = format!(" -n {}", project.namespace.as_deref().unwrap_or_default());
         let again = project.same_flags_in(&dir).replace(&saved, "");
         if self.join {
             project.reporter.next(&[
@@ -241,11 +222,18 @@ impl Args {
                 self.orderers.unwrap_or(orderers)
             },
             channels,
-            database: self.database.into(),
+            database: match self.database {
+                DatabaseArg::Couchdb => DatabaseKind::CouchDb,
+                DatabaseArg::Leveldb => DatabaseKind::LevelDb,
+            },
             chaincode: chaincode.or(of_sample),
-            sample: self.sample.map(Sample::from),
+            sample: self.sample.map(|language| match language {
+                SampleArg::Go => Sample::Go,
+                SampleArg::Node => Sample::Node,
+                SampleArg::Java => Sample::Java,
+            }),
             domain: self.domain.clone(),
-            namespace: project.namespace().map(str::to_owned),
+            namespace: project.namespace.clone(),
             registry: self.registry.clone(),
             // Only `init` may read this: manifests must not depend on how fabkube was built.
             image: option_env!("FABKUBE_RELEASE_IMAGE"),

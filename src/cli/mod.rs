@@ -8,7 +8,6 @@ mod cluster;
 mod cluster_args;
 mod completions;
 mod crypto;
-mod deploy;
 mod duration;
 mod explain;
 mod export;

@@ -20,10 +20,10 @@ pub(super) struct ProjectArgs {
     pub environment: Option<String>,
     /// The namespace of all objects; overrides `namespaces.name` in values.yaml
     #[arg(short, long, value_name = "NAME", global = true)]
-    namespace: Option<String>,
+    pub namespace: Option<String>,
     /// The Fabric version, such as `2.5.16` or `2.5`; overrides `fabric.version` in values.yaml
     #[arg(long, value_name = "VERSION", global = true)]
-    fabric_version: Option<String>,
+    pub fabric_version: Option<String>,
     /// Read this file instead of crypto-config.yaml; repeatable
     #[arg(long, value_name = "FILE", global = true)]
     crypto_config: Vec<PathBuf>,
@@ -178,16 +178,6 @@ impl ProjectArgs {
     /// See [`Project::named`].
     pub(super) fn named(&self, path: impl AsRef<Path>) -> NamedPath {
         NamedPath::new(path, self.dir())
-    }
-
-    /// `-n`.
-    pub(super) fn namespace(&self) -> Option<&str> {
-        self.namespace.as_deref()
-    }
-
-    /// `--fabric-version`.
-    pub(super) fn fabric_version(&self) -> Option<&str> {
-        self.fabric_version.as_deref()
     }
 
     /// The project that the options select.

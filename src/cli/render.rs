@@ -3,7 +3,7 @@
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
-use super::{deploy, print, report, terminal};
+use super::{print, report, terminal};
 use clap::ValueEnum;
 use fabkube_generate::pipeline::{self, Generated, Mode, Options, Saved, Stores};
 use fabkube_generate::{Manifest, PrivateKeys, SecretsMode, output};
@@ -382,8 +382,10 @@ fn step_after_deploying(network: &Network, again: &str) -> Option<String> {
         ));
     }
     (!network.agents.has_jobs).then(|| {
-        let apply = deploy::command(again);
-        format!("the manifests have no Jobs, so channels, chaincodes and restarts need {apply}")
+        format!(
+            "the manifests have no Jobs, so channels, chaincodes and restarts need `fabkube \
+             apply{again}`"
+        )
     })
 }
 

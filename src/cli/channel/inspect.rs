@@ -41,11 +41,11 @@ impl Inspect {
 /// The release in `--fabric-version`. The version in values.yaml is not read, because the command
 /// needs no project.
 fn version(project: &ProjectArgs, problems: &mut Problems) -> Result<Option<FabricVersion>, Stop> {
-    let Some(text) = project.fabric_version() else {
+    let Some(text) = &project.fabric_version else {
         return Ok(None);
     };
     let wanted = Spanned::new(
-        text.to_owned(),
+        text.clone(),
         Place::option(&format!("--fabric-version {text}")),
     );
     fabkube_model::named_version(&wanted, problems)

@@ -3,6 +3,7 @@
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use clap::ValueEnum;
+use clap::builder::PossibleValue;
 use fabkube_generate::Proxy;
 use fabkube_model::{Code, Place, Problems, Stop};
 
@@ -74,17 +75,14 @@ impl Kind {
     fn text(&self, project: &ProjectArgs, problems: &mut Problems) -> Result<String, Stop> {
         let values = fabkube_model::load_values(&project.project(None), problems)?;
         let domain = fabkube_model::cluster_domain(&values, problems);
-        let scheduler = self.scheduler.map(|scheduler| {
-            scheduler
-                .to_possible_value()
-                .map_or(String::new(), |value| value.get_name().to_owned())
-        });
+        let scheduler = self.scheduler.and_then(|given| given.to_possible_value());
+        let scheduler = scheduler.as_ref().map(PossibleValue::get_name);
         let proxy = match self.proxy_mode {
-            Mode::Ipvs => Proxy::Ipvs(scheduler.as_deref().unwrap_or("rr")),
+            Mode::Ipvs => Proxy::Ipvs(scheduler.unwrap_or("rr")),
             Mode::Nftables => Proxy::NfTables,
             Mode::Iptables => Proxy::IpTables,
         };
-        if let Some(scheduler) = &scheduler
+        if let Some(scheduler) = scheduler
             && self.proxy_mode != Mode::Ipvs
         {
             let option = format!("--scheduler {scheduler}");

@@ -49,8 +49,7 @@ impl Args {
             .filter(|line| line.expires_within(self.expiring, now))
             .collect();
         print(&match self.output {
-            Format::Table => table(&shown, Width::Narrow),
-            Format::Wide => table(&shown, Width::Wide),
+            Format::Table | Format::Wide => table(&shown, self.output),
             Format::Json => format!(
                 "{:#}\n",
                 Value::Array(shown.iter().map(Line::json).collect())
@@ -86,12 +85,6 @@ struct Line<'a> {
     certificate: &'a Certificate,
     not_after: String,
     days_left: i64,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Width {
-    Narrow,
-    Wide,
 }
 
 impl<'a> Line<'a> {
@@ -135,9 +128,9 @@ impl<'a> Line<'a> {
     }
 }
 
-fn table(lines: &[Line<'_>], width: Width) -> String {
+fn table(lines: &[Line<'_>], format: Format) -> String {
     let mut heading = vec!["COMMON NAME", "ROLE", "USAGE", "NOT AFTER", "DAYS LEFT"];
-    if width == Width::Wide {
+    if format == Format::Wide {
         heading.extend(["ORG", "KEY", "PATH", "FINGERPRINT", "SUBJECT", "SANS"]);
     }
     let mut table = Table::new(&heading);
@@ -159,7 +152,7 @@ fn table(lines: &[Line<'_>], width: Width) -> String {
                 days_left.to_string()
             },
         ];
-        if width == Width::Wide {
+        if format == Format::Wide {
             row.extend([
                 entry.org.clone(),
                 certificate.key_kind.to_string(),

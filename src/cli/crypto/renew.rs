@@ -3,7 +3,7 @@
 use super::revoke;
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::{deploy, report};
+use crate::cli::report;
 use fabkube_generate::{
     Holder, NewAuthorities, NewAuthority, NewKeys, OldNames, RenewalChoice, Renewed, pipeline,
 };
@@ -116,7 +116,7 @@ fn report_renewed(all: &[Renewed], project: &ProjectArgs) {
     let kept = first.kept.display();
     report::line(format!("the old certificates are kept, such as {kept}"));
 
-    let mut next = format!("deploy them: {}", deploy::command(&project.same_flags()));
+    let mut next = format!("deploy them: `fabkube apply{}`", project.same_flags());
     if all
         .iter()
         .any(|renewed| matches!(renewed.holder, Holder::Node(_) | Holder::Authority(_)))
@@ -157,9 +157,10 @@ fn replace_authorities(
             "replaced `{name}`, and {keys} that it had certified"
         ));
     }
-    let apply = deploy::command(&project.same_flags());
+    let again = project.same_flags();
     project.reporter.next(&[format!(
-        "{apply} moves the network to the new keys, and asks before it drops the old CA"
+        "`fabkube apply{again}` moves the network to the new keys, and asks before it drops the \
+         old CA"
     )]);
     Ok(())
 }
@@ -172,8 +173,7 @@ fn line(renewed: &Renewed) -> String {
     };
     let beside = match renewed.admincerts {
         0 => String::new(),
-        1 => "; added to 1 `admincerts` folder".to_owned(),
-        several => format!("; added to {several} `admincerts` folders"),
+        number => format!("; added to {}", count(number, "`admincerts` folder")),
     };
     let gained = names("now names", &some(&renewed.gained));
     let lost = names("no longer names", &all(&renewed.lost));

@@ -2,8 +2,8 @@
 
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
+use crate::cli::report;
 use crate::cli::terminal::one_line;
-use crate::cli::{deploy, report};
 use fabkube_generate::{Revoked, pipeline};
 use fabkube_model::count;
 
@@ -40,10 +40,9 @@ pub(super) fn line(revoked: &Revoked) -> Option<String> {
 }
 
 pub(super) fn next(project: &ProjectArgs) {
-    let apply = deploy::command(&project.same_flags());
-    let backup = format!("`fabkube backup create{}`", project.same_flags());
+    let again = project.same_flags();
     project.reporter.next(&[
-        format!("the old keys work until you run {apply}"),
-        format!("then run {backup}, because older backups still accept them"),
+        format!("the old keys work until you run `fabkube apply{again}`"),
+        format!("then run `fabkube backup create{again}`, because older backups still accept them"),
     ]);
 }

@@ -117,9 +117,8 @@ fn explain_ending(
                 })
                 .collect();
             anyhow!(
-                "the network does not equal your files after {:?}{}\n  \
+                "the network does not equal your files after {timeout:?}{}\n  \
                  help: apply again to continue, or raise `--timeout`",
-                timeout,
                 waits.into_iter().take(10).collect::<String>()
             )
         }

@@ -61,12 +61,14 @@ pub(super) fn keys_and_blocks(
         channel::check_founders(network, &history, problems);
     }
 
-    let provider = KeyProvider {
+    let material = provision(
         options,
         network,
-        stage: Stage::Channels,
-    };
-    let material = provider.provision(&history, stores, problems)?;
+        Stage::Channels,
+        &history,
+        stores,
+        problems,
+    )?;
     let artifacts = channel::encode(
         network,
         material.public(),
@@ -92,67 +94,50 @@ pub(super) fn keys(
         channel::preflight(network, &stores.keys, options.project.hosts, problems)?;
     }
     let history = channel::history(network, &stores.blocks, &stores.old_lock, problems)?;
-    let material = KeyProvider {
-        options,
-        network,
-        stage,
-    }
-    .provision(&history, &mut stores, problems)?;
+    let material = provision(options, network, stage, &history, &mut stores, problems)?;
     history.remember(network, &mut stores.new_lock);
     Ok((material, stores))
 }
 
-struct KeyProvider<'a> {
-    options: Options<'a>,
-    network: &'a Network,
+/// Generates missing keys, unless the lock file or a stored block shows that they exist elsewhere.
+fn provision(
+    options: Options<'_>,
+    network: &Network,
     stage: Stage,
-}
-
-impl KeyProvider<'_> {
-    /// Generates missing keys, unless the lock file or a stored block shows that they exist
-    /// elsewhere.
-    fn provision(
-        self,
-        history: &History,
-        stores: &mut Stores,
-        problems: &mut Problems,
-    ) -> Result<Material, Stop> {
-        let Self {
-            options,
-            network,
-            stage,
-        } = self;
-        let has_addresses = stage > Stage::Keys && options.project.hosts == AddressForm::Deployed;
-        if let Some(lost) = lock_file::lost_ports(options, network, stores)? {
-            problems.push(lost);
-        } else if has_addresses {
-            lock_file::allot_ports(options, network, stores, problems);
-        }
-
-        // An export describes the new CAs, even while the network still runs with the old ones.
-        let mut lock = stores.old_lock.clone();
-        if stage == Stage::Keys {
-            lock.replacing
-                .retain(|_, replacing| !replacing.unfinished.is_empty());
-        }
-        let request = crypto::Request {
-            network,
-            store: &stores.keys,
-            lock: &lock,
-            consenter_keys: history.consenter_keys(),
-            orgs_in_blocks: history.orgs_in_blocks(),
-            is_frozen: options.mode == Mode::Frozen,
-            private_keys: options.private_keys,
-            checks_hosts: has_addresses,
-        };
-        let material = crypto::provision(&request, options.progress, problems)?;
-        crypto::warn_of_committable_keys(&stores.keys, problems);
-
-        material.remember(network, &mut stores.new_lock);
-        lock_file::remember_choices(network, &mut stores.new_lock);
-        stores.additions.keys = material.made().to_vec();
-        Ok(material)
+    history: &History,
+    stores: &mut Stores,
+    problems: &mut Problems,
+) -> Result<Material, Stop> {
+    let has_addresses = stage > Stage::Keys && options.project.hosts == AddressForm::Deployed;
+    if let Some(lost) = lock_file::lost_ports(options, network, stores)? {
+        problems.push(lost);
+    } else if has_addresses {
+        lock_file::allot_ports(options, network, stores, problems);
     }
+
+    // An export describes the new CAs, even while the network still runs with the old ones.
+    let mut lock = stores.old_lock.clone();
+    if stage == Stage::Keys {
+        lock.replacing
+            .retain(|_, replacing| !replacing.unfinished.is_empty());
+    }
+    let request = crypto::Request {
+        network,
+        store: &stores.keys,
+        lock: &lock,
+        consenter_keys: history.consenter_keys(),
+        orgs_in_blocks: history.orgs_in_blocks(),
+        is_frozen: options.mode == Mode::Frozen,
+        private_keys: options.private_keys,
+        checks_hosts: has_addresses,
+    };
+    let material = crypto::provision(&request, options.progress, problems)?;
+    crypto::warn_of_committable_keys(&stores.keys, problems);
+
+    material.remember(network, &mut stores.new_lock);
+    lock_file::remember_choices(network, &mut stores.new_lock);
+    stores.additions.keys = material.made().to_vec();
+    Ok(material)
 }
 
 /// The existing keys of a network, whose certificates must fit its addresses.

@@ -83,12 +83,8 @@ impl Cluster {
         let deployments = collection("apps/v1", "Deployment", namespace);
         self.remove(&deployments, &operator, DeleteParams::background())
             .await?;
-        self.remove(
-            &collection("v1", "ConfigMap", namespace),
-            &names::bundle_part(&operator, 0),
-            DeleteParams::default(),
-        )
-        .await?;
+        self.delete_map(namespace, &names::bundle_part(&operator, 0))
+            .await?;
         Ok(true)
     }
 

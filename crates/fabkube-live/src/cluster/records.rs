@@ -161,13 +161,12 @@ impl Cluster {
         namespace: &str,
         channel: &str,
     ) -> Result<(), Error> {
-        let maps = collection("v1", "ConfigMap", namespace);
         // Only the record tells the next run that there is such a channel.
         for name in [
             names::signatures(network, channel),
             names::record(network, channel),
         ] {
-            self.remove(&maps, &name, DeleteParams::default()).await?;
+            self.delete_map(namespace, &name).await?;
         }
         Ok(())
     }
@@ -192,17 +191,14 @@ impl Cluster {
 
     /// Deletes what a namespace has besides records: the history, the digests and the markers.
     pub async fn delete_notes(&self, network: &str, namespace: &str) -> Result<(), Error> {
-        let maps = collection("v1", "ConfigMap", namespace);
         let own = format!("{network}-record-");
         for key in self.notes(namespace).await?.digests.keys() {
             if key.name.starts_with(&own) {
-                self.remove(&maps, &key.name, DeleteParams::default())
-                    .await?;
+                self.delete_map(namespace, &key.name).await?;
             }
         }
         for name in [names::history, names::stop_marker, names::restore_marker] {
-            self.remove(&maps, &name(network), DeleteParams::default())
-                .await?;
+            self.delete_map(namespace, &name(network)).await?;
         }
         Ok(())
     }
@@ -217,13 +213,9 @@ impl Cluster {
     ) -> Result<(), Error> {
         for namespace in namespaces {
             let key = Key::new(namespace, &names::restore_marker(network));
-            let maps = collection("v1", "ConfigMap", namespace);
             match restore {
                 Some(restore) => self.write_note(network, &key, RESTORE, restore).await?,
-                None => {
-                    self.remove(&maps, &key.name, DeleteParams::default())
-                        .await?;
-                }
+                None => self.delete_map(namespace, &key.name).await?,
             }
         }
         Ok(())
@@ -253,5 +245,10 @@ impl Cluster {
     ) -> Result<(), Error> {
         let found = self.unfinished_restore(network, namespaces).await?;
         found.map_or(Ok(()), |restore| Err(Error::Restoring(restore.backup)))
+    }
+
+    pub(super) async fn delete_map(&self, namespace: &str, name: &str) -> Result<(), Error> {
+        let maps = collection("v1", "ConfigMap", namespace);
+        self.remove(&maps, name, DeleteParams::default()).await
     }
 }

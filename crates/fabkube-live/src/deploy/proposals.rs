@@ -41,10 +41,7 @@ fn check_harmless(proposal: &Signable, review: &Review) -> Result<(), Error> {
     let Some(reason) = &review.fatal else {
         return Ok(());
     };
-    let message = format!(
-        "this proposal would break `{}`: {}",
-        proposal.channel, reason
-    );
+    let message = format!("this proposal would break `{}`: {reason}", proposal.channel);
     let help = "tell the company that has sent it, and all others that it asks to sign";
     Err(Problem::new(Code::BreaksChannel, message)
         .at(proposal.place())

@@ -6,7 +6,7 @@ use crate::cluster::{Cluster, IN_CLUSTER};
 use crate::engine::{Deployment, Live};
 use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::{self, Observed, Plan};
-use fabkube_generate::desired::Key;
+use fabkube_generate::desired::{Key, Org};
 use fabkube_generate::pipeline::Stores;
 use fabkube_generate::{EntryRole, image};
 use fabkube_model::lock::Replacements;
@@ -146,9 +146,7 @@ impl Target {
 
     /// Whether a later stage follows.
     pub fn is_replacing_ca(&self) -> bool {
-        let desired = &self.live.desired;
-        let mut orgs = desired.orgs.iter();
-        orgs.any(|org| desired.manages(&org.name) && org.is_replacing_ca())
+        self.live.desired.managed_orgs().any(Org::is_replacing_ca)
     }
 }
 

@@ -5,7 +5,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// A file and, if known, a line in it. It is cheap to clone, because every value keeps its own.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+/// The default is no place, for values that do not come from a file.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Place {
     file: Arc<str>,
     /// Counted from 1; 0 if there is no line (a whole file, a command-line option).
@@ -50,13 +51,6 @@ impl Place {
     /// The line, counted from 1, if it is known.
     pub fn line(&self) -> Option<u32> {
         (self.line > 0).then_some(self.line)
-    }
-}
-
-impl Default for Place {
-    /// No place, for values that do not come from a file.
-    fn default() -> Self {
-        Self::option("")
     }
 }
 

@@ -4,7 +4,6 @@
 use super::{Image, Labels, Pod, Resources, Toleration};
 use serde::Serialize;
 use std::collections::BTreeMap;
-use std::ops::Deref;
 
 /// The pods of a StatefulSet or a Deployment.
 #[derive(Clone, Debug, Serialize)]
@@ -35,14 +34,6 @@ pub struct PodTemplate {
     pub pod: Pod,
 }
 
-impl Deref for Workload {
-    type Target = PodTemplate;
-
-    fn deref(&self) -> &PodTemplate {
-        &self.template
-    }
-}
-
 /// Lets a kind of pod dereference to the value that it embeds: `node.name` is `node.workload.name`.
 macro_rules! embeds {
     ($kind:ty, $field:ident: $embedded:ty) => {
@@ -56,3 +47,5 @@ macro_rules! embeds {
     };
 }
 pub(super) use embeds;
+
+embeds!(Workload, template: PodTemplate);

@@ -4,10 +4,8 @@
 use super::de::De;
 use super::node::Node;
 use super::read::{Failure, Path};
-use super::spanned::SPANNED;
 use serde::de::value::{StrDeserializer, U32Deserializer, UnitDeserializer};
-use serde::de::{DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
-use serde::forward_to_deserialize_any;
+use serde::de::{DeserializeSeed, MapAccess, SeqAccess};
 
 type Result<T> = std::result::Result<T, Failure>;
 
@@ -62,13 +60,19 @@ impl<'de> MapAccess<'de> for Fields<'_> {
         };
         match field.name {
             Some(name) => seed.deserialize(StrDeserializer::new(name)).map(Some),
-            None => seed
-                .deserialize(KeyDe {
-                    key: field.key,
-                    of: *self.of,
+            None => {
+                // A key of a map is always read as text.
+                let text = field.key.text().unwrap_or_default();
+                let node = &Node::string(text, field.key.place.clone());
+                let De { path, context, .. } = *self.of;
+                seed.deserialize(De {
+                    node,
+                    path,
+                    context,
                 })
                 .map(Some)
-                .map_err(|e| e.at(field.key, self.of.path)),
+                .map_err(|e| e.at(field.key, path))
+            }
         }
     }
 
@@ -83,44 +87,6 @@ impl<'de> MapAccess<'de> for Fields<'_> {
             context: self.of.context,
         };
         seed.deserialize(value).map_err(|e| e.at(field.value, path))
-    }
-}
-
-/// A key of a map, always read as text.
-struct KeyDe<'n> {
-    key: &'n Node,
-    of: De<'n>,
-}
-
-impl<'de> Deserializer<'de> for KeyDe<'_> {
-    type Error = Failure;
-
-    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
-        visitor.visit_str(self.key.text().unwrap_or_default())
-    }
-
-    fn deserialize_newtype_struct<V: Visitor<'de>>(
-        self,
-        name: &'static str,
-        visitor: V,
-    ) -> Result<V::Value> {
-        if name != SPANNED {
-            return visitor.visit_newtype_struct(self);
-        }
-        let text = Node::string(self.key.text().unwrap_or_default(), self.key.place.clone());
-        visitor.visit_seq(Placed {
-            next: 0,
-            place: De {
-                node: &text,
-                path: self.of.path,
-                context: self.of.context,
-            },
-        })
-    }
-
-    forward_to_deserialize_any! {
-        bool i8 i16 i32 i64 u8 u16 u32 u64 f32 f64 char str string bytes byte_buf option unit unit_struct seq tuple tuple_struct map
-        struct enum identifier ignored_any
     }
 }
 

@@ -13,7 +13,7 @@ pub(super) const SPANNED: &str = "$fabkube::yaml::Spanned";
 
 /// A value and its place, for example a field `name: Spanned<String>`. Only [`super::read`] sets
 /// the place; other readers and `Default` leave it empty. Places do not matter for equality.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Spanned<T> {
     pub value: T,
     pub place: Place,
@@ -27,16 +27,7 @@ impl<T> Spanned<T> {
 
     /// A value without a place.
     pub fn nowhere(value: T) -> Self {
-        Self {
-            value,
-            place: Place::option(""),
-        }
-    }
-}
-
-impl<T: Default> Default for Spanned<T> {
-    fn default() -> Self {
-        Self::nowhere(T::default())
+        Self::new(value, Place::default())
     }
 }
 

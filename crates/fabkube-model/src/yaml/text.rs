@@ -45,8 +45,8 @@ fn write(position: Position, out: &mut String, value: &Value) {
         Value::Mapping(map) => {
             for (index, (key, item)) in map.iter().enumerate() {
                 let position = match key {
-                    Value::String(key) => position.key(out, index, key),
-                    other => position.plain_key(out, index, to_text(other).trim_end()),
+                    Value::String(key) => position.key(out, index, &one_line(key)),
+                    other => position.key(out, index, to_text(other).trim_end()),
                 };
                 write(position, out, item);
             }
@@ -99,10 +99,6 @@ impl Position {
 
     /// Begins the entry of a map with this index, and returns the position of its value.
     fn key(self, out: &mut String, index: usize, key: &str) -> Self {
-        self.plain_key(out, index, &one_line(key))
-    }
-
-    fn plain_key(self, out: &mut String, index: usize, key: &str) -> Self {
         self.begin_entry(out, index);
         out.push_str(key);
         out.push(':');

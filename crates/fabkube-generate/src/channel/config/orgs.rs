@@ -60,14 +60,6 @@ impl KnownRoots {
     }
 }
 
-/// The CAs of all orgs in a block.
-pub(crate) fn known_roots(group: &ConfigGroup) -> Vec<KnownRoots> {
-    all_orgs(group)
-        .filter_map(msp_of)
-        .map(KnownRoots::of)
-        .collect()
-}
-
 /// How the nodes of a channel read its MSPs.
 pub(crate) fn msp_version(root: &ConfigGroup) -> MspVersion {
     let found: Capabilities = root.value("Capabilities").unwrap_or_default();

@@ -27,18 +27,14 @@ pub(crate) fn deployment(
 /// The description of a chaincode, without arguments.
 pub(super) fn spec(id: ChaincodeId, language: Language) -> ChaincodeSpec {
     ChaincodeSpec {
-        r#type: number(language),
+        // `ChaincodeSpec.Type`.
+        r#type: match language {
+            Language::Golang => 1,
+            Language::Node => 2,
+            Language::Java => 4,
+        },
         chaincode_id: Some(id),
         input: Some(ChaincodeInput::default()),
         timeout: 0,
-    }
-}
-
-/// `ChaincodeSpec.Type`.
-fn number(language: Language) -> i32 {
-    match language {
-        Language::Golang => 1,
-        Language::Node => 2,
-        Language::Java => 4,
     }
 }

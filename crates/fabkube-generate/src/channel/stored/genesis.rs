@@ -1,6 +1,6 @@
 //! A genesis block that already exists: its content and its hash.
 
-use crate::channel::config::orgs::{self, KnownRoots};
+use crate::channel::config::orgs::{KnownRoots, all_orgs, msp_of};
 use crate::channel::config::{addresses, block};
 use fabkube_model::{HostPort, check_channel_name};
 use fabric_proto::common::Block;
@@ -31,10 +31,11 @@ pub fn first_block(bytes: &[u8]) -> Result<FirstBlock, String> {
         channel_id, group, ..
     } = block::read(bytes)?;
     check_channel_name(&channel_id)?;
+    let msps = all_orgs(&group).filter_map(msp_of);
     Ok(FirstBlock {
         channel: channel_id,
         addresses: addresses::addresses(&group),
-        orgs: orgs::known_roots(&group),
+        orgs: msps.map(KnownRoots::of).collect(),
         group,
     })
 }

@@ -14,6 +14,7 @@ use fabkube_model::{
 use std::path::{Path, PathBuf};
 
 /// The stored genesis blocks of a network, and what they contain.
+#[derive(Default)]
 pub(crate) struct History {
     /// The channels that have no block yet, not even one that was refused.
     absent: Vec<String>,
@@ -80,13 +81,7 @@ pub(crate) fn history(
     lock: &Lock,
     problems: &mut Problems,
 ) -> Result<History, Stop> {
-    let mut history = History {
-        absent: Vec::new(),
-        blocks: Vec::new(),
-        consenter_keys: Vec::new(),
-        orgs_in_blocks: Vec::new(),
-        former_system: None,
-    };
+    let mut history = History::default();
     let is_system = |channel: &Channel| channel.created_by == CreatedBy::SystemBlock;
     if !network.channels.iter().any(is_system) {
         let known = Some(&lock.system_channel).filter(|name| !name.is_empty());

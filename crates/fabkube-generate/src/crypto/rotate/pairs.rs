@@ -103,8 +103,7 @@ impl Holder<'_> {
         let public = key
             .public()
             .ok_or_else(|| Stop::Internal("a new key cannot sign".to_owned()))?;
-        let mut certificate = Certificate::parse(issuer.issue(&profile, public, now)?.as_bytes())
-            .map_err(Stop::Internal)?;
+        let mut certificate = issuer.issue(&profile, public, now)?;
         // The old subject and names stay: chaincodes know a client by its subject, and partners
         // dial a node by its names. Only named users get what values.yaml says.
         if member.named().is_none()

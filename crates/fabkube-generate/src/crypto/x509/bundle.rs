@@ -54,21 +54,16 @@ mod tests {
     fn certificate() -> String {
         let key = signer::new_key(KeyAlgorithm::Ecdsa).unwrap();
         let org = sample::two_orgs().orgs.remove(1);
-        issue::root_ca(
-            &CertProfile::of_authority(&org, Usage::Identity),
-            &key,
-            issue::now(),
-        )
-        .unwrap()
+        let profile = CertProfile::of_authority(&org, Usage::Identity);
+        issue::root_ca(&profile, &key, issue::now())
+            .unwrap()
+            .block()
     }
 
     #[test]
     fn only_the_matching_certificate_is_replaced() {
         let [leaf, ca, new] = [certificate(), certificate(), certificate()];
-        let fingerprint = Certificate::parse(leaf.as_bytes())
-            .unwrap()
-            .key_fingerprint
-            .clone();
+        let fingerprint = crate::crypto::key_fingerprint(leaf.as_bytes()).unwrap();
         let is_meant = |certificate: &Certificate| certificate.key_fingerprint == fingerprint;
         assert!(
             holds(format!("{ca}{leaf}").as_bytes(), is_meant) && !holds(ca.as_bytes(), is_meant)

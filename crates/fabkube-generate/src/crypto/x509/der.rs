@@ -14,9 +14,9 @@ pub(crate) fn children(constructed: &[u8]) -> Option<Vec<&[u8]>> {
     Some(found)
 }
 
-/// `None` unless there are exactly `N` elements.
-pub(crate) fn exactly<const N: usize>(elements: Vec<&[u8]>) -> Option<[&[u8]; N]> {
-    elements.try_into().ok()
+/// Like [`children`], but `None` unless there are exactly `N` elements.
+pub(crate) fn exactly<const N: usize>(constructed: &[u8]) -> Option<[&[u8]; N]> {
+    children(constructed)?.try_into().ok()
 }
 
 /// SEQUENCE of these elements.

@@ -95,7 +95,7 @@ impl Executor<'_> {
         Ok(valid(first, commit.map_err(at(first))?)?)
     }
 
-    fn peer(&self, node: &Node, timeout: Duration) -> Result<Peer, Failure> {
+    pub(super) fn peer(&self, node: &Node, timeout: Duration) -> Result<Peer, Failure> {
         let peer = self.live.own_peer(node).map_err(at(node))?;
         Ok(peer.with_timeout(timeout))
     }

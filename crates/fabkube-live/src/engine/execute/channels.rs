@@ -35,9 +35,8 @@ impl Executor<'_> {
             Role::Orderer => done(node, self.participation(node)?.join(&block).await)?,
             Role::Peer => {
                 // A new ledger creates several databases.
-                let peer = self.live.own_peer(node).map_err(at(node))?;
-                let joined = peer.with_timeout(REQUEST_DEADLINE * 3).join(&block).await;
-                done(node, joined)?;
+                let peer = self.peer(node, REQUEST_DEADLINE * 3)?;
+                done(node, peer.join(&block).await)?;
             }
         }
         Ok(())

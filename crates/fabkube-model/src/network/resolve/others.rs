@@ -4,7 +4,6 @@
 use crate::lock::Lock;
 use crate::network::addresses::{self, port};
 use crate::network::{HostPort, OrgKind, Role};
-use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The declared addresses of external nodes.
@@ -13,8 +12,6 @@ pub(crate) struct OtherNodes {
     /// Role and domain of each organization that declared its nodes, even if it has none.
     orgs: Vec<(Role, String)>,
     nodes: Vec<OtherNode>,
-    /// Channels that have a genesis block.
-    begun: BTreeSet<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -27,10 +24,7 @@ struct OtherNode {
 impl OtherNodes {
     /// Reads the lock file.
     pub(crate) fn new(lock: &Lock) -> Self {
-        let mut others = Self {
-            begun: lock.channels.keys().cloned().collect(),
-            ..Self::default()
-        };
+        let mut others = Self::default();
         for (dir, nodes) in &lock.external_nodes {
             let is_orderer = Path::new(dir).starts_with(OrgKind::Orderer.dir(""));
             let role = if is_orderer {
@@ -73,11 +67,6 @@ impl OtherNodes {
             (Some(only), None) if written.port == port::grpc(role) => Some(&only.address),
             _ => None,
         }
-    }
-
-    /// Whether a channel has a genesis block, which fixes its addresses.
-    pub(crate) fn has_begun(&self, channel: &str) -> bool {
-        self.begun.contains(channel)
     }
 
     /// The domain of the organization that a host belongs to by name, if the organization has not

@@ -95,12 +95,7 @@ pub fn read<T: DeserializeOwned>(node: &Node, rules: Rules, problems: &mut Probl
 
 /// Reads a tree, or a part of one, that was read before. It reports no problems again.
 pub fn read_again<T: DeserializeOwned>(node: &Node, rules: Rules) -> Option<T> {
-    T::deserialize(De {
-        node,
-        path: Path::Root,
-        context: &Context::new(rules),
-    })
-    .ok()
+    read(node, rules, &mut Problems::new())
 }
 
 /// The path from the top of a file to a value; shown as `` `Profiles.X.Orderer` ``, or `the file`.

@@ -222,16 +222,15 @@ impl OrgGenerator<'_> {
         spare_keys::set_aside(self.store, found)?;
         let key = &signer::new_key(self.org.ca.key_algorithm)?;
         let profile = CertProfile::of_authority(self.org, authority);
-        let pem = issue::root_ca(&profile, key, self.now)?;
+        let certificate = issue::root_ca(&profile, key, self.now)?;
         let dir = layout::authority_dir(self.org, authority);
         let path = layout::authority_certificate(self.org, authority);
         let files = [
             File::key(dir.join(layout::KEY), key),
-            File::public(path, pem.as_bytes()),
+            File::public(path, &certificate.pem),
         ];
         self.add(&dir, &files)?;
         self.progress.step();
-        let certificate = Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)?;
         let issuer = Issuer::open(&certificate, key).map_err(Stop::Internal)?;
         Ok(IssuingCa {
             certificate,
@@ -274,8 +273,7 @@ impl OrgGenerator<'_> {
             }
             return issue::plan(&ca.certificate, profile, key, self.now);
         };
-        let pem = issuer.issue(profile, key, self.now)?;
-        let certificate = Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)?;
+        let certificate = issuer.issue(profile, key, self.now)?;
         if let Some(signature) = certificate.signature() {
             signature.mark_valid(&ca.certificate);
         }

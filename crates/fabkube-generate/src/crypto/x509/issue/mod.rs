@@ -29,18 +29,19 @@ fn not_before(now: OffsetDateTime) -> OffsetDateTime {
     OffsetDateTime::from_unix_timestamp(seconds).unwrap_or(now)
 }
 
-/// A self-signed certificate, as PEM.
+/// A self-signed certificate.
 pub(crate) fn root_ca(
     profile: &CertProfile,
     key: &PrivateKey,
     now: OffsetDateTime,
-) -> Result<String, Stop> {
+) -> Result<Certificate, Stop> {
     let (signer, public) = Signer::open(key)
         .zip(key.public())
         .ok_or_else(|| Stop::Internal("a CA was planned with a key that cannot sign".to_owned()))?;
     let params = params(profile, public, not_before(now)).map_err(Stop::Internal)?;
     let made = params.self_signed(public).map_err(failed)?;
-    pem(Some(&signer), made.der(), None)
+    let text = pem(Some(&signer), made.der(), None)?;
+    Certificate::parse(text.as_bytes()).map_err(Stop::Internal)
 }
 
 /// Checks that a certificate can contain the values of the profile.
@@ -75,17 +76,18 @@ impl Issuer {
         })
     }
 
-    /// A certificate for this key, as PEM.
+    /// A certificate for this key.
     pub(crate) fn issue(
         &self,
         profile: &CertProfile,
         key: &PublicKey,
         now: OffsetDateTime,
-    ) -> Result<String, Stop> {
+    ) -> Result<Certificate, Stop> {
         let ca = &self.certificate;
         let params = leaf_params(ca, profile, key, now)?;
         let made = params.signed_by(key, &self.inner).map_err(failed)?;
-        pem(Some(&self.signer), made.der(), Some(&ca.subject))
+        let text = pem(Some(&self.signer), made.der(), Some(&ca.subject))?;
+        Certificate::parse(text.as_bytes()).map_err(Stop::Internal)
     }
 
     /// A revocation list with these certificates, as PEM.
@@ -114,9 +116,7 @@ impl Issuer {
         };
         let blank = params.signed_by(&self.inner).map_err(failed)?;
         let damaged = || Stop::Internal("a new revocation list cannot be parsed".to_owned());
-        let [content, algorithm, _] = der::children(blank.der())
-            .and_then(der::exactly)
-            .ok_or_else(damaged)?;
+        let [content, algorithm, _] = der::exactly(blank.der()).ok_or_else(damaged)?;
         // Version, algorithm, issuer.
         let mut fields = der::children(content).ok_or_else(damaged)?;
         *fields.get_mut(2).ok_or_else(damaged)? = &ca.subject;
@@ -168,9 +168,7 @@ impl rcgen::SigningKey for PublicKey {
 /// Adds the issuer's name, and the signature if there is a signer, and returns the certificate as PEM.
 fn pem(signer: Option<&Signer>, blank: &[u8], issuer: Option<&[u8]>) -> Result<String, Stop> {
     let damaged = || Stop::Internal("a new certificate cannot be parsed".to_owned());
-    let [to_be_signed, algorithm, no_signature] = der::children(blank)
-        .and_then(der::exactly)
-        .ok_or_else(damaged)?;
+    let [to_be_signed, algorithm, no_signature] = der::exactly(blank).ok_or_else(damaged)?;
     let to_be_signed = match issuer {
         None => to_be_signed.to_vec(),
         Some(name) => {

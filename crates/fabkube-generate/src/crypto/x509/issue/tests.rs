@@ -15,27 +15,18 @@ fn org() -> (Org, Certificate, Issuer, PrivateKey) {
     org.ca.subject.street_address = "1 Canal Street".into();
     org.ca.subject.postal_code = "3511 AB".into();
     let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
-    let pem = root_ca(
-        &CertProfile::of_authority(&org, Usage::Identity),
-        &key,
-        now(),
-    )
-    .unwrap();
-    let certificate = Certificate::parse(pem.as_bytes()).unwrap();
+    let profile = CertProfile::of_authority(&org, Usage::Identity);
+    let certificate = root_ca(&profile, &key, now()).unwrap();
     let issuer = Issuer::open(&certificate, &key).unwrap();
     (org, certificate, issuer, key)
 }
 
 fn leaf(org: &Org, issuer: &Issuer, usage: Usage) -> Certificate {
     let profile = CertProfile::of_member(org, Member::Node(&org.nodes[0]), usage);
-    let pem = issuer
-        .issue(
-            &profile,
-            new_key(KeyAlgorithm::Ecdsa).unwrap().public().unwrap(),
-            now(),
-        )
-        .unwrap();
-    Certificate::parse(pem.as_bytes()).unwrap()
+    let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
+    issuer
+        .issue(&profile, key.public().unwrap(), now())
+        .unwrap()
 }
 
 #[test]
@@ -55,8 +46,7 @@ fn leaf_validity_never_starts_before_its_ca() {
     let (org, certificate, issuer, key) = org();
     assert!(leaf(&org, &issuer, Usage::Tls).not_before >= certificate.not_before);
     let profile = CertProfile::of_authority(&org, Usage::Identity);
-    let pem = root_ca(&profile, &key, now() + Duration::days(1)).unwrap();
-    let certificate = Certificate::parse(pem.as_bytes()).unwrap();
+    let certificate = root_ca(&profile, &key, now() + Duration::days(1)).unwrap();
     let later = Issuer::open(&certificate, &key).unwrap();
     let made = leaf(&org, &later, Usage::Tls);
     assert_eq!(

@@ -178,7 +178,7 @@ fn low_s(algorithm: Algorithm, der: &[u8]) -> Option<Vec<u8>> {
     }
     // Half the order of P-384 begins with 7f ff. An S that is shorter, or that begins with a lower
     // byte, is below it.
-    let [_, s] = der::children(der).and_then(der::exactly)?;
+    let [_, s] = der::exactly(der)?;
     (s.len() < 2 + 48 || s.len() == 2 + 48 && s[2] < 0x7f).then(|| der.to_vec())
 }
 

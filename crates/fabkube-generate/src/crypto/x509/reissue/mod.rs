@@ -59,7 +59,6 @@ impl Issuer {
         // Issued for the CA's own key, which is then replaced by that of the old certificate,
         // because that can be of any type.
         let fresh = self.issue(profile, self.inner.key(), now)?;
-        let fresh = Certificate::parse(fresh.as_bytes()).map_err(Stop::Internal)?;
         let (mut fields, algorithm) = parts(&fresh).ok_or_else(damaged)?;
         let (old_fields, _) = parts(old).ok_or_else(damaged)?;
         for place in [SUBJECT, PUBLIC_KEY] {
@@ -97,7 +96,6 @@ pub(crate) fn authority(
     let Issuer { signer, .. } = Issuer::open(old, key)?;
     issue::check(profile)?;
     let fresh = issue::root_ca(profile, key, now).map_err(|stop| stop.to_string())?;
-    let fresh = Certificate::parse(fresh.as_bytes())?;
     let ((fresh, algorithm), (mut fields, _)) =
         parts(&fresh).zip(parts(old)).ok_or_else(damaged)?;
     if fields.first().and_then(|field| field.first()) != Some(&VERSION)
@@ -144,11 +142,10 @@ impl Issuer {
     }
 }
 
-/// A new certificate in PEM, signed again with this name as its subject and its issuer.
-fn renamed(fresh: &str, name: &[u8], signer: &Signer) -> Result<Certificate, Stop> {
+/// A new certificate, signed again with this name as its subject and its issuer.
+fn renamed(fresh: &Certificate, name: &[u8], signer: &Signer) -> Result<Certificate, Stop> {
     let damaged = || Stop::Internal("a new certificate cannot be parsed".to_owned());
-    let fresh = Certificate::parse(fresh.as_bytes()).map_err(Stop::Internal)?;
-    let (mut fields, algorithm) = parts(&fresh).ok_or_else(damaged)?;
+    let (mut fields, algorithm) = parts(fresh).ok_or_else(damaged)?;
     for place in [ISSUER, SUBJECT] {
         *fields.get_mut(place).ok_or_else(damaged)? = name;
     }
@@ -169,7 +166,7 @@ pub(crate) fn with_name_of_issuer(certificate: &Certificate) -> Option<Certifica
 }
 
 fn with_field(certificate: &Certificate, index: usize, value: &[u8]) -> Option<Certificate> {
-    let [body, algorithm, signature] = der::children(&certificate.der).and_then(der::exactly)?;
+    let [body, algorithm, signature] = der::exactly(&certificate.der)?;
     let mut fields = der::children(body)?;
     *fields.get_mut(index)? = value;
     let der = der::sequence(&[&der::sequence(&fields), algorithm, signature]);
@@ -178,7 +175,7 @@ fn with_field(certificate: &Certificate, index: usize, value: &[u8]) -> Option<C
 
 /// The fields of a certificate's TBSCertificate, and the signature algorithm.
 fn parts(certificate: &Certificate) -> Option<(Vec<&[u8]>, &[u8])> {
-    let [body, algorithm, _] = der::children(&certificate.der).and_then(der::exactly)?;
+    let [body, algorithm, _] = der::exactly(&certificate.der)?;
     Some((der::children(body)?, algorithm))
 }
 
@@ -195,10 +192,7 @@ fn with_role(subject: &[u8], role: Option<&str>) -> Option<Vec<u8>> {
 
 /// The start date and the expiry date.
 fn validity<'d>(fields: &[&'d [u8]]) -> Option<[&'d [u8]; 2]> {
-    fields
-        .get(VALIDITY)
-        .and_then(|field| der::children(field))
-        .and_then(der::exactly)
+    der::exactly(fields.get(VALIDITY)?)
 }
 
 /// Signs these fields.
@@ -266,7 +260,7 @@ fn extensions<'d>(fields: &[&'d [u8]]) -> Option<Vec<&'d [u8]>> {
     let field = fields
         .iter()
         .find(|field| field.first() == Some(&EXTENSIONS))?;
-    let [list] = der::children(field).and_then(der::exactly)?;
+    let [list] = der::exactly(field)?;
     der::children(list)
 }
 

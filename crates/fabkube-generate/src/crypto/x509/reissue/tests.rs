@@ -14,13 +14,8 @@ fn org() -> Org {
 
 fn authority(org: &Org, authority: Usage) -> (Certificate, PrivateKey) {
     let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
-    let pem = issue::root_ca(
-        &CertProfile::of_authority(org, authority),
-        &key,
-        issue::now(),
-    )
-    .unwrap();
-    (Certificate::parse(pem.as_bytes()).unwrap(), key)
+    let profile = CertProfile::of_authority(org, authority);
+    (issue::root_ca(&profile, &key, issue::now()).unwrap(), key)
 }
 
 #[test]
@@ -30,22 +25,17 @@ fn renewal_keeps_key_subject_and_sans_and_adds_new_sans() {
     let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
     let profile = CertProfile::of_member(&org, Member::Node(&org.nodes[0]), Usage::Tls);
     let issuer = Issuer::open(&ca, &ca_key).unwrap();
-    let old = Certificate::parse(
-        issuer
-            .issue(&profile, key.public().unwrap(), issue::now())
-            .unwrap()
-            .as_bytes(),
-    )
-    .unwrap();
+    let old = issuer
+        .issue(&profile, key.public().unwrap(), issue::now())
+        .unwrap();
     org.nodes[0].sans = vec!["peer.example.net".into(), "10.0.0.1".into()];
     org.ca.subject.country = "NL".into();
     let profile = CertProfile::of_member(&org, Member::Node(&org.nodes[0]), Usage::Tls);
-    let reissuer = Issuer::open(&ca, &ca_key).unwrap();
-    let made = reissuer
+    let made = issuer
         .reissue(&old, &profile, None, OldNames::Dropped, issue::now())
         .unwrap();
     assert_eq!(made.sans(), ["peer.example.net", "10.0.0.1"]);
-    let made = reissuer
+    let made = issuer
         .reissue(
             &made,
             &CertProfile {
@@ -134,7 +124,6 @@ fn ca_is_reissued_only_with_its_own_key() {
         .unwrap()
         .issue(&profile, ca_key.public().unwrap(), issue::now())
         .unwrap();
-    let between = Certificate::parse(between.as_bytes()).unwrap();
     assert_eq!(
         super::authority(&between, &ca_key, &profile, later).unwrap_err(),
         "another CA issued it"

@@ -90,7 +90,8 @@ pub(super) fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures
     }
     let mut channels: Vec<Channel> = Vec::new();
     for channel in wanted {
-        reader.has_begun = cx.others.has_begun(&channel.name);
+        // A genesis block fixes the addresses of its channel.
+        reader.has_begun = cx.lock.channels.contains_key(&channel.name);
         channels.extend(reader.channel(channel));
     }
     clusters::separate_ports(cx, exposures, channels)

@@ -21,7 +21,7 @@ pub(crate) enum ResolvedHost {
 }
 
 /// All names of all nodes.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct HostIndex {
     /// Common names, which take precedence.
     common_names: BTreeMap<String, BTreeSet<NodeId>>,
@@ -38,12 +38,8 @@ impl HostIndex {
     /// Collects all names of nodes; `outside` are their external hosts.
     pub(crate) fn new(cx: &Context<'_>, orgs: &[OrgDraft], outside: &[(NodeId, String)]) -> Self {
         let mut hosts = Self {
-            common_names: BTreeMap::new(),
-            other_names: BTreeMap::new(),
-            consenters: BTreeMap::new(),
-            nodes: BTreeMap::new(),
-            services: BTreeMap::new(),
             cluster_domain: cx.cluster_domain.clone(),
+            ..Self::default()
         };
         for org in orgs {
             for node in &org.nodes {

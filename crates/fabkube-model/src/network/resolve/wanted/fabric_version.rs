@@ -101,12 +101,7 @@ fn needs_fabric_3(configtx: &ConfigTx) -> bool {
         .map(|(_, profile)| &profile.value)
         .chain(&configtx.channel);
     let mut channel_wide = of_profiles.filter_map(|profile| profile.capabilities.as_ref());
-    is_bft
-        || channel_wide.any(|capabilities| {
-            capabilities
-                .iter()
-                .any(|(name, on)| *on && name.value == "V3_0")
-        })
+    is_bft || channel_wide.any(|capabilities| capabilities.get("V3_0") == Some(&true))
 }
 
 /// Whether Fabric 1.4 has every capability of a channel.
