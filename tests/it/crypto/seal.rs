@@ -276,11 +276,8 @@ fn sealed_keys_open_with_age() {
 #[test]
 fn the_key_of_an_application_is_needed_like_that_of_a_node() {
     let project = sealed();
-    project.append(
-        "values.yaml",
-        "orgs: {org1.example.com: {users: {shop: {secretNamespace: shop}}}}",
-    );
-    project.ok("render");
+    project.append("values.yaml", "    users: {shop: {secretNamespace: shop}}");
+    assert_contains!(project.stderr("render"), "FK0375");
     project.remove_private_keys(&format!("{ORG}/users/shop@org1.example.com"));
     assert_contains!(project.stdout("check"), "FK0375");
     assert_contains!(project.refusal("render --frozen"), "shop@org1.example.com");

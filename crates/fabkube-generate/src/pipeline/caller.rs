@@ -79,7 +79,7 @@ impl WantedCaller<'_> {
         }
 
         let message = format!("the private key of `{}` was not found", users[0].1);
-        let help = "run `fabkube crypto unseal`, or copy it into `crypto-config`; for a new network \
+        let help = "run `fabkube crypto unseal -i KEY`, or copy it into `crypto-config`; for a new network \
                     or user, `fabkube crypto generate` generates it";
         Err(Problem::new(Code::MissingPrivateKey, message)
             .help(help)

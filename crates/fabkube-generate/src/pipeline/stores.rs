@@ -140,8 +140,11 @@ impl Stores {
 
         if !self.additions.keys.is_empty() {
             // Git can only be asked about files that exist.
-            problems.retain(|problem| problem.code != Code::KeysNotIgnored);
+            problems.retain(|problem| {
+                !matches!(problem.code, Code::KeysNotIgnored | Code::UnsealedKeys)
+            });
             crypto::warn_of_committable_keys(&self.keys, problems);
+            crypto::warn_of_unsealed(&self.keys, problems)?;
         }
         problems.stop_on_errors()?;
         Ok(Saved {

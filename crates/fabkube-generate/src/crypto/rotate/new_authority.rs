@@ -198,7 +198,7 @@ impl<'a> Succession<'a> {
                     member.common_name()
                 );
                 let place = self.store.place(&holder.found.pair(usage).path);
-                let help = "restore it with `fabkube crypto unseal`, or from the cluster \
+                let help = "restore it with `fabkube crypto unseal -i KEY`, or from the cluster \
                             (`fabkube explain keys`)";
                 problems.report_at(Code::MissingPrivateKey, &place, message, help);
             }

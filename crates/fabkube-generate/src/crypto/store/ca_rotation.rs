@@ -95,7 +95,8 @@ fn rewind_member(
             "`{}` needs its old private key until channels trust the new CA",
             member.common_name()
         );
-        let help = "run `fabkube crypto unseal`, or copy this folder `renewed-…` with its keys";
+        let help =
+            "run `fabkube crypto unseal -i KEY`, or copy this folder `renewed-…` with its keys";
         let problem =
             Problem::new(Code::MissingPrivateKey, message).at(&store.place(&kept.pair.path));
         return Err(problem.help(help).into());

@@ -106,7 +106,7 @@ impl Check<'_> {
         Some(Problem::new(Code::MissingPrivateKey, message).at(&place).help(
             "run `fabkube crypto unseal -i KEY`, or restore the key from the node's Secret (`fabkube \
              explain keys`); if the key file exists, check that you have permission to read it; if \
-             the output needs no keys, add `--secrets omit`",
+             you only need manifests without keys, use `render --secrets omit`",
         ))
     }
 
@@ -124,7 +124,7 @@ impl Check<'_> {
             .at(&self.store.place(first));
         problem.severity = severity;
         Some(problem.help(
-            "if somebody has replaced the key, run `fabkube crypto unseal`; otherwise, restore the \
+            "if somebody has replaced the key, run `fabkube crypto unseal -i KEY`; otherwise, restore the \
              matching key, or the certificate that belongs to this key",
         ))
     }

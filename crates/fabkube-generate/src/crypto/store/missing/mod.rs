@@ -271,9 +271,9 @@ fn obstacle(request: &Request<'_>, found: &StoredOrg, authority: Usage) -> Optio
                 ),
                 None => Obstacle::new(
                     "the CA's private key was not found",
-                    "run `fabkube crypto unseal` if the keys are sealed; or put the CA's key next \
-                     to its certificate; or run `fabkube crypto generate` on the machine that has \
-                     it, and copy the new certificate and its private key to this one",
+                    "run `fabkube crypto unseal -i KEY` if the keys are sealed `--to` you; or put the \
+                     CA's key next to its certificate; or run `fabkube crypto generate` on the machine \
+                     that has it, and copy the new certificate and its private key to this one",
                 ),
             },
         ),

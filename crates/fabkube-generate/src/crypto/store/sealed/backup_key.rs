@@ -239,7 +239,7 @@ impl PublicFile {
         }
         if self.proofs.is_empty() {
             let message = "the key for backups needs the private key of an administrator";
-            let help = "in a clone, run `fabkube crypto unseal` first; for a new network, run \
+            let help = "in a clone, run `fabkube crypto unseal -i KEY` first; for a new network, run \
                         `fabkube crypto generate`";
             return Err(Problem::new(Code::MissingPrivateKey, message)
                 .help(help)
@@ -266,7 +266,7 @@ fn untrusted(store: &Store) -> Stop {
         store,
         layout::BACKUP_PUBLIC,
         "the keys of your administrators do not confirm the key for backups",
-        "if their keys are missing, run `fabkube crypto unseal`. Otherwise, somebody may have \
+        "if their keys are missing, run `fabkube crypto unseal -i KEY`. Otherwise, somebody may have \
          replaced `backup.pub` or `backup.key`: restore both. If you have replaced an \
          administrator's key by hand, on another branch, or in a run that was interrupted, run \
          `fabkube backup trust KEY` with the last line of an older commit of `backup.pub`",
@@ -288,7 +288,7 @@ fn read(network: &Network, store: &Store) -> Result<Option<x25519::Identity>, St
             store,
             layout::BACKUP_KEY,
             "the key for backups was not found",
-            "run `fabkube crypto unseal`, or copy it from the machine that has it; if it is lost, \
+            "run `fabkube crypto unseal -i KEY`, or copy it from the machine that has it; if it is lost, \
              so are your backups: delete `backup.pub` to get a new one",
         )),
         (Some(file), Some(public))
@@ -430,7 +430,7 @@ pub(crate) fn trust_backup_key(
             layout::BACKUP_KEY,
             "the key for backups does not belong to this public key",
             "restore `backup.pub` and `sealed` from git, delete `backup.key`, and run `fabkube \
-             crypto unseal`",
+             crypto unseal -i KEY`",
         ));
     }
     public

@@ -135,7 +135,7 @@ fn nothing_to_open(store: &Store, closed: usize) -> Problem {
     let (message, help) = match closed {
         0 => (
             "this project has no sealed keys",
-            "run `fabkube crypto seal` on the machine that has the keys, and commit \
+            "run `fabkube crypto seal --to KEY.pub` on the machine that has the keys, and commit \
              `crypto-config`",
         ),
         _ => (
