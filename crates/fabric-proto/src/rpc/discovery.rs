@@ -1,100 +1,69 @@
 //! Queries for endorsers (`discovery/protocol.proto`).
 
+use crate::derive::rpc_messages;
 use crate::msp::SerializedIdentity;
-use prost::Message;
 use std::collections::BTreeMap;
 
-#[derive(Clone, PartialEq, Message)]
-pub struct Request {
-    #[prost(message, optional, tag = "1")]
-    pub authentication: Option<AuthInfo>,
-    #[prost(message, repeated, tag = "2")]
-    pub queries: Vec<Query>,
-}
+rpc_messages! {
+    Request {
+        1 authentication: Option<AuthInfo>;
+        2 queries: Vec<Query>;
+    }
 
-#[derive(Clone, PartialEq, Message)]
-pub struct AuthInfo {
-    #[prost(bytes, tag = "1")]
-    pub client_identity: Vec<u8>,
-    #[prost(bytes, tag = "2")]
-    pub client_tls_cert_hash: Vec<u8>,
-}
+    AuthInfo {
+        1 client_identity: Vec<u8>;
+        2 client_tls_cert_hash: Vec<u8>;
+    }
 
-#[derive(Clone, PartialEq, Message)]
-pub struct Query {
-    #[prost(string, tag = "1")]
-    pub channel: String,
-    #[prost(message, optional, tag = "4")]
-    pub cc_query: Option<ChaincodeQuery>,
-}
+    Query {
+        1 channel: String;
+        4 cc_query: Option<ChaincodeQuery>;
+    }
 
-#[derive(Clone, PartialEq, Message)]
-pub struct ChaincodeQuery {
-    #[prost(message, repeated, tag = "1")]
-    pub interests: Vec<ChaincodeInterest>,
-}
+    ChaincodeQuery {
+        1 interests: Vec<ChaincodeInterest>;
+    }
 
-#[derive(Clone, PartialEq, Message)]
-pub struct ChaincodeInterest {
-    #[prost(message, repeated, tag = "1")]
-    pub chaincodes: Vec<ChaincodeCall>,
-}
+    ChaincodeInterest {
+        1 chaincodes: Vec<ChaincodeCall>;
+    }
 
-#[derive(Clone, PartialEq, Message)]
-pub struct ChaincodeCall {
-    #[prost(string, tag = "1")]
-    pub name: String,
-}
+    ChaincodeCall {
+        1 name: String;
+    }
 
-#[derive(Clone, PartialEq, Message)]
-pub struct Response {
-    #[prost(message, repeated, tag = "1")]
-    pub results: Vec<QueryResult>,
-}
+    Response {
+        1 results: Vec<QueryResult>;
+    }
 
-/// Only one field is set.
-#[derive(Clone, PartialEq, Message)]
-pub struct QueryResult {
-    #[prost(message, optional, tag = "1")]
-    pub error: Option<Error>,
-    #[prost(message, optional, tag = "3")]
-    pub cc_query_res: Option<ChaincodeQueryResult>,
-}
+    /// Only one field is set.
+    QueryResult {
+        1 error: Option<Error>;
+        3 cc_query_res: Option<ChaincodeQueryResult>;
+    }
 
-#[derive(Clone, PartialEq, Message)]
-pub struct Error {
-    #[prost(string, tag = "1")]
-    pub content: String,
-}
+    Error {
+        1 content: String;
+    }
 
-#[derive(Clone, PartialEq, Message)]
-pub struct ChaincodeQueryResult {
-    #[prost(message, repeated, tag = "1")]
-    pub content: Vec<EndorsementDescriptor>,
-}
+    ChaincodeQueryResult {
+        1 content: Vec<EndorsementDescriptor>;
+    }
 
-#[derive(Clone, PartialEq, Message)]
-pub struct EndorsementDescriptor {
-    #[prost(btree_map = "string, message", tag = "2")]
-    pub endorsers_by_groups: BTreeMap<String, Peers>,
-    #[prost(message, repeated, tag = "3")]
-    pub layouts: Vec<Layout>,
-}
+    EndorsementDescriptor {
+        2 endorsers_by_groups: BTreeMap<String, Peers>;
+        3 layouts: Vec<Layout>;
+    }
 
-#[derive(Clone, PartialEq, Message)]
-pub struct Layout {
-    #[prost(btree_map = "string, uint32", tag = "1")]
-    pub quantities_by_group: BTreeMap<String, u32>,
-}
+    Layout {
+        1 quantities_by_group: BTreeMap<String, u32>;
+    }
 
-#[derive(Clone, PartialEq, Message)]
-pub struct Peers {
-    #[prost(message, repeated, tag = "1")]
-    pub peers: Vec<Peer>,
-}
+    Peers {
+        1 peers: Vec<Peer>;
+    }
 
-#[derive(Clone, PartialEq, Message)]
-pub struct Peer {
-    #[prost(message, optional, tag = "3")]
-    pub identity: Option<SerializedIdentity>,
+    Peer {
+        3 identity: Option<SerializedIdentity>;
+    }
 }
