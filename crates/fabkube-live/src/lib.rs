@@ -21,7 +21,7 @@ pub use engine::{
 };
 pub use reconcile::action::{Action, Effect, Step, Wait};
 pub use reconcile::backup::{Index as BackupIndex, IndexFile, Volume, targets as restore_targets};
-pub use reconcile::history::Entry as HistoryEntry;
+pub use reconcile::history::{Command as RunKind, Entry as HistoryEntry};
 pub use reconcile::observed;
 pub use reconcile::progress::{Consent, Ending};
 pub use reconcile::status::{

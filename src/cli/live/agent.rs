@@ -7,7 +7,7 @@ use crate::cli::terminal::one_line;
 use crate::cli::{Exit, duration};
 use fabkube_generate::desired::Key;
 use fabkube_live::cluster::{Backoff, Cluster, EventKind};
-use fabkube_live::{Agent, Commands, Ending, Loaded, deploy, older};
+use fabkube_live::{Agent, Commands, Ending, Loaded, RunKind, deploy, older};
 use fabkube_model::agent::PORT;
 use fabkube_model::backup::Store;
 use fabkube_model::{Code, names};
@@ -69,7 +69,7 @@ impl Args {
             match &self.task {
                 Task::Job => Box::pin(run_job(loaded.for_agent(&self.bundle, None), project)).await,
                 Task::Operator => {
-                    let agent = Agent::operator(loaded.for_agent(&self.bundle, None));
+                    let agent = Agent::new(loaded.for_agent(&self.bundle, None), RunKind::Operator);
                     Box::pin(operate(agent)).await
                 }
                 Task::Flow {
@@ -79,7 +79,7 @@ impl Args {
                 } => {
                     let is_limited = *no_chaincodes || !chaincode.is_empty();
                     let chosen = is_limited.then(|| chaincode.iter().cloned().collect());
-                    match Agent::flow(loaded.for_agent(&self.bundle, chosen))
+                    match Agent::new(loaded.for_agent(&self.bundle, chosen), RunKind::Flow)
                         .run_once(*timeout, interrupted())
                         .await
                     {
@@ -145,7 +145,8 @@ async fn run_job(loaded: Loaded, project: &ProjectArgs) -> anyhow::Result<()> {
     // Enough to pull images, and to restart each node.
     let timeout = Duration::from_secs(600 + 60 * desired.nodes.len() as u64);
     let retry = format!("`kubectl -n {} delete job {}`", desired.home(), job_name());
-    let ending = match Agent::job(loaded).run_once(timeout, interrupted()).await {
+    let agent = Agent::new(loaded, RunKind::Job);
+    let ending = match agent.run_once(timeout, interrupted()).await {
         Some(Ending::Done) => return Ok(()),
         Some(ending) => ending,
         None => return Err(Exit(TRY_AGAIN).into()),

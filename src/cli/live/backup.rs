@@ -126,8 +126,7 @@ impl Command {
             }
         };
 
-        let prepared = args
-            .quietly(|problems| plan_args.prepare_despite_faults(args.project(None), problems))?;
+        let prepared = plan_args.prepare_despite_faults(args)?;
         let network = &prepared.generated.network;
         args.reported(|problems| {
             network.warn_of_external_databases(problems);

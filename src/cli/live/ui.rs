@@ -1,7 +1,7 @@
 //! `fabkube ui`: connects the pages of `fabkube_live::ui` to the project and its cluster.
 
 use super::apply::{self, PlanArgs};
-use super::{history, ledger, live_args};
+use super::{history, ledger, live_args, status};
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
@@ -21,7 +21,6 @@ use fabkube_model::watch::Watch;
 use std::process::{Command, Stdio};
 use std::rc::Rc;
 use std::time::Duration;
-use time::OffsetDateTime;
 use tokio::sync::OnceCell;
 
 /// How often the project's files are checked for changes.
@@ -131,14 +130,8 @@ impl Args {
 
 impl Monitor for Session<'_> {
     async fn status(&self) -> Result<Status, String> {
-        let observed = self.live.examine().await.map_err(with_help)?;
-        let now = OffsetDateTime::now_utc();
-        Ok(Status::new(
-            &self.live.desired,
-            &observed,
-            &self.commands,
-            now,
-        ))
+        let status = status::current(&self.live, &self.commands);
+        status.await.map_err(with_help)
     }
 
     async fn plan(&self) -> Result<PlanText, String> {
@@ -148,11 +141,7 @@ impl Monitor for Session<'_> {
                 "your files cannot be deployed: {} says why",
                 self.commands.on_cluster("plan")
             );
-            let project = self.args.project(None);
-            let Ok(prepared) = self
-                .args
-                .quietly(|problems| PlanArgs::default().prepare_despite_faults(project, problems))
-            else {
+            let Ok(prepared) = PlanArgs::default().prepare_despite_faults(self.args) else {
                 return Ok(Err(undeployable));
             };
             let mut target = Target::new(prepared, self.live.cluster.clone());

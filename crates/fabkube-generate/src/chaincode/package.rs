@@ -20,18 +20,6 @@ pub struct Package {
 }
 
 impl Package {
-    /// The ID consists of the label and a hash of the bytes (fabric
-    /// `core/chaincode/persistence/persistence.go`, packageID).
-    fn new(label: &str, bytes: Vec<u8>) -> Self {
-        let id = format!("{label}:{}", hex::encode(Sha256::digest(&bytes)));
-        Self {
-            id,
-            label: label.to_owned(),
-            bytes,
-            extension: "tgz",
-        }
-    }
-
     /// Its file name for an org.
     pub fn file(&self, msp_id: &str) -> String {
         format!("{msp_id}.{}.{}", self.label, self.extension)
@@ -99,7 +87,15 @@ pub(crate) fn pack(
     let metadata = json!({ "path": path, "type": kind, "label": install.label });
     package.add("metadata.json", metadata.to_string().as_bytes())?;
     package.add("code.tar.gz", &code.build()?)?;
-    Ok(Some(Package::new(&install.label, package.build()?)))
+    let bytes = package.build()?;
+    Ok(Some(Package {
+        // The ID consists of the label and a hash of the bytes (fabric
+        // `core/chaincode/persistence/persistence.go`, packageID).
+        id: format!("{}:{}", install.label, hex::encode(Sha256::digest(&bytes))),
+        label: install.label.clone(),
+        bytes,
+        extension: "tgz",
+    }))
 }
 
 /// How peers dial the server (fabric `core/container/externalbuilder/instance.go`,

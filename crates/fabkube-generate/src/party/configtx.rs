@@ -9,16 +9,16 @@ pub(super) fn entry(organization: &Organization) -> String {
     let Organization { msp_id, nodes, .. } = organization;
     let is_orderer = organization.kind() == Some(OrgKind::Orderer);
     let dir = format!("crypto-config/{}", organization.dir().display());
-    let rule = |rule: &str| rule.replace("ID", msp_id);
     // YAML 1.1, which configtxgen reads, allows fewer characters in anchors than MSP IDs can
     // contain.
     let anchor = msp_id.replace(|c: char| !c.is_ascii_alphanumeric() && c != '_', "-");
     let (readers, writers) = if is_orderer {
-        (rule("OR('ID.member')"), rule("OR('ID.member')"))
+        let members = format!("OR('{msp_id}.member')");
+        (members.clone(), members)
     } else {
         (
-            rule("OR('ID.admin', 'ID.peer', 'ID.client')"),
-            rule("OR('ID.admin', 'ID.client')"),
+            format!("OR('{msp_id}.admin', '{msp_id}.peer', '{msp_id}.client')"),
+            format!("OR('{msp_id}.admin', '{msp_id}.client')"),
         )
     };
     let mut text = format!(
@@ -26,13 +26,11 @@ pub(super) fn entry(organization: &Organization) -> String {
          MSPDir: {dir}/msp\n    Policies:\n      \
          Readers: {{Type: Signature, Rule: \"{readers}\"}}\n      \
          Writers: {{Type: Signature, Rule: \"{writers}\"}}\n      \
-         Admins: {{Type: Signature, Rule: \"{}\"}}\n",
-        rule("OR('ID.admin')")
+         Admins: {{Type: Signature, Rule: \"OR('{msp_id}.admin')\"}}\n"
     );
     if !is_orderer {
         text.push_str(&format!(
-            "      Endorsement: {{Type: Signature, Rule: \"{}\"}}\n",
-            rule("OR('ID.peer')")
+            "      Endorsement: {{Type: Signature, Rule: \"OR('{msp_id}.peer')\"}}\n"
         ));
         if let Some(node) = nodes.first() {
             text.push_str(&format!(

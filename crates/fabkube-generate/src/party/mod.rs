@@ -294,18 +294,11 @@ fn is_known_by_domain(network: &Network, node: &Node, address: &HostPort) -> boo
 
 /// The public files of an org's MSP, by their paths.
 fn files(msp: &MspFolder) -> BTreeMap<String, String> {
-    let mut all = BTreeMap::new();
-    for (folder, files) in msp.folders() {
-        if folder != "signcerts" {
-            for file in files {
-                all.insert(format!("msp/{folder}/{}", file.name), text(&file.bytes));
-            }
-        }
-    }
-    if let Some(config) = &msp.config {
-        all.insert("msp/config.yaml".to_owned(), text(config));
-    }
-    all
+    msp.files()
+        .into_iter()
+        .filter(|(path, _)| !path.starts_with("signcerts/"))
+        .map(|(path, bytes)| (format!("msp/{path}"), text(bytes)))
+        .collect()
 }
 
 fn text(bytes: &[u8]) -> String {

@@ -66,8 +66,8 @@ pub fn verify(
     let history = channel::history(&network, &blocks, &lock, problems)?;
     let store = crypto::open_keys(&project.crypto_store())?;
     let request = crypto::Request {
-        consenter_keys: history.consenter_keys(),
-        orgs_in_blocks: history.orgs_in_blocks(),
+        consenter_keys: &history.consenter_keys,
+        orgs_in_blocks: &history.orgs_in_blocks,
         is_frozen: false,
         private_keys: keys,
         ..crypto::Request::new(&network, &store, &lock)

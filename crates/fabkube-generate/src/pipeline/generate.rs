@@ -77,7 +77,7 @@ pub(super) fn keys_and_blocks(
         problems,
     )?;
     artifacts.remember(&mut stores.new_lock);
-    stores.additions.blocks = artifacts.made().to_vec();
+    stores.additions.blocks.clone_from(&artifacts.made);
     Ok((material, artifacts))
 }
 
@@ -125,8 +125,8 @@ fn provision(
         network,
         store: &stores.keys,
         lock: &lock,
-        consenter_keys: history.consenter_keys(),
-        orgs_in_blocks: history.orgs_in_blocks(),
+        consenter_keys: &history.consenter_keys,
+        orgs_in_blocks: &history.orgs_in_blocks,
         is_frozen: options.mode == Mode::Frozen,
         private_keys: options.private_keys,
         checks_hosts: has_addresses,

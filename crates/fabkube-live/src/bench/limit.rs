@@ -258,15 +258,6 @@ mod tests {
     use fabric_proto::ValidationCode;
     use std::time::Duration;
 
-    /// The seconds of one call at the peer.
-    #[derive(Clone, Copy, Default)]
-    struct Seconds {
-        proposal: f64,
-        shim: f64,
-        commit: f64,
-        database: f64,
-    }
-
     /// One call of 10 seconds.
     fn tally(code: ValidationCode) -> Tally {
         let mut tally = Tally::default();
@@ -280,12 +271,10 @@ mod tests {
         tally
     }
 
-    fn evidence(batch_timeout: &str, seconds: Seconds) -> Evidence {
+    /// The numbers are the seconds of one call at the peer.
+    fn evidence(batch_timeout: &str, [proposal, shim, commit, database]: [f64; 4]) -> Evidence {
         let mut text = String::new();
-        for (method, seconds) in [
-            ("Endorse", seconds.proposal),
-            ("CommitStatus", seconds.commit),
-        ] {
+        for (method, seconds) in [("Endorse", proposal), ("CommitStatus", commit)] {
             for (part, value) in [("sum", seconds), ("count", 1.0)] {
                 text += &format!(
                     "grpc_server_unary_request_duration_{part}{{code=\"OK\",method=\"{method}\",\
@@ -294,10 +283,10 @@ mod tests {
             }
         }
         for (metric, seconds) in [
-            ("endorser_proposal_duration", seconds.proposal),
-            ("chaincode_shim_request_duration", seconds.shim),
-            ("gossip_state_commit_duration", seconds.commit),
-            ("ledger_statedb_commit_time", seconds.database),
+            ("endorser_proposal_duration", proposal),
+            ("chaincode_shim_request_duration", shim),
+            ("gossip_state_commit_duration", commit),
+            ("ledger_statedb_commit_time", database),
         ] {
             text += &format!("{metric}_sum{{channel=\"c\"}} {seconds}\n");
         }
@@ -320,7 +309,7 @@ mod tests {
 
     #[test]
     fn limit_is_where_calls_spend_most_time() {
-        for (batch_timeout, [proposal, shim, commit, database], expected) in [
+        for (batch_timeout, seconds, expected) in [
             ("8s", [1.0, 0.0, 9.0, 0.0], Cause::BatchTimeout),
             ("1s", [9.0, 1.0, 1.0, 0.0], Cause::Chaincode),
             ("1s", [9.0, 8.0, 1.0, 0.0], Cause::StateDatabase),
@@ -328,15 +317,7 @@ mod tests {
             ("1s", [1.0, 0.0, 9.0, 1.0], Cause::Nodes),
             ("1s", [1.0, 0.0, 1.0, 0.0], Cause::Connection),
         ] {
-            let evidence = evidence(
-                batch_timeout,
-                Seconds {
-                    proposal,
-                    shim,
-                    commit,
-                    database,
-                },
-            );
+            let evidence = evidence(batch_timeout, seconds);
             assert_eq!(
                 cause(&tally(ValidationCode::VALID), &evidence),
                 Some(expected)
@@ -346,13 +327,7 @@ mod tests {
 
     #[test]
     fn full_blocks_do_not_wait_for_the_timeout() {
-        let mut evidence = evidence(
-            "8s",
-            Seconds {
-                commit: 10.0,
-                ..Seconds::default()
-            },
-        );
+        let mut evidence = evidence("8s", [0.0, 0.0, 10.0, 0.0]);
         evidence.config.batch_size = 1;
         assert_eq!(
             cause(&tally(ValidationCode::VALID), &evidence),

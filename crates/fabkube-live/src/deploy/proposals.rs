@@ -44,7 +44,7 @@ fn check_harmless(proposal: &Signable, review: &Review) -> Result<(), Error> {
     let message = format!("this proposal would break `{}`: {reason}", proposal.channel);
     let help = "tell the company that has sent it, and all others that it asks to sign";
     Err(Problem::new(Code::BreaksChannel, message)
-        .at(proposal.place())
+        .at(&proposal.place)
         .help(help)
         .into())
 }
@@ -60,7 +60,7 @@ fn open(
         Standing::Done => {
             user.note(&format!(
                 "`{channel}` already has the changes of `{}`",
-                proposal.place()
+                proposal.place
             ));
             Ok(None)
         }
@@ -71,7 +71,7 @@ fn open(
             let help = "ask the company that has sent it to run `fabkube apply` again, which \
                         writes a new one";
             Err(Problem::new(Code::ProposalDoesNotFit, message)
-                .at(proposal.place())
+                .at(&proposal.place)
                 .help(help)
                 .into())
         }

@@ -182,19 +182,7 @@ pub struct Agent {
 }
 
 impl Agent {
-    pub fn operator(loaded: Loaded) -> Self {
-        Self::new(loaded, Command::Operator)
-    }
-
-    pub fn job(loaded: Loaded) -> Self {
-        Self::new(loaded, Command::Job)
-    }
-
-    pub fn flow(loaded: Loaded) -> Self {
-        Self::new(loaded, Command::Flow)
-    }
-
-    fn new(loaded: Loaded, command: Command) -> Self {
+    pub fn new(loaded: Loaded, command: Command) -> Self {
         Self {
             live: loaded.live.into(),
             deployment: loaded.deployment,

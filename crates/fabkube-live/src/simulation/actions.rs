@@ -314,9 +314,7 @@ impl World {
             ),
             Edit::State(_) => panic!("unexpected {edit:?}"),
         };
-        let consenters = keys
-            .iter()
-            .filter(|key| matches!(key.part, Part::Consenter(_)));
+        let consenters = keys.iter().filter(|key| key.is_consenter());
         assert!(consenters.count() <= 1, "changes several consenters");
         for key in keys {
             let orderer = match &key.part {

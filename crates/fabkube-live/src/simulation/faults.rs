@@ -230,7 +230,7 @@ async fn operate(fake: &Fake) -> Exit {
             sleep(Duration::from_secs(1)).await;
         }
     };
-    let agent = Agent::operator(Loaded { live, deployment });
+    let agent = Agent::new(Loaded { live, deployment }, Command::Operator);
     timeout(TIMEOUT, Box::pin(agent.operate(done)))
         .await
         .map_err(|_| format!("{:?}", history(fake)))?;

@@ -195,7 +195,7 @@ impl Files {
         }
     }
 
-    fn node(&self, name: &str) -> desired::Node {
+    pub(crate) fn node(&self, name: &str) -> desired::Node {
         let mut node = desired::Node {
             key: key(name),
             role: Role::Peer,

@@ -140,12 +140,8 @@ impl World {
             workload.setting = workload.template;
             workload.has_started = false;
             workload.pod_key.clone_from(&workload.template_key);
-            workload.key = self
-                .secrets
-                .get(name)
-                .unwrap_or(&workload.template_key)
-                .clone();
             workload.uid += 1;
+            self.restart_container(name);
         }
     }
 

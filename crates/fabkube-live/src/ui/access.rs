@@ -10,7 +10,7 @@ pub(super) struct Guard {
     token: String,
     /// The random start of all paths. Browsers send a cookie to all ports of a host, but only for
     /// its path, which other servers do not know.
-    root: String,
+    pub root: String,
     port: u16,
 }
 
@@ -40,10 +40,6 @@ impl Guard {
             root: format!("/{}", random(12)),
             port,
         }
-    }
-
-    pub(super) fn root(&self) -> &str {
-        &self.root
     }
 
     /// The address of the first page, with the token.

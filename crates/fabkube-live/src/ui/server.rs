@@ -73,7 +73,7 @@ impl Server {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?;
         let guard = Guard::new(listener.local_addr()?.port());
         Ok(Self {
-            html: Html::new(guard.root()).into(),
+            html: Html::new(&guard.root).into(),
             listener,
             guard,
         })
@@ -132,7 +132,7 @@ impl Server {
         request: &Request<Incoming>,
         pages: &Pages<'_, S>,
     ) -> Response<Body> {
-        let root = self.guard.root();
+        let root = &self.guard.root;
         let uri = match self.guard.check(request) {
             Access::Granted(uri) => uri,
             // After a redirect from another site, browsers would withhold the cookie.

@@ -93,7 +93,7 @@ pub fn enclosing(dir: &Path) -> Option<Project> {
 /// The environment that the user wants, or else all.
 pub fn select(dir: &Path, wanted: Option<&str>) -> Result<Vec<String>, Stop> {
     let project = Project::in_dir(dir);
-    let mut names = names(dir)?;
+    let names = names(dir)?;
     if !names.is_empty() {
         check_nothing_is_left(&project)?;
     }
@@ -115,8 +115,7 @@ pub fn select(dir: &Path, wanted: Option<&str>) -> Result<Vec<String>, Stop> {
         );
         return Err(problem.help(help).into());
     }
-    names.retain(|name| name == wanted);
-    Ok(names)
+    Ok(vec![wanted.to_owned()])
 }
 
 /// The same for a command that works on one network; `None` if the project has no environments.

@@ -30,10 +30,7 @@ pub(super) fn to_domains(
                 .flat_map(ConfigTx::organizations)
                 .filter(|org| org.msp_dir.trim_end_matches('/').ends_with(&dir))
                 .flat_map(|org| [org.name.as_str(), org.id.as_str()]);
-            let name = match org.name.as_str() {
-                "" => short_name,
-                name => name,
-            };
+            let name = super::given_or(&org.name, short_name);
             Known {
                 domain,
                 names: [domain, name].into_iter().chain(in_configtx).collect(),

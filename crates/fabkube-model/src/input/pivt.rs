@@ -1,7 +1,7 @@
 //! Keys of PIVT's Helm charts in network.yaml and values.yaml. Those of PIVT's network.yaml work in
 //! both files. Each other key is removed with a warning that names the replacement.
 
-use crate::diag::{Code, Problem, Problems};
+use crate::diag::{Code, Problems};
 use crate::yaml::{Content, Node, Step};
 
 const OF_FLOWS: &str = "remove it: it configures PIVT's Argo flows";
@@ -232,16 +232,13 @@ pub(super) fn warn_of_difference(values: &Node, network: &Node, problems: &mut P
 pub(super) fn take_out(tree: &mut Node, problems: &mut Problems) {
     for &(path, instead) in KEYS {
         take(tree, path, &mut |key, value| {
-            let problem = Problem::new(
-                Code::PivtSetting,
-                format!("`{path}` is a setting of PIVT's Helm charts and has no effect"),
-            );
+            let message = format!("`{path}` is a setting of PIVT's Helm charts and has no effect");
             // Most values can be used as they are.
             let instead = match value.text() {
                 Some(text) if !text.is_empty() => instead.replace('…', text),
                 _ => instead.to_owned(),
             };
-            problems.push(problem.at(&key.place).help(instead));
+            problems.report_at(Code::PivtSetting, &key.place, message, instead);
         });
     }
 }

@@ -7,15 +7,10 @@ use crate::fs::testing::plain_path;
 fn an_existing_file_is_never_overwritten() {
     let dir = tempfile::tempdir().unwrap();
     let store = Store::open(&plain_path(dir.path())).unwrap();
-    store
-        .add(Path::new("ca/key"), b"one", Mode::Secret)
-        .unwrap();
-    assert!(
-        store
-            .add(Path::new("ca/key"), b"two", Mode::Secret)
-            .is_err()
-    );
-    assert_eq!(store.read(Path::new("ca/key")).unwrap().unwrap(), b"one");
+    let key = Path::new("ca/key");
+    store.add(key, b"one", Mode::Secret).unwrap();
+    assert!(store.add(key, b"two", Mode::Secret).is_err());
+    assert_eq!(store.read(key).unwrap().unwrap(), b"one");
 }
 
 #[cfg(unix)]
@@ -23,18 +18,9 @@ fn an_existing_file_is_never_overwritten() {
 fn dir_lock_is_exclusive_and_leaves_no_files() {
     let dir = tempfile::tempdir().unwrap();
     let folder = dir.path().join("store");
-    let first = Dir::named(&plain_path(&folder))
-        .unwrap()
-        .lock_exclusive()
-        .unwrap();
-    assert!(
-        first.is_some()
-            && Dir::named(&plain_path(&folder))
-                .unwrap()
-                .lock_exclusive()
-                .unwrap()
-                .is_none()
-    );
+    let lock = || Dir::named(&plain_path(&folder))?.lock_exclusive();
+    let first = lock().unwrap();
+    assert!(first.is_some() && lock().unwrap().is_none());
     drop(first);
     assert!(!folder.exists());
 }
@@ -43,10 +29,9 @@ fn dir_lock_is_exclusive_and_leaves_no_files() {
 fn staged_files_are_readable_and_only_written_by_a_commit() {
     let dir = tempfile::tempdir().unwrap();
     let mut store = Store::open(&plain_path(dir.path())).unwrap().begin();
-    store
-        .add(Path::new("ca/key"), b"one", Mode::Secret)
-        .unwrap();
-    assert_eq!(store.read(Path::new("ca/key")).unwrap().unwrap(), b"one");
+    let key = Path::new("ca/key");
+    store.add(key, b"one", Mode::Secret).unwrap();
+    assert_eq!(store.read(key).unwrap().unwrap(), b"one");
     assert_eq!(store.list(Path::new("ca")).unwrap(), ["key"]);
     assert!(fs::testing::walk(dir.path()).unwrap().is_empty());
     assert_eq!(store.find_conflict().unwrap(), None);
@@ -82,17 +67,10 @@ fn add_all_creates_or_extends_a_folder() {
         bytes,
         mode: Mode::Public,
     };
-    store
-        .add_all(Path::new("a/b"), &[file("c/d", b"1"), file("e", b"2")])
-        .unwrap();
-    store
-        .add_all(Path::new("a/b"), &[file("c/f", b"3")])
-        .unwrap();
-    assert!(
-        store
-            .add_all(Path::new("a/b"), &[file("c/g", b"4"), file("e", b"5")])
-            .is_err()
-    );
+    let add_all = |files: &[NewFile<'_>]| store.add_all(Path::new("a/b"), files);
+    add_all(&[file("c/d", b"1"), file("e", b"2")]).unwrap();
+    add_all(&[file("c/f", b"3")]).unwrap();
+    assert!(add_all(&[file("c/g", b"4"), file("e", b"5")]).is_err());
     drop(store);
     let paths = fs::testing::walk(dir.path()).unwrap();
     assert_eq!(

@@ -87,14 +87,12 @@ impl PlanArgs {
     }
 
     /// The same for backups and repairs.
-    pub(crate) fn prepare_despite_faults(
-        &self,
-        project: Project,
-        problems: &mut Problems,
-    ) -> Result<Prepared, Stop> {
-        let options = self.options(project, problems)?;
-        let network = pipeline::network(&options.project, problems)?;
-        deploy::prepare_despite_faults(network, options, problems)
+    pub(crate) fn prepare_despite_faults(&self, args: &ProjectArgs) -> anyhow::Result<Prepared> {
+        args.quietly(|problems| {
+            let options = self.options(args.project(None), problems)?;
+            let network = pipeline::network(&options.project, problems)?;
+            deploy::prepare_despite_faults(network, options, problems)
+        })
     }
 }
 

@@ -27,8 +27,7 @@ pub(crate) fn text(proposal: &Signable, review: &Review) -> String {
     let line = |change: &Change| format!("    {}", change.as_in_plan());
     let mut lines = vec![format!(
         "proposal `{}` for the channel `{}`:",
-        proposal.place(),
-        proposal.channel
+        proposal.place, proposal.channel
     )];
     lines.extend(review.changes.iter().map(line));
     match &review.deviations[..] {

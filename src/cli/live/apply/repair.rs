@@ -46,8 +46,7 @@ impl Args {
             templates: self.templates.clone(),
             ..PlanArgs::default()
         };
-        let prepared = args
-            .quietly(|problems| plan_args.prepare_despite_faults(args.project(None), problems))?;
+        let prepared = plan_args.prepare_despite_faults(args)?;
         let node = self.node(&prepared.desired)?;
         let user = Terminal {
             yes: self.yes,

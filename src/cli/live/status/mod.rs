@@ -65,7 +65,7 @@ impl Args {
                 reporter: project.reporter.clone(),
             };
             let until = Instant::now() + self.timeout;
-            let mut status = monitor.status().await?;
+            let mut status = current(&monitor.live, &monitor.commands).await?;
             if self.watch {
                 return monitor.watch(status, files, project).await;
             }
@@ -87,22 +87,18 @@ impl Args {
     }
 }
 
-impl Monitor {
-    async fn status(&self) -> Result<Status, cluster::Error> {
-        let observed = self.live.examine().await?;
-        Ok(Status::new(
-            &self.live.desired,
-            &observed,
-            &self.commands,
-            OffsetDateTime::now_utc(),
-        ))
-    }
+pub(super) async fn current(live: &Live, commands: &Commands) -> Result<Status, cluster::Error> {
+    let observed = live.examine().await?;
+    let now = OffsetDateTime::now_utc();
+    Ok(Status::new(&live.desired, &observed, commands, now))
+}
 
+impl Monitor {
     /// The next status. A cluster that has answered before may come back.
     async fn next(&self) -> Status {
         loop {
             sleep(POLL_PERIOD).await;
-            match self.status().await {
+            match current(&self.live, &self.commands).await {
                 Ok(status) => return status,
                 Err(error) => report::error(format!("warning: {}", one_line(&error.to_string()))),
             }

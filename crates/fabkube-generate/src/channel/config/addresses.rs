@@ -2,6 +2,7 @@
 //! means.
 
 use super::consensus::consenters;
+use super::orgs::orgs_in;
 use fabkube_model::HostPort;
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::configuration::OrdererAddresses;
@@ -18,9 +19,7 @@ pub(crate) fn addresses(group: &ConfigGroup) -> Vec<HostPort> {
 /// endpoints of orgs, or those of the whole channel if no org has any (fabric
 /// `internal/pkg/peer/orderers`).
 pub(crate) fn of_orderers(group: &ConfigGroup) -> Vec<HostPort> {
-    let mut found: Vec<HostPort> = group
-        .groups_at(&["Orderer"])
-        .values()
+    let mut found: Vec<HostPort> = orgs_in(group, "Orderer")
         .flat_map(|org| listed(org, "Endpoints"))
         .collect();
     if found.is_empty() {

@@ -389,15 +389,10 @@ mod tests {
             let policy = fabkube_model::Policy::parse(kind, rule).unwrap();
             assert_eq!(read_policy(&new_policy(&policy)), Some(policy));
         }
-        let empty = SignaturePolicyEnvelope {
-            version: 0,
-            rule: None,
-            identities: Vec::new(),
-        };
         for value in [
             Vec::new(),
             vec![0xff],
-            empty.encode_to_vec(),
+            SignaturePolicyEnvelope::default().encode_to_vec(),
             hex::decode("12020805").unwrap(),
         ] {
             assert_eq!(

@@ -17,7 +17,8 @@ use std::path::Path;
 pub struct Artifacts {
     /// In the order of [`Network::channels_with_block`].
     pub blocks: Vec<ChannelBlock>,
-    made: Vec<String>,
+    /// The new files, to report to the user.
+    pub made: Vec<String>,
 }
 
 impl Artifacts {
@@ -30,11 +31,6 @@ impl Artifacts {
             };
             lock.channels.insert(known.channel.clone(), entry);
         }
-    }
-
-    /// The new files, to report to the user.
-    pub fn made(&self) -> &[String] {
-        &self.made
     }
 }
 

@@ -20,24 +20,16 @@ pub(crate) struct History {
     absent: Vec<String>,
     /// In the order of [`Network::channels_with_block`].
     pub(super) blocks: Vec<Option<Stored>>,
-    consenter_keys: Vec<KeyInBlock>,
-    orgs_in_blocks: Vec<OrgInBlock>,
+    /// The keys of this network's consenters in the stored blocks. They cannot be replaced, because
+    /// the blocks contain their certificates.
+    pub consenter_keys: Vec<KeyInBlock>,
+    /// The orgs of this network whose CAs are in the stored blocks.
+    pub orgs_in_blocks: Vec<OrgInBlock>,
     /// The name of the network's former system channel, if the files no longer define one.
     pub(super) former_system: Option<String>,
 }
 
 impl History {
-    /// The keys of this network's consenters in the stored blocks. They cannot be replaced, because
-    /// the blocks contain their certificates.
-    pub(crate) fn consenter_keys(&self) -> &[KeyInBlock] {
-        &self.consenter_keys
-    }
-
-    /// The orgs of this network whose CAs are in the stored blocks.
-    pub(crate) fn orgs_in_blocks(&self) -> &[OrgInBlock] {
-        &self.orgs_in_blocks
-    }
-
     /// Reports the channels without a block, for a command that must not create one.
     pub(crate) fn require_all(&self, network: &Network, store: &Store, problems: &mut Problems) {
         for channel in self.absent(network) {

@@ -50,8 +50,7 @@ fn the_keys_of_our_consenters_are_pinned() {
     let consenter_keys = |network: &Network| {
         history(network, &store, &Lock::default(), &mut Problems::new())
             .unwrap()
-            .consenter_keys()
-            .to_vec()
+            .consenter_keys
     };
     let public = public(&network);
     let keys: Vec<String> = public.orgs[0]

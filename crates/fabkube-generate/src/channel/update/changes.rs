@@ -277,9 +277,9 @@ fn described(policy: Option<&Policy>, describe: fn(&serde_json::Value) -> String
 }
 
 /// The keys that one of two maps has.
-pub(crate) fn both<'a>(
-    one: impl Iterator<Item = &'a String>,
-    other: impl Iterator<Item = &'a String>,
-) -> BTreeSet<&'a String> {
+pub(crate) fn both<K: Ord>(
+    one: impl Iterator<Item = K>,
+    other: impl Iterator<Item = K>,
+) -> BTreeSet<K> {
     one.chain(other).collect()
 }

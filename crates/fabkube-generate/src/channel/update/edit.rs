@@ -125,20 +125,16 @@ mod tests {
     use super::*;
     use crate::channel::AddressForm;
     use crate::channel::testing::group;
+    use crate::channel::update::changes::both;
     use crate::channel::update::settings::{Settings, settings};
     use crate::channel::update::tests::change;
     use fabkube_model::sample::raft_two_orgs;
     use fabric_proto::orderer::BatchTimeout;
-    use std::collections::BTreeSet;
 
     fn differences(one: &ConfigGroup, other: &ConfigGroup) -> Vec<SettingKey> {
         let one = settings(one);
         let other = settings(other);
-        let keys = one
-            .keys()
-            .chain(other.keys())
-            .collect::<BTreeSet<_>>()
-            .into_iter();
+        let keys = both(one.keys(), other.keys()).into_iter();
         let digest = |of: &Settings, key| of.get(key).map(|setting| setting.digest.clone());
         keys.filter(|key| digest(&one, key) != digest(&other, key))
             .cloned()

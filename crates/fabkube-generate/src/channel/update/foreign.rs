@@ -51,23 +51,14 @@ impl Elsewhere {
     /// A line for each org and each consenter.
     pub(super) fn names(&self) -> Vec<String> {
         let mut lines = Vec::new();
-        for OrgElsewhere {
-            section,
-            name,
-            msp_id,
-        } in &self.orgs
-        {
-            lines.push(format!("/Channel/{}/{name} ({msp_id})", section.join("/")));
+        for org in &self.orgs {
+            let section = org.section.join("/");
+            lines.push(format!("/Channel/{section}/{} ({})", org.name, org.msp_id));
         }
-        for ConsenterElsewhere {
-            addresses,
-            id,
-            msp_id,
-        } in &self.consenters
-        {
-            let mut line = format!("consenter {}", addresses.join(" or "));
-            if !msp_id.is_empty() {
-                line += &format!(" ({id} of {msp_id})");
+        for consenter in &self.consenters {
+            let mut line = format!("consenter {}", consenter.addresses.join(" or "));
+            if !consenter.msp_id.is_empty() {
+                line += &format!(" ({} of {})", consenter.id, consenter.msp_id);
             }
             lines.push(line);
         }

@@ -122,7 +122,7 @@ impl Wanted {
         let doubt = found.fatal.or_else(|| found.doubts.into_values().next())?;
         let channel = &update.channel;
         let message = format!("if `{channel}` is as in your files, then afterwards {doubt}");
-        Some(Problem::new(Code::MayBreakChannel, message).at(update.place()).help(
+        Some(Problem::new(Code::MayBreakChannel, message).at(&update.place).help(
             "before you pass it on, try it on the running channel: `fabkube plan --proposal FILE`",
         ))
     }
@@ -306,7 +306,7 @@ mod tests {
     use crate::channel::AddressForm;
     use crate::channel::config::delta;
     use crate::channel::testing::{edit_consenters, group};
-    use crate::channel::update::tests::{change, running};
+    use crate::channel::update::tests::{at, change, running};
     use fabkube_model::Place;
     use fabkube_model::sample::raft_two_orgs;
     use fabric_proto::configtx::ConfigUpdate;
@@ -316,7 +316,7 @@ mod tests {
     fn with_timeout(base: &ConfigGroup, timeout: &str) -> ConfigGroup {
         let mut new = base.clone();
         change(
-            new.at_mut(&["Orderer"]).unwrap(),
+            at(&mut new, &["Orderer"]),
             "BatchTimeout",
             |batch: &mut BatchTimeout| batch.timeout = timeout.into(),
         );
@@ -325,10 +325,7 @@ mod tests {
 
     fn without_org2(base: &ConfigGroup) -> ConfigGroup {
         let mut new = base.clone();
-        new.at_mut(&["Application"])
-            .unwrap()
-            .groups
-            .remove("Org2MSP");
+        at(&mut new, &["Application"]).groups.remove("Org2MSP");
         delta::after(base, &new)
     }
 
@@ -363,12 +360,7 @@ mod tests {
         let base = group(&raft_two_orgs(), AddressForm::AsWritten);
         let mut update = delta::config_update("mychannel", &base, &without_org2(&base)).unwrap();
         // It looks as if it also changed a policy, which the read set has with the same version.
-        let application = update
-            .write_set
-            .as_mut()
-            .unwrap()
-            .at_mut(&["Application"])
-            .unwrap();
+        let application = at(update.write_set.as_mut().unwrap(), &["Application"]);
         application.policies.get_mut("Admins").unwrap().mod_policy = "Readers".into();
 
         let Standing::Open(review) = standing(&base, &update) else {

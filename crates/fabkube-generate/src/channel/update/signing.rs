@@ -23,7 +23,8 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, Debug)]
 pub struct Signable {
     pub channel: String,
-    place: Place,
+    /// Where it was read.
+    pub place: Place,
     update: ConfigUpdateEnvelope,
     wrapping: Wrapping,
 }
@@ -74,11 +75,6 @@ impl Signable {
     /// The encoded `ConfigUpdate` and its signatures.
     pub fn content(&self) -> &ConfigUpdateEnvelope {
         &self.update
-    }
-
-    /// Where it was read.
-    pub fn place(&self) -> &Place {
-        &self.place
     }
 
     /// `trade-1a2b3c4d.pb`, which is the same for all copies of an update.

@@ -210,6 +210,20 @@ impl MspFolder {
         ]
     }
 
+    /// The path and the content of each file.
+    pub(crate) fn files(&self) -> Vec<(String, &[u8])> {
+        let mut files = Vec::new();
+        for (folder, pem_files) in self.folders() {
+            for file in pem_files {
+                files.push((format!("{folder}/{}", file.name), file.bytes.as_slice()));
+            }
+        }
+        if let Some(config) = &self.config {
+            files.push(("config.yaml".to_owned(), config.as_slice()));
+        }
+        files
+    }
+
     fn folders_mut(&mut self) -> [(&'static str, &mut Vec<PemFile>); 7] {
         [
             ("cacerts", &mut self.cacerts),

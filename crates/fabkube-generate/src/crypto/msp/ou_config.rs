@@ -1,7 +1,7 @@
 //! Reads `config.yaml` of an MSP folder, which defines roles by organizational units (OUs).
 
 use fabkube_model::yaml::{self, Dialect, Keys, Rules, Typing, Unknown};
-use fabkube_model::{Code, Place, Problem, Problems};
+use fabkube_model::{Code, Place, PrincipalRole, Problem, Problems};
 use serde::Deserialize;
 use serde_json::json;
 use std::path::Path;
@@ -51,16 +51,16 @@ impl OuConfig {
     }
 
     /// The effective node OUs: those with a name, or none if NodeOUs are not enabled.
-    pub(crate) fn roles(&self) -> Vec<(OuRole, &OuIdentifier)> {
+    pub(crate) fn roles(&self) -> Vec<(PrincipalRole, &OuIdentifier)> {
         let ous = match &self.node_ous {
             Some(ous) if ous.enable == Some(true) => ous,
             _ => return Vec::new(),
         };
         [
-            (OuRole::Client, &ous.client),
-            (OuRole::Peer, &ous.peer),
-            (OuRole::Admin, &ous.admin),
-            (OuRole::Orderer, &ous.orderer),
+            (PrincipalRole::Client, &ous.client),
+            (PrincipalRole::Peer, &ous.peer),
+            (PrincipalRole::Admin, &ous.admin),
+            (PrincipalRole::Orderer, &ous.orderer),
         ]
         .into_iter()
         .filter_map(|(role, identifier)| Some((role, identifier.as_ref()?)))
@@ -98,26 +98,6 @@ impl OuIdentifier {
     /// The path of its certificate in the MSP folder; empty if any CA may have issued.
     pub(crate) fn path(&self) -> &str {
         self.certificate.as_deref().unwrap_or_default()
-    }
-}
-
-/// The role that an OU defines.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum OuRole {
-    Client,
-    Peer,
-    Admin,
-    Orderer,
-}
-
-impl OuRole {
-    pub(crate) fn as_str(self) -> &'static str {
-        match self {
-            OuRole::Client => "client",
-            OuRole::Peer => "peer",
-            OuRole::Admin => "admin",
-            OuRole::Orderer => "orderer",
-        }
     }
 }
 

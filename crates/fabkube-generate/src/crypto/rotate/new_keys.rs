@@ -124,7 +124,6 @@ fn in_hsm(member: Member<'_>) -> Option<Problem> {
 
 /// An org whose CAs are open.
 struct Issuing<'a> {
-    org: &'a Org,
     found: &'a StoredOrg,
     issued: Issued,
     signing: Issuer,
@@ -136,7 +135,7 @@ impl<'a> Issuing<'a> {
     /// `None` if one of the CAs cannot sign, which is reported.
     fn open(
         store: &Store,
-        org: &'a Org,
+        org: &Org,
         found: &'a StoredOrg,
         old_names: OldNames,
         problems: &mut Problems,
@@ -147,7 +146,6 @@ impl<'a> Issuing<'a> {
             return Ok(None);
         };
         Ok(Some(Self {
-            org,
             found,
             issued: Issued::read(store, org)?,
             signing,
@@ -161,16 +159,16 @@ impl<'a> Issuing<'a> {
         holder: Holder<'a>,
         problems: &mut Problems,
     ) -> Result<Option<Replacement<'a>>, Stop> {
-        let member = holder.member;
-        let name = holder.member.common_name();
+        let Holder { org, member, .. } = holder;
+        let name = member.common_name();
         let old = self.issued.with_same_keys(self.issued.of_holder(name));
         if old.is_empty() && member.pairs().contains(&Usage::Identity) {
             let message = format!("no old certificate of `{name}` was found, so none is revoked");
             let help = "if somebody else may have the old key, revoke its certificate: `fabkube \
                         crypto revoke FILE`";
-            problems.report_at(Code::OldKeyNotRevoked, &self.org.place, message, help);
+            problems.report_at(Code::OldKeyNotRevoked, &org.place, message, help);
         }
-        let revocation = Revocation::new(self.org, self.found, name, old, &self.signing);
+        let revocation = Revocation::new(org, self.found, name, old, &self.signing);
         let Ok(revocation) = revocation.map_err(|problem| problems.push(problem)) else {
             return Ok(None);
         };

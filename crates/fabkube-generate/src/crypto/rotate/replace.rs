@@ -109,7 +109,6 @@ pub(super) fn keep_in(
     files: &[(PathBuf, impl AsRef<[u8]>)],
     today: Date,
 ) -> Result<PathBuf, Stop> {
-    let named = |number| dir.join(dated(layout::RENEWED, today, number));
     // Numbers can have gaps, where another branch had left a folder behind.
     let prefix = format!("{}.", dated(layout::RENEWED, today, 1));
     let folders = store.list(dir)?;
@@ -118,7 +117,7 @@ pub(super) fn keep_in(
         .filter_map(|name| name.strip_prefix(&prefix)?.parse::<u16>().ok());
     let mut number = numbers.max().map_or(1, u32::from);
     loop {
-        let folder = named(number);
+        let folder = dir.join(dated(layout::RENEWED, today, number));
         let mut new = Vec::new();
         let mut is_free = true;
         for (path, bytes) in files {

@@ -1,7 +1,6 @@
 //! Tests for generating keys, reading existing ones, and recording them in the lock file.
 
 use super::*;
-use fabkube_model::fs::testing::plain_path;
 
 #[test]
 fn without_node_ous_administrators_are_listed() {
@@ -38,15 +37,12 @@ fn a_key_without_a_certificate_is_kept_but_not_certified() {
         ),
         ("tls/server.key", "tls/server.crt"),
     ] {
-        let key = fs::testing::read(&case.path(&format!("{PEER}/{key}"))).unwrap();
+        let key = case.read(&format!("{PEER}/{key}"));
         let certificate = format!("{PEER}/{certificate}");
-        let fingerprint = key_fingerprint(&fs::testing::read(&case.path(&certificate)).unwrap());
+        let fingerprint = key_fingerprint(&case.read(&certificate));
         case.delete(&certificate);
         case.generate();
-        assert_ne!(
-            key_fingerprint(&fs::testing::read(&case.path(&certificate)).unwrap()),
-            fingerprint
-        );
+        assert_ne!(key_fingerprint(&case.read(&certificate)), fingerprint);
         assert!(case.files().values().any(|(bytes, _)| bytes == &key));
     }
     // A block identifies an orderer by its key, so it gets no other.
@@ -141,16 +137,13 @@ fn store_from_another_tool_is_read_unchanged() {
             .as_bytes(),
     );
     for dir in [org, PEER] {
-        let config = String::from_utf8(
-            fs::testing::read(&case.path(&format!("{dir}/msp/config.yaml"))).unwrap(),
-        )
-        .unwrap();
+        let config = String::from_utf8(case.read(&format!("{dir}/msp/config.yaml"))).unwrap();
         let config = config.replace("ca.org1.example.com-cert.pem", "localhost-7054.pem");
         case.overwrite(&format!("{dir}/msp/config.yaml"), config.as_bytes());
     }
     // A key in openssl's format.
     let path = format!("{PEER}/tls/server.key");
-    let text = String::from_utf8(fs::testing::read(&case.path(&path)).unwrap()).unwrap();
+    let text = String::from_utf8(case.read(&path)).unwrap();
     let key = <p256::SecretKey as p256::pkcs8::DecodePrivateKey>::from_pkcs8_pem(&text).unwrap();
     let sec1 = armor::write("EC PRIVATE KEY", &key.to_sec1_der().unwrap());
     case.overwrite(&path, sec1.as_bytes());

@@ -74,8 +74,12 @@ impl Case {
         case
     }
 
+    fn store(&self) -> Store {
+        Store::with_keys(&plain_path(self.dir.path())).unwrap()
+    }
+
     pub(crate) fn run(&self) -> (Result<Material, Stop>, Problems) {
-        let store = Store::with_keys(&plain_path(self.dir.path())).unwrap();
+        let store = self.store();
         let request = Request {
             consenter_keys: &self.consenter_keys,
             is_frozen: false,
@@ -130,6 +134,10 @@ impl Case {
 
     pub(crate) fn path(&self, below: &str) -> PathBuf {
         self.dir.path().join(below)
+    }
+
+    fn read(&self, below: &str) -> Vec<u8> {
+        fs::testing::read(&self.path(below)).unwrap()
     }
 
     pub(crate) fn delete(&self, below: &str) {

@@ -5,7 +5,7 @@ use super::*;
 #[test]
 fn locked_ca_can_be_any_ca_in_the_msp() {
     let mut case = Case::made();
-    let other = Case::of(&vec![]);
+    let other = Case::empty();
     other.generate();
     let org = "peerOrganizations/org1.example.com";
     let files: Vec<_> = case
@@ -15,9 +15,7 @@ fn locked_ca_can_be_any_ca_in_the_msp() {
         .collect();
     case.delete(&format!("{org}/ca"));
     // This CA sorts first, but issued nothing.
-    let root =
-        fs::testing::read(&other.path(&format!("{org}/msp/cacerts/ca.org1.example.com-cert.pem")))
-            .unwrap();
+    let root = other.read(&format!("{org}/msp/cacerts/ca.org1.example.com-cert.pem"));
     case.overwrite(&format!("{org}/msp/cacerts/a.pem"), &root);
     let known = std::mem::take(&mut case.lock);
     let mut lock = Lock::default();
@@ -39,7 +37,7 @@ fn locked_ca_can_be_any_ca_in_the_msp() {
     for file in ["ca/ca.org1.example.com-cert.pem", "ca/priv_sk"] {
         case.overwrite(
             &format!("{org}/{file}"),
-            &fs::testing::read(&stranger.path(&format!("{org}/{file}"))).unwrap(),
+            &stranger.read(&format!("{org}/{file}")),
         );
     }
     assert_eq!(case.codes(), [Code::ChangedCa]);
@@ -70,9 +68,7 @@ fn private_key_in_a_certificate_file_is_never_published() {
         let case = Case::made();
         // Now something has to be generated.
         case.delete(&format!("{org}/users/Admin@org1.example.com"));
-        let both = [&certificate, &key]
-            .map(|file| fs::testing::read(&case.path(file)).unwrap())
-            .concat();
+        let both = [&certificate, &key].map(|file| case.read(file)).concat();
         case.overwrite(&certificate, &both);
         let problems = case.refused();
         let is_told = |problem: &String| {
@@ -85,7 +81,7 @@ fn private_key_in_a_certificate_file_is_never_published() {
 #[test]
 fn pinned_key_can_belong_to_a_removed_orderer() {
     let mut case = Case::made();
-    let pem = fs::testing::read(&case.path(&format!("{ORDERER}/tls/server.crt"))).unwrap();
+    let pem = case.read(&format!("{ORDERER}/tls/server.crt"));
     let fingerprint = key_fingerprint(&pem).unwrap();
     case.consenter_keys = vec![KeyInBlock {
         fingerprint,
@@ -113,7 +109,7 @@ fn damaged_files_are_reported_without_panicking() {
     ] {
         let mut case = Case::made();
         case.network.orgs.truncate(2);
-        let whole = fs::testing::read(&case.path(&file)).unwrap();
+        let whole = case.read(&file);
         for bytes in [
             b"".as_slice(),
             b"garbage",
@@ -138,7 +134,7 @@ fn invalid_signature_is_detected() {
 }
 
 fn damage_signature(case: &Case, file: &str) {
-    let certificate = Certificate::parse(&fs::testing::read(&case.path(file)).unwrap()).unwrap();
+    let certificate = Certificate::parse(&case.read(file)).unwrap();
     let mut der = certificate.der.clone();
     *der.last_mut().unwrap() ^= 1;
     case.overwrite(file, armor::write("CERTIFICATE", &der).as_bytes());

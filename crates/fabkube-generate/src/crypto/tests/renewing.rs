@@ -1,12 +1,11 @@
 //! Tests for renewing certificates, and for keeping the old ones.
 
 use super::*;
-use fabkube_model::fs::testing::plain_path;
 use time::{Duration, OffsetDateTime};
 
 /// Renews certificates, and returns them or the codes of the problems.
 fn renew(case: &Case, choice: &Choice<'_>) -> Result<Vec<Renewed>, Vec<Code>> {
-    let store = Store::with_keys(&plain_path(case.dir.path())).unwrap();
+    let store = case.store();
     let request = Request {
         private_keys: case.keys,
         ..Request::new(&case.network, &store, &case.lock)
@@ -141,25 +140,19 @@ fn admin_renewal_keeps_the_old_certificate_in_admincerts() {
 #[test]
 fn admin_certificate_is_found_second_in_a_file() {
     let (case, admin) = without_node_ous();
-    let user = fs::testing::read(&case.path(&format!(
+    let user = case.read(&format!(
         "{ORG}/users/User1@org1.example.com/msp/signcerts/User1@org1.example.com-cert.pem"
-    )));
+    ));
     let path = format!("{ORG}/msp/admincerts/{admin}-cert.pem");
-    let both = [user.unwrap(), fs::testing::read(&case.path(&path)).unwrap()].concat();
+    let both = [user, case.read(&path)].concat();
     case.overwrite(&path, &both);
     assert_eq!(renew(&case, &named(&[admin])).unwrap()[0].admincerts, 4);
-    assert_eq!(fs::testing::read(&case.path(&path)).unwrap(), both);
+    assert_eq!(case.read(&path), both);
 }
 
 #[test]
 fn fabkube_certificates_are_distinguished_from_cryptogen_ones() {
-    let issued = |case: &Case| {
-        issued(
-            &case.network,
-            &Store::with_keys(&plain_path(case.dir.path())).unwrap(),
-        )
-        .unwrap()
-    };
+    let issued = |case: &Case| issued(&case.network, &case.store()).unwrap();
     assert_eq!(issued(&Case::empty()), None);
     let case = Case::made();
     assert_eq!(

@@ -56,7 +56,9 @@ impl ScopeBuilder<'_> {
     pub(super) fn identity(&self, public: &MemberCerts, keys: &MemberKeys) -> Identity {
         let msp = self.msp(&public.msp, Some(keys));
         let tls = self.tls(&public.tls, &keys.tls);
-        let public_files = files(&public.msp)
+        let public_files = public
+            .msp
+            .files()
             .into_iter()
             .flat_map(|(path, bytes)| [path.into_bytes(), bytes.to_vec()]);
         let identity = keys.identity.iter().map(|key| key.digest().into());
@@ -143,20 +145,6 @@ fn key_name(folder: &str, index: usize) -> String {
         0 => format!("{prefix}.pem"),
         _ => format!("{prefix}-{index}.pem"),
     }
-}
-
-/// The path and the content of each file in an MSP folder.
-fn files(msp: &MspFolder) -> Vec<(String, &[u8])> {
-    let mut files = Vec::new();
-    for (folder, pem_files) in msp.folders() {
-        for file in pem_files {
-            files.push((format!("{folder}/{}", file.name), file.bytes.as_slice()));
-        }
-    }
-    if let Some(config) = &msp.config {
-        files.push(("config.yaml".to_owned(), config.as_slice()));
-    }
-    files
 }
 
 /// SHA-256 of parts, each with its length, so that different lists have different checksums.

@@ -49,6 +49,12 @@ fn rendered(text: &str, value: &str) -> Result<Vec<Manifest>, String> {
     }
 }
 
+#[track_caller]
+fn assert_fails(text: &str, start: &str) {
+    let problem = rendered(text, "n").unwrap_err();
+    assert!(problem.starts_with(start), "{problem}");
+}
+
 const OBJECT: &str = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x}\n";
 
 #[test]
@@ -75,9 +81,7 @@ fn values_cannot_inject_yaml() {
         assert_eq!(objects.len(), 1, "{value:?}: {objects:?}");
         let object = &objects[0];
         assert_eq!(object.kind, "ConfigMap");
-        let data = object.value();
-        let text = data.get("data").and_then(|data| data.get("text"));
-        assert_eq!(text.and_then(yaml::Value::as_str), Some(value), "{value:?}");
+        assert_eq!(object.value()["data"]["text"], value, "{value:?}");
     }
 }
 
@@ -88,14 +92,7 @@ fn whole_values_and_macro_output_are_embedded() {
          pair(peer.name) }}}}\nlist: {{{{ peer.list }}}}\n"
     );
     let objects = rendered(&template, "n").unwrap();
-    assert_eq!(
-        objects[0]
-            .value()
-            .get("data")
-            .and_then(|data| data.get("a"))
-            .and_then(yaml::Value::as_str),
-        Some("n")
-    );
+    assert_eq!(objects[0].value()["data"]["a"], "n");
     assert!(
         objects[0].text().contains("list:\n  - a\n  - null\n"),
         "{}",
@@ -113,20 +110,11 @@ fn undefined_values_are_errors_at_their_line() {
         "peer.nmae is none",
         "peer.nmae is not none",
     ] {
-        let problem =
-            rendered(&format!("{OBJECT}data: {{{{ {expression} }}}}\n"), "n").unwrap_err();
-        assert!(problem.starts_with("FK0501 4 "), "{problem}");
+        let template = format!("{OBJECT}data: {{{{ {expression} }}}}\n");
+        assert_fails(&template, "FK0501 4 ");
     }
-    assert!(
-        rendered(&format!("{OBJECT}data: {{{{ peer.name\n"), "n")
-            .unwrap_err()
-            .starts_with("FK0501")
-    );
-    assert!(
-        rendered("{% include \"peer/_nothing.j2\" %}", "n")
-            .unwrap_err()
-            .starts_with("FK0501")
-    );
+    assert_fails(&format!("{OBJECT}data: {{{{ peer.name\n"), "FK0501");
+    assert_fails("{% include \"peer/_nothing.j2\" %}", "FK0501");
 }
 
 #[test]
@@ -138,13 +126,9 @@ fn a_template_can_render_no_object_or_several() {
     );
     let two = format!("{OBJECT}---\n{}", OBJECT.replace("name: x", "name: y"));
     assert_eq!(rendered(&two, "n").unwrap().len(), 2);
-    assert!(
-        rendered("kind: ConfigMap\n", "n")
-            .unwrap_err()
-            .starts_with("FK0503")
-    );
-    assert!(rendered("- a\n", "n").unwrap_err().starts_with("FK0503"));
-    assert!(rendered("a: [\n", "n").unwrap_err().starts_with("FK0502"));
+    assert_fails("kind: ConfigMap\n", "FK0503");
+    assert_fails("- a\n", "FK0503");
+    assert_fails("a: [\n", "FK0502");
 }
 
 #[test]

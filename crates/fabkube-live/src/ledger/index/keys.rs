@@ -70,6 +70,12 @@ pub(super) fn searchable(key: &[u8]) -> Vec<u8> {
     [&key[..LONGEST_KEY], &Sha256::digest(key)].concat()
 }
 
+/// The parameters of [`OF_KEY`].
+fn of_key(key: &StateKey, before: Height) -> (&str, &str, Vec<u8>, i64) {
+    let stored = searchable(&key.key);
+    (&key.chaincode, &key.collection, stored, position(before))
+}
+
 /// Whether private data is gone at this age in blocks. Peers purge it with block
 /// `written + blockToLive + 1` (fabric `core/ledger/pvtdatapolicy/btlpolicy.go`).
 fn has_expired(definition: &StoredDefinition, collection: &str, age: u64) -> bool {
@@ -269,12 +275,7 @@ impl Index {
             "SELECT ifnull(long_key, key), position, value, checksum {OF_KEY}
              ORDER BY position DESC LIMIT 1"
         ))?;
-        let values = params![
-            key.chaincode,
-            key.collection,
-            searchable(&key.key),
-            position(before)
-        ];
+        let values = of_key(key, before);
         let last = statement.query_and_then(values, Stored::read)?.next();
         let Some(stored) = last.transpose()? else {
             return Ok(None);
@@ -302,12 +303,7 @@ impl Index {
             "SELECT position, policy {OF_KEY} AND (policy IS NOT NULL OR value IS NULL)
              ORDER BY position DESC LIMIT 1"
         );
-        let values = params![
-            key.chaincode,
-            key.collection,
-            searchable(&key.key),
-            position(before)
-        ];
+        let values = of_key(key, before);
         let last = self.database.query_row(&query, values, |row| {
             let height = height(row.get(0)?);
             let policy: Option<Vec<u8>> = row.get(1)?;

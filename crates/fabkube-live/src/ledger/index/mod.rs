@@ -14,7 +14,7 @@ use super::transaction::{Identity, Summary, rfc3339, verdict_on_sender};
 use fabkube_model::first;
 use fabric_proto::common::Block;
 use fabric_proto::{Height, ValidationCode};
-use rusqlite::{Connection, OptionalExtension, Row, params};
+use rusqlite::{Connection, Row, params};
 use std::path::Path;
 use std::time::Duration;
 
@@ -128,8 +128,7 @@ impl Index {
                      AND (commit_hash = ?4 OR commit_hash = x'' OR ?4 = x'')";
         let number = integer(block.number());
         let values = params![number, block.hash(), hashes.codes, hashes.commit_hash];
-        let found = self.database.query_row(query, values, |_| Ok(()));
-        Ok(found.optional()?.is_some())
+        Ok(self.database.prepare(query)?.exists(values)?)
     }
 
     /// The position after its last transaction.

@@ -115,12 +115,8 @@ impl<'a> Planner<'a> {
             is_shared: !view.desired.others.is_empty(),
             fabric_version: oldest
                 .map(|version| version.to_string())
-                .or(before.fabric_version.clone()),
-            backup_key: self
-                .desired
-                .backup_key
-                .clone()
-                .or(before.backup_key.clone()),
+                .or(before.fabric_version),
+            backup_key: self.desired.backup_key.clone().or(before.backup_key),
             values: BTreeMap::new(),
             peers,
             ..before

@@ -9,7 +9,7 @@ use crate::reconcile::action::{Effect, Step};
 use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::record::Origin;
 use fabkube_generate::desired::Node;
-use fabkube_generate::{ConsensusState, Edit, Part, UpdateGroup};
+use fabkube_generate::{Comparison, ConsensusState, Edit, Part, UpdateGroup};
 use fabkube_model::{Code, Problem, first};
 use std::collections::BTreeSet;
 
@@ -20,7 +20,7 @@ impl<'a> Planner<'a> {
         let Some(comparison) = view.comparison else {
             return;
         };
-        let all = self.differences(view, lost, out);
+        let all = self.differences(view, comparison, lost, out);
         let (theirs, mut to_apply): (Vec<_>, Vec<_>) = all
             .iter()
             .partition(|difference| difference.origin == Origin::Channel);
@@ -108,12 +108,10 @@ impl<'a> Planner<'a> {
     fn differences(
         &self,
         view: &View<'a>,
+        comparison: &'a Comparison,
         lost: &[&'a Node],
         out: &mut Draft<'a>,
     ) -> Vec<Difference<'a>> {
-        let Some(comparison) = view.comparison else {
-            return Vec::new();
-        };
         // A new channel starts from its genesis block, so an older record does not count.
         let recorded = if view.is_new { None } else { view.recorded };
         let mut keys: BTreeSet<_> = comparison.running.keys().collect();
@@ -123,11 +121,7 @@ impl<'a> Planner<'a> {
         for key in keys {
             let is_lost = lost.iter().any(|node| is_consenter_of(key, node));
             let running = comparison.running.get(key);
-            let wanted = if is_lost {
-                None
-            } else {
-                comparison.wanted.get(key)
-            };
+            let wanted = comparison.wanted.get(key).filter(|_| !is_lost);
             let [old, new] =
                 [running, wanted].map(|setting| setting.map(|setting| &*setting.digest));
             let Some(origin) = out.record.compare(recorded, key.to_string(), old, new) else {

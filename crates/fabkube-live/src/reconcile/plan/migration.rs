@@ -21,10 +21,7 @@ fn consensus(settings: &Settings) -> Option<&str> {
 }
 
 fn consenters(settings: &Settings) -> Vec<&SettingKey> {
-    settings
-        .keys()
-        .filter(|key| key.is_consenter())
-        .collect::<Vec<_>>()
+    settings.keys().filter(|key| key.is_consenter()).collect()
 }
 
 /// The running and the wanted consensus type, if they differ.

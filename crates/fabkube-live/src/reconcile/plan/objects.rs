@@ -7,7 +7,6 @@ use super::view::View;
 use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::{Changed, Object, PackageUse};
-use fabkube_generate::Part;
 use fabkube_generate::desired::{Key, ObjectKey};
 use fabkube_model::{Code, Problem, Role, names, quantity};
 use std::collections::{BTreeMap, BTreeSet};
@@ -321,7 +320,7 @@ fn check_consenter(orderer: &Key, views: &[View<'_>], plan: &mut Plan) {
             .into_iter()
             .flat_map(|comparison| &comparison.wanted);
         if wanted.any(|(key, setting)| {
-            matches!(key.part, Part::Consenter(_)) && setting.fact("address").starts_with(&prefix)
+            key.is_consenter() && setting.fact("address").starts_with(&prefix)
         }) {
             let message = format!(
                 "`{orderer}` is no longer in crypto-config.yaml, but stays a consenter of `{}`",

@@ -165,11 +165,6 @@ impl<'a> Planner<'a> {
     fn restart(&self, node: &Node, reasons: &Reasons<'_>) -> Step {
         let pod = self.pod(node);
         let unjoin = reasons.unjoins.get(&node.key).cloned().unwrap_or_default();
-        let channels = unjoin
-            .iter()
-            .map(|channel| format!("`{channel}`"))
-            .collect::<Vec<_>>()
-            .join(", ");
         let action = Action::Restart {
             node: node.key.clone(),
             pod: pod.map(|pod| pod.uid.clone()).unwrap_or_default(),
@@ -179,6 +174,7 @@ impl<'a> Planner<'a> {
             Step::new(action, Effect::Change, "restart", &node.key)
                 .because("it has old settings or certificates")
         } else {
+            let channels = format!("`{}`", unjoin.join("`, `"));
             let title = format!("leave {channels}");
             let harm = Harm::DeletesLedgers { channels: unjoin };
             Step::new(action, Effect::Remove, title, &node.key)

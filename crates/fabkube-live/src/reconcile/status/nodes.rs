@@ -29,7 +29,7 @@ impl Diagnosis<'_> {
         self.answers(node);
 
         let workload = self.observed.workloads.get(&node.key);
-        let pod = workload.and_then(|workload| workload.pods.first());
+        let pod = self.observed.pod(node);
         let is_visible = !self.observed.hidden.contains_key(&node.key.namespace);
         NodeStatus {
             name: node.key.name.clone(),

@@ -2,9 +2,10 @@
 
 use super::*;
 use crate::reconcile::observed::{self, Definition, JobState, Ledger, Pod, PodState, Runnable};
-use fabkube_generate::desired::{self, Key};
+use crate::simulation::files::{Files, key};
+use fabkube_generate::desired;
 use fabkube_generate::{EntryRole, Membership};
-use fabkube_model::{CreatedBy, FabricVersion, JoinBy, Lifecycle, Place, Role};
+use fabkube_model::{CreatedBy, FabricVersion, Lifecycle, Place};
 use fabric_client::Error;
 use fabric_proto::rpc::lifecycle;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,10 +21,6 @@ struct Case {
     observed: Observed,
 }
 
-fn key(name: &str) -> Key {
-    Key::new("fabric", name)
-}
-
 fn definition() -> lifecycle::Definition {
     lifecycle::Definition {
         version: "1".into(),
@@ -33,25 +30,11 @@ fn definition() -> lifecycle::Definition {
 
 fn desired() -> Desired {
     let node = |name: &str| desired::Node {
-        key: key(name),
-        role: if PEERS.contains(&name) {
-            Role::Peer
-        } else {
-            Role::Orderer
-        },
         org: name.into(),
         msp_id: name.into(),
         common_name: format!("{name}.example.com"),
-        tls_key: Some(name.into()),
-        signing_key: String::new(),
-        has_revoked_key: false,
         channels: vec!["trade".into()],
-        couchdb: None,
-        join_by: JoinBy::Genesis,
-        host: String::new(),
-        ports: Vec::new(),
-        secrets: BTreeMap::new(),
-        packages: Vec::new(),
+        ..Files::default().node(name)
     };
     let chaincode = desired::Chaincode {
         name: "assets".into(),
@@ -274,8 +257,7 @@ fn a_broken_tunnel_in_the_middle_of_the_questions_is_no_lost_quorum() {
     let mut case = healthy();
     for orderer in ORDERERS {
         let lost = Err(Error::NoRoute(String::new()));
-        case.observed.nodes.get_mut(&key(orderer)).unwrap().ledgers =
-            Ok([("trade".into(), lost)].into());
+        case.node(orderer).ledgers = Ok([("trade".into(), lost)].into());
     }
     let status = Status::new(&case.desired, &case.observed, &Commands::default(), NOW);
     assert_eq!(status.health, Health::Unknown);

@@ -132,38 +132,22 @@ mod tests {
 
     #[test]
     fn known_keys_depend_on_the_version() {
-        let fit = |version: FabricVersion, path: &[&str]| {
-            Keys::of(Role::Orderer, version).map(|keys| keys.fit(path))
-        };
-        assert_eq!(fit(V25, &["Kafka", "Verbose"]), Some(KeyMatch::Key));
-        assert_eq!(
-            fit(FabricVersion::new(3, 1, 5), &["Kafka", "Verbose"]),
-            Some(KeyMatch::Unknown)
-        );
-        assert_eq!(
-            fit(FabricVersion::new(2, 2, 15), &["Admin", "ListenAddress"]),
-            Some(KeyMatch::Unknown)
-        );
-        assert_eq!(
-            fit(FabricVersion::new(1, 4, 12), &["General", "LedgerType"]),
-            Some(KeyMatch::Key)
-        );
-        // Removed in one release, and added again later.
-        let shift = |minor| {
-            fit(
-                FabricVersion::new(2, minor, 0),
-                &["General", "TLS", "TLSHandshakeTimeShift"],
-            )
-        };
-        assert_eq!(
-            [shift(0), shift(1), shift(2)],
-            [
-                Some(KeyMatch::Unknown),
-                Some(KeyMatch::Unknown),
-                Some(KeyMatch::Key)
-            ]
-        );
-        assert_eq!(fit(FabricVersion::new(2, 6, 0), &["Kafka"]), None);
+        use KeyMatch::{Key, Unknown};
+        for (version, path, fit) in [
+            ("2.5.16", "Kafka.Verbose", Key),
+            ("3.1.5", "Kafka.Verbose", Unknown),
+            ("2.2.15", "Admin.ListenAddress", Unknown),
+            ("1.4.12", "General.LedgerType", Key),
+            // Removed in one release, and added again later.
+            ("2.0.0", "General.TLS.TLSHandshakeTimeShift", Unknown),
+            ("2.1.0", "General.TLS.TLSHandshakeTimeShift", Unknown),
+            ("2.2.0", "General.TLS.TLSHandshakeTimeShift", Key),
+        ] {
+            let keys = Keys::of(Role::Orderer, version.parse().unwrap()).unwrap();
+            let words: Vec<&str> = path.split('.').collect();
+            assert_eq!(keys.fit(&words), fit, "{path} in {version}");
+        }
+        assert!(Keys::of(Role::Orderer, FabricVersion::new(2, 6, 0)).is_none());
     }
 
     #[test]

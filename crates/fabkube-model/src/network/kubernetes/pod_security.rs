@@ -60,28 +60,6 @@ pub(crate) struct Found {
 }
 
 impl Found {
-    /// Checks a security context.
-    fn context(&mut self, context: &Free) {
-        if context.get("seccompProfile").get("type").text() == Some("Unconfined") {
-            self.beyond_baseline.push("an unconfined `seccompProfile`");
-        }
-        if context.get("windowsOptions").get("hostProcess") == &Free::Bool(true) {
-            self.beyond_baseline.push("`hostProcess: true`");
-        }
-        if context.get("appArmorProfile").get("type").text() == Some("Unconfined") {
-            self.beyond_baseline.push("an unconfined `appArmorProfile`");
-        }
-        if !is_confined(context.get("seLinuxOptions")) {
-            self.beyond_baseline.push("custom `seLinuxOptions`");
-        }
-        if context.get("runAsNonRoot") == &Free::Bool(false) {
-            self.beyond_restricted.push("`runAsNonRoot: false`");
-        }
-        if context.get("runAsUser") == &Free::Int(0) {
-            self.beyond_restricted.push("`runAsUser: 0`");
-        }
-    }
-
     /// The strictest level that allows it.
     pub(crate) fn level(&self) -> PodSecurity {
         if !self.beyond_baseline.is_empty() {
@@ -143,6 +121,18 @@ pub(crate) fn of_container(container: &FreeMap) -> Found {
     if calls_another_host(container) {
         beyond_baseline.push("a `host` in its probes or hooks");
     }
+    if context.get("seccompProfile").get("type").text() == Some("Unconfined") {
+        beyond_baseline.push("an unconfined `seccompProfile`");
+    }
+    if context.get("windowsOptions").get("hostProcess") == &Free::Bool(true) {
+        beyond_baseline.push("`hostProcess: true`");
+    }
+    if context.get("appArmorProfile").get("type").text() == Some("Unconfined") {
+        beyond_baseline.push("an unconfined `appArmorProfile`");
+    }
+    if !is_confined(context.get("seLinuxOptions")) {
+        beyond_baseline.push("custom `seLinuxOptions`");
+    }
 
     let mut beyond_restricted = Vec::new();
     if context.get("allowPrivilegeEscalation") != &Free::Bool(false) {
@@ -154,13 +144,17 @@ pub(crate) fn of_container(container: &FreeMap) -> Found {
     if added.iter().any(|word| *word != "NET_BIND_SERVICE") {
         beyond_restricted.push("added capabilities");
     }
+    if context.get("runAsNonRoot") == &Free::Bool(false) {
+        beyond_restricted.push("`runAsNonRoot: false`");
+    }
+    if context.get("runAsUser") == &Free::Int(0) {
+        beyond_restricted.push("`runAsUser: 0`");
+    }
 
-    let mut found = Found {
+    Found {
         beyond_baseline,
         beyond_restricted,
-    };
-    found.context(context);
-    found
+    }
 }
 
 /// Whether a container has a usual SELinux type and no custom user or role.

@@ -35,7 +35,7 @@ pub(crate) fn page(message: &str, value: &Value) -> String {
             let heading = format!("config update for channel {channel}");
             update::envelope(value, &heading, &mut page);
         }
-        "common.ConfigUpdate" => update::update(value, "unsigned config update", &mut page),
+        "common.ConfigUpdate" => update::update(value, &mut page),
         _ => page.line(
             0,
             &format!("{message}: omit `--summary` to see the content of this type"),

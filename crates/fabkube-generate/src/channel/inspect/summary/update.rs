@@ -17,9 +17,9 @@ pub(super) fn envelope(envelope: &Value, what: &str, page: &mut Page) {
 }
 
 /// An update without signatures.
-pub(super) fn update(update: &Value, what: &str, page: &mut Page) {
+pub(super) fn update(update: &Value, page: &mut Page) {
     let channel = text(&update["channel_id"]);
-    page.line(0, &format!("{what}, for channel {channel}"));
+    page.line(0, &format!("unsigned config update, for channel {channel}"));
     sets(update, page);
 }
 

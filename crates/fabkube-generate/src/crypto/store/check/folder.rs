@@ -2,12 +2,12 @@
 
 use crate::crypto::msp::chains::Authorities;
 use crate::crypto::msp::folder::{MspFolder, PemFile};
-use crate::crypto::msp::ou_config::{OuConfig, OuRole};
+use crate::crypto::msp::ou_config::OuConfig;
 use crate::crypto::msp::revocations::List;
 use crate::crypto::x509::certificate::signature::{Signature, Signed};
 use crate::crypto::x509::certificate::{Certificate, KeyKind};
 use crate::crypto::x509::profile::Usage;
-use fabkube_model::{Code, FabricVersion};
+use fabkube_model::{Code, FabricVersion, PrincipalRole};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -212,7 +212,7 @@ impl Folder<'_> {
     /// Fabric verifies administrators when it sets up the MSP.
     fn administrators(&self) -> Vec<Finding> {
         let roles = self.config.roles();
-        let by_unit = roles.iter().any(|(role, _)| *role == OuRole::Admin);
+        let by_unit = roles.iter().any(|(role, _)| *role == PrincipalRole::Admin);
         if self.msp.admincerts.is_empty() && !by_unit && !self.admins_to_come {
             return vec![Finding {
                 code: Code::MspWithoutAdmins,
@@ -227,7 +227,8 @@ impl Folder<'_> {
         let known = Authorities::of(self.msp, Usage::Identity);
         let may_administer = |unit: &String| {
             roles.iter().any(|(role, identifier)| {
-                matches!(role, OuRole::Admin | OuRole::Client) && identifier.name() == unit
+                matches!(role, PrincipalRole::Admin | PrincipalRole::Client)
+                    && identifier.name() == unit
             })
         };
         let mut findings = Vec::new();

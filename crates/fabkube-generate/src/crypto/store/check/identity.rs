@@ -3,13 +3,13 @@
 
 use super::{Check, reissue_help, with_severity_for};
 use crate::crypto::msp::chains::Fault;
-use crate::crypto::msp::ou_config::{OuIdentifier, OuRole};
+use crate::crypto::msp::ou_config::OuIdentifier;
 use crate::crypto::store::layout;
 use crate::crypto::store::missing::PublicFile;
 use crate::crypto::store::reader::{StoredMember, StoredPair};
 use crate::crypto::x509::certificate::{Certificate, KeyKind};
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::{Code, Problem, Role};
+use fabkube_model::{Code, PrincipalRole, Problem, Role};
 
 impl Check<'_> {
     /// A problem with a member's certificate.
@@ -111,7 +111,7 @@ impl Check<'_> {
             return None;
         }
         let refusal = |message| self.of_member(member, pair, Code::RefusedIdentity, message);
-        let own: Vec<(OuRole, &OuIdentifier)> = certificate
+        let own: Vec<(PrincipalRole, &OuIdentifier)> = certificate
             .units
             .iter()
             .filter_map(|unit| roles.iter().find(|(_, of)| of.name() == unit).copied())
@@ -155,18 +155,23 @@ impl Check<'_> {
         self.wrong_role(member, pair, role)
     }
 
-    fn wrong_role(&self, member: Member<'_>, pair: &StoredPair, role: OuRole) -> Option<Problem> {
+    fn wrong_role(
+        &self,
+        member: Member<'_>,
+        pair: &StoredPair,
+        role: PrincipalRole,
+    ) -> Option<Problem> {
         let certificate = pair.certificate()?;
         let wanted = match member {
             Member::Node(node) => match node.role {
-                Role::Orderer => OuRole::Orderer,
-                Role::Peer => OuRole::Peer,
+                Role::Orderer => PrincipalRole::Orderer,
+                Role::Peer => PrincipalRole::Peer,
             },
-            Member::User(user) if user.administers() => OuRole::Admin,
-            Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => OuRole::Client,
+            Member::User(user) if user.administers() => PrincipalRole::Admin,
+            Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => PrincipalRole::Client,
         };
         // `admincerts` may list an administrator by its certificate.
-        let is_listed = wanted == OuRole::Admin && self.found.msp.lists_admin(certificate);
+        let is_listed = wanted == PrincipalRole::Admin && self.found.msp.lists_admin(certificate);
         // `Check::named_user` reports the roles of named users.
         if role == wanted || is_listed || member.named().is_some() {
             return None;
@@ -229,7 +234,7 @@ impl Check<'_> {
     }
 }
 
-fn unit_names(roles: &[(OuRole, &OuIdentifier)]) -> String {
+fn unit_names(roles: &[(PrincipalRole, &OuIdentifier)]) -> String {
     let names: Vec<_> = roles.iter().map(|(_, unit)| unit.name()).collect();
     format!("`{}`", names.join("`, `"))
 }

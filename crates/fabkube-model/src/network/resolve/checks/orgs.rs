@@ -79,9 +79,9 @@ fn check_kind_of_org(cx: &Context<'_>, domain: &str, orgs: &[&Org], settings: &O
 
 /// Reports an MSP folder that is used with two IDs, and IDs that look alike.
 pub(super) fn check_msp_ids(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
-    let members = channels.iter().flat_map(|channel| channel.config.orgs());
+    let members = || channels.iter().flat_map(|channel| channel.config.orgs());
     let mut known = BTreeSet::new();
-    for (_, member) in members {
+    for (_, member) in members() {
         if !known.contains(member.msp_id.as_str()) {
             for problem in alike_msp_ids([member.msp_id.as_str()], known.iter().copied()) {
                 cx.report(problem.at(&member.place));
@@ -91,11 +91,8 @@ pub(super) fn check_msp_ids(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]
     }
 
     for org in orgs {
-        let members = channels
-            .iter()
-            .flat_map(|channel| channel.config.orgs().map(|(_, org)| org))
-            .filter(|member| member.msp == MspSource::Org(org.id) && member.msp_id != org.msp_id);
-        for member in members {
+        let of_org = members().filter(|(_, member)| member.msp == MspSource::Org(org.id));
+        for (_, member) in of_org.filter(|(_, member)| member.msp_id != org.msp_id) {
             let message = format!(
                 "the MSP of `{}` has two IDs, `{}` and `{}`",
                 org.domain, org.msp_id, member.msp_id

@@ -166,10 +166,7 @@ impl<'a> Policies<'a> {
                 Listener::Admin,
                 only(self.of_components(&self.with_agents(&["cli"])), admins),
             ),
-            (
-                Listener::Operations,
-                only(self.of_components(&self.agents), &self.settings.monitoring),
-            ),
+            (Listener::Operations, self.monitors(&self.agents)),
         ];
         Some(NetworkPolicy {
             name: names::nodes(self.network, Role::Orderer),
@@ -206,10 +203,7 @@ impl<'a> Policies<'a> {
                 Listener::Chaincode,
                 only(chaincodes.into_iter().collect(), &self.settings.chaincodes),
             ),
-            (
-                Listener::Operations,
-                only(self.of_components(&self.agents), &self.settings.monitoring),
-            ),
+            (Listener::Operations, self.monitors(&self.agents)),
         ];
         NetworkPolicy {
             name: names::nodes(&org.name, Role::Peer),
@@ -223,6 +217,7 @@ impl<'a> Policies<'a> {
     fn of_chaincodes(&self, org: &Org) -> NetworkPolicy {
         let selector = self.own(names::org_selector(&org.name, names::CHAINCODE));
         let ports: BTreeSet<u16> = org.chaincodes.iter().map(|server| server.port).collect();
+        let peers = self.of_org(org, Role::Peer.as_str());
         let flows = PodSource {
             namespaces: vec![org.namespace.clone()],
             selector: names::component_selector(self.network, names::FLOW),
@@ -231,10 +226,7 @@ impl<'a> Policies<'a> {
             name: names::chaincodes(&org.name),
             labels: names::chaincode_labels(self.network, Some(&org.name)),
             selector,
-            ingress: vec![Ingress {
-                ports: ports.into_iter().collect(),
-                from: only(vec![self.of_org(org, Role::Peer.as_str()), flows], &[]),
-            }],
+            ingress: vec![from_pods(&Vec::from_iter(ports), vec![peers, flows])],
         }
     }
 
@@ -248,7 +240,7 @@ impl<'a> Policies<'a> {
             selector: names::component_selector(self.network, names::OPERATOR),
             ingress: vec![Ingress {
                 ports: vec![agent::PORT],
-                from: only(Vec::new(), &self.settings.monitoring),
+                from: self.monitors(&[]),
             }],
         })
     }
@@ -277,10 +269,7 @@ impl<'a> Policies<'a> {
     fn of_fabric_ca(&self, ca: &FabricCa) -> NetworkPolicy {
         let rules = [
             (Listener::Https, self.clients(&["cli"], &[])),
-            (
-                Listener::Operations,
-                only(Vec::new(), &self.settings.monitoring),
-            ),
+            (Listener::Operations, self.monitors(&[])),
         ];
         self.of_workload(ca, ingress(ca.ports.iter(), rules))
     }
@@ -340,6 +329,11 @@ impl<'a> Policies<'a> {
             [] => Sources::Everywhere,
             clients => only(self.of_components(components), &[clients, besides].concat()),
         }
+    }
+
+    /// Who may read metrics: the sources that the user lists, and these components.
+    fn monitors(&self, components: &[&str]) -> Sources {
+        only(self.of_components(components), &self.settings.monitoring)
     }
 
     /// The network's pods with one of these components, in all of its namespaces.

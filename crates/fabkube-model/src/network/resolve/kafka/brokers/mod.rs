@@ -175,7 +175,8 @@ fn meaning(
     const HELP: &str = "to let fabkube run Kafka, write `Kafka: {Brokers: [kafka:9092]}`; if you \
                         run Kafka yourself, list its brokers, and write `kafka: {create: false}` \
                         in values.yaml";
-    let HostPort { host, port } = broker.parse().map_err(|reason| (reason, HELP.to_owned()))?;
+    let with_help = |reason: String| (reason, HELP.to_owned());
+    let HostPort { host, port } = broker.parse().map_err(with_help)?;
     let host = addresses::plain(&host);
     if addresses::is_loopback(&host) {
         let is_default = versions::DEFAULT
@@ -187,15 +188,14 @@ fn meaning(
         } else {
             ""
         };
-        return Err((
-            format!("orderers cannot reach a broker at the loopback address `{broker}`{why}"),
-            HELP.to_owned(),
-        ));
+        return Err(with_help(format!(
+            "orderers cannot reach a broker at the loopback address `{broker}`{why}"
+        )));
     }
     if host.parse::<std::net::IpAddr>().is_ok() {
         return Ok(None);
     }
-    addresses::check_host(&host).map_err(|reason| (reason, HELP.to_owned()))?;
+    addresses::check_host(&host).map_err(with_help)?;
     let full = format!(".svc.{}", around.cluster_domain);
     let short = host
         .strip_suffix(&full)
@@ -220,12 +220,7 @@ fn meaning(
     names::check_label(set, names::STATEFUL_SET_LIMIT)
         .and_then(|()| names::check_label(service, names::LABEL_LIMIT))
         .and_then(|()| names::check_namespace(namespace))
-        .map_err(|reason| {
-            (
-                format!("invalid broker `{broker}`: {reason}"),
-                HELP.to_owned(),
-            )
-        })?;
+        .map_err(|reason| with_help(format!("invalid broker `{broker}`: {reason}")))?;
     let domain = host
         .split_once('.')
         .map_or("", |(_, domain)| domain)
@@ -299,11 +294,7 @@ fn counted(cx: &Context<'_>, set: &str, here: &[(&Spanned<String>, LocalBroker)]
         .iter()
         .filter_map(|(broker, one)| one.pod.as_ref().map(|(_, number)| (*number, *broker)));
     let numbers: BTreeMap<usize, &Spanned<String>> = pods.collect();
-    let missing = (0..)
-        .zip(numbers.keys())
-        .find(|(expected, number)| expected != *number)
-        .map(|(expected, _)| expected);
-    let Some(missing) = missing else {
+    let Some(missing) = (0..numbers.len()).find(|number| !numbers.contains_key(number)) else {
         return Some(numbers.len());
     };
     if let Some((highest, broker)) = numbers.last_key_value() {

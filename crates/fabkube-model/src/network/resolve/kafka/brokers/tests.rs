@@ -104,10 +104,10 @@ fn bare_name_is_a_service_in_the_orderer_namespace() {
 
 #[test]
 fn each_service_gets_one_broker() {
-    for (brokers, name) in [
-        (["kafka0:9092", "kafka1:9092", "kafka0:9092"], "kafka"),
-        (["kafka-1:9092", "kafka-2:9092", "kafka-1:9092"], "kafka"),
-        (["one:9092", "two:9092", "one:9092"], "kafka"),
+    for brokers in [
+        ["kafka0:9092", "kafka1:9092", "kafka0:9092"],
+        ["kafka-1:9092", "kafka-2:9092", "kafka-1:9092"],
+        ["one:9092", "two:9092", "one:9092"],
     ] {
         let asked = read(&brokers).unwrap().unwrap();
         let services: Vec<&str> = brokers[..2]
@@ -117,7 +117,7 @@ fn each_service_gets_one_broker() {
         assert_eq!(asked.services, services);
         assert_eq!(
             (asked.name.as_str(), asked.named, asked.service),
-            (name, Some(2), None)
+            ("kafka", Some(2), None)
         );
     }
 }
@@ -189,20 +189,12 @@ fn brokers_from_different_clusters_are_rejected() {
 #[test]
 fn bare_name_requires_orderers_in_one_namespace() {
     let broker = Spanned::nowhere("kafka:9092".to_owned());
-    let none = BTreeSet::new();
-    let around = NetworkNames {
-        cluster_domain: "cluster.local",
-        namespaces: &none,
-        of_orderers: &none,
-    };
-    let two = BTreeSet::from(["a", "b"]);
-    for around in [
-        around,
-        NetworkNames {
-            of_orderers: &two,
-            ..around
-        },
-    ] {
+    for of_orderers in [BTreeSet::new(), BTreeSet::from(["a", "b"])] {
+        let around = NetworkNames {
+            cluster_domain: "cluster.local",
+            namespaces: &BTreeSet::new(),
+            of_orderers: &of_orderers,
+        };
         let (asked, problems) = in_context(&sample::inputs(""), |cx| asked(cx, &[&broker], around));
         assert_eq!(asked, None);
         assert!(problems.has_errors());

@@ -85,13 +85,13 @@ pub(super) fn traffic_policy(
 
 /// The name of a class, with or without a prefix.
 pub(super) fn class(cx: &Context<'_>, setting: &Spanned<String>, what: &str) -> Option<String> {
-    let checked = match setting.split_once('/') {
+    let check = |text: &str| match text.split_once('/') {
         Some((prefix, name)) => {
             names::check_subdomain(prefix).and_then(|()| names::check_label_value(name))
         }
-        None => names::check_subdomain(setting),
+        None => names::check_subdomain(text),
     };
-    name(cx, setting, what, checked)
+    name(cx, setting, what, check)
 }
 
 /// CIDRs: `192.0.2.0/24`.
@@ -128,19 +128,9 @@ pub(super) fn parent(
         cx.report_at(Code::RouteWithoutGateway, place, message, help);
     }
     RouteParent {
-        name: name(cx, gateway, "Gateway", names::check_subdomain(gateway)).unwrap_or_default(),
-        namespace: name(
-            cx,
-            namespace,
-            "namespace",
-            names::check_namespace(namespace),
-        ),
-        section: name(
-            cx,
-            section_name,
-            "Gateway listener",
-            names::check_subdomain(section_name),
-        ),
+        name: name(cx, gateway, "Gateway", names::check_subdomain).unwrap_or_default(),
+        namespace: name(cx, namespace, "namespace", names::check_namespace),
+        section: name(cx, section_name, "Gateway listener", names::check_subdomain),
     }
 }
 
@@ -148,12 +138,12 @@ fn name(
     cx: &Context<'_>,
     setting: &Spanned<String>,
     what: &str,
-    checked: Result<(), String>,
+    check: fn(&str) -> Result<(), String>,
 ) -> Option<String> {
     if !given(setting) {
         return None;
     }
-    if let Err(reason) = checked {
+    if let Err(reason) = check(&setting.value) {
         let message = format!("invalid {what} name `{setting}`: {reason}");
         let help = format!("write the name that the {what} has in the cluster");
         cx.report_at(Code::InvalidKubernetesName, &setting.place, message, help);
@@ -197,15 +187,11 @@ mod tests {
             let (_, problems) = in_context(&inputs, |cx| source_ranges(cx, &ranges));
             problems.iter().count()
         };
-        assert!(
-            ["192.0.2.0/24", "0.0.0.0/0", "2001:db8::/128"]
-                .into_iter()
-                .all(|range| count(range) == 0)
-        );
-        assert!(
-            ["192.0.2.0", "192.0.2.0/33", "2001:db8::/129", "all/0", ""]
-                .into_iter()
-                .all(|range| count(range) == 1)
-        );
+        for fine in ["192.0.2.0/24", "0.0.0.0/0", "2001:db8::/128"] {
+            assert_eq!(count(fine), 0, "{fine}");
+        }
+        for wrong in ["192.0.2.0", "192.0.2.0/33", "2001:db8::/129", "all/0", ""] {
+            assert_eq!(count(wrong), 1, "{wrong}");
+        }
     }
 }

@@ -130,14 +130,9 @@ fn exhausted(wanted: &WantedPort, range: &Place) -> Problem {
 }
 
 fn unusual(port: u16, place: &Place) -> Problem {
-    let problem = Problem::new(
-        Code::InvalidNodePorts,
-        format!("the node port {port} is outside Kubernetes' default range"),
-    );
-    let problem = Problem {
-        severity: Severity::Warning,
-        ..problem
-    };
+    let message = format!("the node port {port} is outside Kubernetes' default range");
+    let mut problem = Problem::new(Code::InvalidNodePorts, message);
+    problem.severity = Severity::Warning;
     problem.at(place).help(
         "use a port from 30000 to 32767; or set `nodePorts.range` to the range of the cluster",
     )
@@ -165,6 +160,9 @@ mod tests {
     use super::*;
     use crate::network::resolve::testing::in_context;
     use crate::network::sample;
+
+    const RANGE: &str = "30000-30009";
+    const NO_LOCK: NodePorts = NodePorts::new();
 
     fn wanted(name: &str, declared: Option<u16>) -> WantedPort {
         WantedPort {
@@ -214,20 +212,15 @@ mod tests {
 
     #[test]
     fn allotted_ports_are_stable_across_changes() {
-        let range = "30000-30009";
-        let (ports, lock) = allotted(
-            &[("a", None), ("b", None), ("c", None)],
-            range,
-            &NodePorts::new(),
-        )
-        .unwrap();
+        let (ports, lock) =
+            allotted(&[("a", None), ("b", None), ("c", None)], RANGE, &NO_LOCK).unwrap();
         assert_eq!(ports, [30000, 30001, 30002]);
         let (ports, lock) =
-            allotted(&[("new", None), ("c", None), ("a", None)], range, &lock).unwrap();
+            allotted(&[("new", None), ("c", None), ("a", None)], RANGE, &lock).unwrap();
         assert_eq!(ports, [30003, 30002, 30000], "b's is kept for it");
         let (ports, lock) = allotted(
             &[("d", Some(30004)), ("b", None), ("e", None)],
-            range,
+            RANGE,
             &lock,
         )
         .unwrap();
@@ -238,45 +231,32 @@ mod tests {
 
     #[test]
     fn declared_port_wins_and_duplicates_are_errors() {
-        let (_, lock) = allotted(
-            &[("a", None), ("b", None)],
-            "30000-30009",
-            &NodePorts::new(),
-        )
-        .unwrap();
+        let (_, lock) = allotted(&[("a", None), ("b", None)], RANGE, &NO_LOCK).unwrap();
         assert_eq!(
-            allotted(&[("a", Some(30007)), ("b", None)], "30000-30009", &lock)
+            allotted(&[("a", Some(30007)), ("b", None)], RANGE, &lock)
                 .unwrap()
                 .0,
             [30007, 30001]
         );
         assert_eq!(
-            allotted(
-                &[("gone's", Some(30000)), ("b", None)],
-                "30000-30009",
-                &lock
-            )
-            .unwrap()
-            .0,
+            allotted(&[("gone's", Some(30000)), ("b", None)], RANGE, &lock)
+                .unwrap()
+                .0,
             [30000, 30001]
         );
         assert_eq!(
-            allotted(&[("c", Some(30001)), ("b", None)], "30000-30009", &lock),
+            allotted(&[("c", Some(30001)), ("b", None)], RANGE, &lock),
             Err(vec![Code::DuplicateEndpoint])
         );
         assert_eq!(
-            allotted(
-                &[("c", Some(30007)), ("d", Some(30007))],
-                "30000-30009",
-                &lock
-            ),
+            allotted(&[("c", Some(30007)), ("d", Some(30007))], RANGE, &lock),
             Err(vec![Code::DuplicateEndpoint])
         );
         let merged = ["a", "b"]
             .map(|name| (name.to_owned(), [("grpc".to_owned(), 30000)].into()))
             .into();
         assert_eq!(
-            allotted(&[("a", None), ("b", None)], "30000-30009", &merged),
+            allotted(&[("a", None), ("b", None)], RANGE, &merged),
             Err(vec![Code::DuplicateEndpoint])
         );
     }
@@ -285,20 +265,16 @@ mod tests {
     fn invalid_or_exhausted_range_is_an_error() {
         for range in ["", "30000", "30001-30000", "0-5", "a-b", "30000-70000"] {
             assert!(
-                allotted(&[("a", None)], range, &NodePorts::new())
+                allotted(&[("a", None)], range, &NO_LOCK)
                     .unwrap_err()
                     .contains(&Code::InvalidNodePorts),
                 "{range}"
             );
         }
         assert_eq!(
-            allotted(
-                &[("a", None), ("b", None)],
-                "30000-30000",
-                &NodePorts::new()
-            ),
+            allotted(&[("a", None), ("b", None)], "30000-30000", &NO_LOCK),
             Err(vec![Code::InvalidNodePorts])
         );
-        assert!(allotted(&[("a", Some(8080))], "30000-30000", &NodePorts::new()).is_ok());
+        assert!(allotted(&[("a", Some(8080))], "30000-30000", &NO_LOCK).is_ok());
     }
 }
