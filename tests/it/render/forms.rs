@@ -106,7 +106,7 @@ fn an_encoded_placeholder_and_a_list_are_refused() {
 #[test]
 fn redaction_shows_the_settings_of_a_fabric_ca_without_passwords() {
     let project = Project::sample_with_stores().with_values(
-        "ca: {enabled: true, config: {crlsizelimit: 77, ldap: {url: 'ldap://u:hunter2@h'}}}",
+        "ca: {enabled: true, config: {crlsizelimit: 77, signing: {default: {auth_key: hunter2}}}}",
     );
     let redacted = project.stdout("render --secrets redact -f own.yaml");
     assert_contains!(redacted, "crlsizelimit: 77");
