@@ -165,8 +165,11 @@ fn ders(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
     })
 }
 
+#[expect(
+    clippy::needless_bitwise_bool,
+    reason = "the processor cannot predict branches on base64"
+)]
 fn is_base64(byte: u8) -> bool {
-    // Without branches, because the processor cannot predict the characters of base64.
     byte.is_ascii_alphanumeric() | (byte == b'+') | (byte == b'/')
 }
 

@@ -132,7 +132,7 @@ pub fn case(
 pub fn make(folder: &Project, mode: Mode, context: &dyn Fn() -> String) -> Build {
     let mut problems = Problems::new();
     let project = in_folder(folder);
-    let made = pipeline::network(&project, &mut problems).and_then(|network| {
+    let outcome = pipeline::network(&project, &mut problems).and_then(|network| {
         pipeline::build_despite_faults(
             Options::new(&project, mode),
             network,
@@ -140,15 +140,16 @@ pub fn make(folder: &Project, mode: Mode, context: &dyn Fn() -> String) -> Build
             &mut problems,
         )
     });
-    made.unwrap_or_else(|stop| {
+    outcome.unwrap_or_else(|stop| {
         let problems = unlines(problems.iter().map(ToString::to_string));
         panic!("{stop}: {problems}{}", context())
     })
 }
 
 /// Renders the network's objects.
-pub fn objects(made: &Build, secrets: SecretsMode) -> Vec<Manifest> {
-    made.manifests_without_jobs(secrets, &mut Problems::new())
+pub fn objects(outcome: &Build, secrets: SecretsMode) -> Vec<Manifest> {
+    outcome
+        .manifests_without_jobs(secrets, &mut Problems::new())
         .unwrap()
 }
 

@@ -32,7 +32,7 @@ fn the_projects_templates_need_no_option() {
 fn a_new_template_ends_a_watch() {
     let project = Project::sample();
     let mut watch = Watch::with_templates(fabkube_model::fs::testing::plain_path(
-        &project.join("templates"),
+        project.join("templates"),
     ));
     watch.restart(&fabkube_model::Project::in_dir(project.path()));
     project.write("templates/peer/.a.yaml.j2.swp", "");

@@ -60,7 +60,6 @@ struct Spec {
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
-#[expect(clippy::struct_field_names, reason = "Kubernetes defines these names")]
 struct Port {
     #[serde(default)]
     name: String,

@@ -145,6 +145,7 @@ pub fn given(value: &Spanned<String>) -> bool {
 }
 
 /// An optional value, if it is set.
+#[expect(clippy::ref_option, reason = "callers pass fields")]
 pub(crate) fn given_text(value: &Option<Spanned<String>>) -> Option<&Spanned<String>> {
     value.as_ref().filter(|value| given(value))
 }

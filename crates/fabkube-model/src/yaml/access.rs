@@ -58,21 +58,20 @@ impl<'de> MapAccess<'de> for Fields<'_> {
         let Some(field) = &self.value else {
             return Ok(None);
         };
-        match field.name {
-            Some(name) => seed.deserialize(StrDeserializer::new(name)).map(Some),
-            None => {
-                // A key of a map is always read as text.
-                let text = field.key.text().unwrap_or_default();
-                let node = &Node::string(text, field.key.place.clone());
-                let De { path, context, .. } = *self.of;
-                seed.deserialize(De {
-                    node,
-                    path,
-                    context,
-                })
-                .map(Some)
-                .map_err(|e| e.at(field.key, path))
-            }
+        if let Some(name) = field.name {
+            seed.deserialize(StrDeserializer::new(name)).map(Some)
+        } else {
+            // A key of a map is always read as text.
+            let text = field.key.text().unwrap_or_default();
+            let node = &Node::string(text, field.key.place.clone());
+            let De { path, context, .. } = *self.of;
+            seed.deserialize(De {
+                node,
+                path,
+                context,
+            })
+            .map(Some)
+            .map_err(|e| e.at(field.key, path))
         }
     }
 

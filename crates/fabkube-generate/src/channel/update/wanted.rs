@@ -397,11 +397,11 @@ mod tests {
     use fabkube_model::sample::raft_two_orgs;
 
     /// The update that a pod computes from the file, without the other files and keys.
-    fn lines(network: Network, current: &Current) -> Result<Vec<String>, Vec<Code>> {
+    fn lines(network: &Network, current: &Current) -> Result<Vec<String>, Vec<Code>> {
         let mut problems = Problems::new();
-        let material = public(&network);
+        let material = public(network);
         let local = local_parts(network.channels.clone(), None, &mut problems).unwrap();
-        let encoding = Encoding::new(&network, &material, AddressForm::AsWritten);
+        let encoding = Encoding::new(network, &material, AddressForm::AsWritten);
         let bytes = wanted(encoding, local, &mut problems).unwrap()[0].to_bytes();
         let place = Place::option("mychannel.wanted");
         let updates = Wanted::read(&bytes, &place)
@@ -421,10 +421,7 @@ mod tests {
         let orgs = &mut application(&mut network).orgs;
         orgs[1].msp = MspSource::Folder("nowhere".into());
         let mut known = group(&raft_two_orgs(), AddressForm::AsWritten);
-        assert_eq!(
-            lines(network.clone(), &running(known.clone())),
-            Ok(Vec::new())
-        );
+        assert_eq!(lines(&network, &running(known.clone())), Ok(Vec::new()));
         known
             .groups
             .get_mut("Application")
@@ -432,7 +429,7 @@ mod tests {
             .groups
             .remove("Org2MSP");
         assert_eq!(
-            lines(network, &running(known)),
+            lines(&network, &running(known)),
             Err(vec![Code::PartUnchanged, Code::MissingCertificate])
         );
     }

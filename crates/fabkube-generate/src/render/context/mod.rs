@@ -175,6 +175,10 @@ impl<'a> ScopeBuilder<'a> {
             scopes.push(Box::new(move |builder| builder.zookeeper(kafka)));
             scopes.push(Box::new(move |builder| builder.kafka(kafka)));
         }
+        #[expect(
+            clippy::redundant_closure_for_method_calls,
+            reason = "it must accept any lifetime"
+        )]
         scopes.push(Box::new(|builder| builder.whole_network()));
 
         scopes

@@ -89,7 +89,7 @@ pub(crate) fn try_chaincodes(
         match trial.deploy() {
             Ok(()) => found.extend(trial.warnings()),
             Err(obstacle) => {
-                found.push(trial.problem(Code::UndeployableChaincode, "be deployed", obstacle))
+                found.push(trial.problem(Code::UndeployableChaincode, "be deployed", obstacle));
             }
         }
     }

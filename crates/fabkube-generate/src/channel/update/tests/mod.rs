@@ -42,6 +42,7 @@ fn updates(network: Network, current: &Current) -> (Result<Vec<Update>, Stop>, P
 }
 
 /// The same with the public material of another fixture.
+#[expect(clippy::needless_pass_by_value, reason = "tests pass fixtures")]
 pub(super) fn updates_of(
     network: Network,
     public: &PublicMaterial,
