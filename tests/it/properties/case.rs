@@ -147,8 +147,8 @@ pub fn make(folder: &Project, mode: Mode, context: &dyn Fn() -> String) -> Build
 }
 
 /// Renders the network's objects.
-pub fn objects(outcome: &Build, secrets: SecretsMode) -> Vec<Manifest> {
-    outcome
+pub fn objects(build: &Build, secrets: SecretsMode) -> Vec<Manifest> {
+    build
         .manifests_without_jobs(secrets, &mut Problems::new())
         .unwrap()
 }
