@@ -541,9 +541,22 @@ fabkube:
     digest: ""
 
 # A Job in each namespace that sets up channels and chaincodes, and restarts changed nodes (`fabkube explain deploy`).
+# The settings of its pod also apply to `fabkube flow` and to scheduled backups.
 jobs:
   # Whether `render` prints the Jobs, and the administrators' keys for them. The operator replaces them.
   enabled: true
+  # The image in which the Jobs run their scripts if `fabkube.image` is not set. It needs bash, curl, jq, `peer` and `configtxlator`.
+  image:
+    registry: ""
+    repository: hyperledger/fabric-tools
+    # The image tag. Keep 2.5 for every version of Fabric.
+    tag: 2.5.16
+  resources:
+    requests: {cpu: 50m, memory: 64Mi}
+  nodeSelector: {}
+  # Kubernetes tolerations. They replace those in `defaults`.
+  # tolerations: []
+  serviceAccount: {annotations: {}}
 
 # A pod in each namespace that keeps the network equal to the rendered files (`fabkube explain operator`).
 operator:
@@ -583,21 +596,6 @@ backup:
   schedule: ""
   # How many scheduled backups to keep. Older ones are deleted.
   keep: 7
-
-# The pods of the Jobs, `fabkube flow` and scheduled backups.
-flow:
-  # The image with a shell and curl, in which the Jobs run their scripts if `fabkube.image` is not set.
-  image:
-    registry: ""
-    repository: curlimages/curl
-    # The image tag. Any version works.
-    tag: 8.16.0
-  resources:
-    requests: {cpu: 50m, memory: 64Mi}
-  nodeSelector: {}
-  # Kubernetes tolerations. They replace those in `defaults`.
-  # tolerations: []
-  serviceAccount: {annotations: {}}
 
 # Settings for one org, by its Domain: `name` (the prefix of its objects' names), `peer`, `orderer`, `gateway`, `couchdb`, `chaincode`,
 # `ca`, `cli`, `nodes` for single nodes by hostname, and `users` for named users with a `role` (`client` or `admin`), `attributes`,

@@ -80,6 +80,12 @@ jobs:
           curl -fsSL --retry 3 "https://github.com/hyperledger/fabric/releases/download/v$VERSION/hyperledger-fabric-linux-amd64-$VERSION.tar.gz" | tar -xz
           # Fabric 1.4 has no builders.
           if [ -d builders ]; then mv builders/ccaas bin/ccaas_builder; fi
+          # The Jobs drive it with the tools of 2.5.
+          if [ "$VERSION" = 1.4.12 ]; then
+            mkdir tools
+            curl -fsSL --retry 3 https://github.com/hyperledger/fabric/releases/download/v2.5.16/hyperledger-fabric-linux-amd64-2.5.16.tar.gz | tar -xz -C tools
+            echo "FABKUBE_TOOLS_BIN=$PWD/tools/bin" >>"$GITHUB_ENV"
+          fi
       - name: Allow user namespaces, which give each node its own hosts file
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: just conformance "$RUNNER_TEMP/fabric/bin"

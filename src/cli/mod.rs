@@ -91,7 +91,7 @@ enum Command {
     /// Print the network's manifests, offline
     ///
     /// Generates missing keys and genesis blocks, and never changes existing ones. Jobs in the
-    /// manifests set up channels and chaincodes, and restart changed nodes.
+    /// manifests set up and update channels and chaincodes, and restart changed nodes.
     #[command(after_help = "Examples:\n  \
                       fabkube render | kubectl apply -f -\n  \
                       fabkube render --output-dir manifests --secrets redact")]

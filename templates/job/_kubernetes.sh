@@ -1,96 +1,111 @@
-
-# Calls Kubernetes. The image has no parser for JSON, so the scripts read the indented form that
-# the API server prints on request, with one field on each line.
-
-# Sets `status`, and writes the body to $work/answer. Fails unless the status is 2xx or 404.
-# Usage: api METHOD PATH [CURL_OPTION...]
-api() {
-  method=$1 path=$2 status=''
-  shift 2
-  case $path in *\?*) url="$path&pretty=true" ;; *) url="$path?pretty=true" ;; esac
-  case $KUBERNETES_SERVICE_HOST in *:*) host="[$KUBERNETES_SERVICE_HOST]" ;; *) host=$KUBERNETES_SERVICE_HOST ;; esac
-  printf 'Authorization: Bearer %s\n' "$(cat "$ACCOUNT/token")" >"$work/header"
-  status=$(curl --silent --show-error --noproxy '*' --max-time 60 --request "$method" --header "@$work/header" \
-    --cacert "$ACCOUNT/ca.crt" --output "$work/answer" --write-out '%{http_code}' "$@" \
-    "https://$host:$KUBERNETES_SERVICE_PORT$url" 2>"$work/log") || { why=$(cat "$work/log"); return 1; }
-  case $status in 2* | 404) return 0 ;; esac
-  why="Kubernetes answers $method $path with $status: $(field message)"
-  return 1
-}
-send() { api "$1" "$2" --max-time 5 --header 'Content-Type: application/json' --data "$3"; }
-delete() { api DELETE "$1?propagationPolicy=Background"; }
-
-# Prints the first text with this name in the last answer.
-field() { sed -n "s/^ *\"$1\": \"\(.*\)\",*\$/\1/p" "$work/answer" | head -n 1; }
-
+# Calls Kubernetes, and keeps other writers out.
 config_maps=/api/v1/namespaces/$NAMESPACE/configmaps
 jobs=/apis/batch/v1/namespaces/$NAMESPACE/jobs
+
+# Prints the answer, or `null` if the object does not exist. Usage: http URL [CURL_OPTION...]
+http() {
+  local answer
+  answer=$(curl --silent --show-error --noproxy '*' --connect-timeout 3 --max-time 60 \
+    --write-out '%{http_code}' "$@") || return
+  case ${answer: -3} in
+    2*) echo "${answer%???}" ;;
+    404) echo null ;;
+    *) fail "$1 responded with HTTP ${answer: -3}: $(tr -s '\n ' ' ' <<<"${answer%???}")" ;;
+  esac
+}
+
+# Usage: api METHOD PATH [CURL_OPTION...]
+api() {
+  local host=$KUBERNETES_SERVICE_HOST type=application/json
+  [[ $host != *:* ]] || host="[$host]"
+  [[ $1 != PATCH ]] || type=application/apply-patch+yaml
+  http "https://$host:$KUBERNETES_SERVICE_PORT$2" --request "$1" --cacert "$ACCOUNT/ca.crt" \
+    --user-agent fabkube-job --header "Content-Type: $type" \
+    --header @<(echo "Authorization: Bearer $(<"$ACCOUNT/token")") "${@:3}"
+}
+
+# Usage: delete PATH [PRECONDITION]
+delete() {
+  api DELETE "$1" --data '{"propagationPolicy": "Background", "preconditions": {'"${2:-}"'}}' >/dev/null
+}
 
 # kubectl never runs a Job twice. So each Job deletes the others, which then run again after an undo.
 # The list comes first: a newer Job is created only after the ConfigMap has its name.
 replace_jobs() {
-  api GET "$jobs?labelSelector=fabkube/job%3D$NETWORK" || return 1
-  others=$(sed -n 's/^        "name": "\(.*\)",$/\1/p' "$work/answer")
-  api GET "$config_maps/$NETWORK-job" || return 1
-  if [ "$(field current)" != "$JOB" ]; then
-    why="other manifests were applied after those of this Job"
-    [ "$(since "$first_try")" -lt 15 ] || delete "$jobs/$JOB"
-    return 1
+  local all current job
+  all=$(api GET "$jobs?labelSelector=fabkube/job%3D$NETWORK" | jq -r '.items[].metadata.name')
+  current=$(api GET "$config_maps/$NETWORK-job" | jq -r .data.current)
+  if [[ $current != "$JOB" ]]; then
+    ((waited < 15)) || delete "$jobs/$JOB"
+    fail "other manifests were applied after those of this Job"
   fi
-  for other in $others; do [ "$other" = "$JOB" ] || delete "$jobs/$other" || return 1; done
+  for job in $all; do
+    [[ $job == "$JOB" ]] || delete "$jobs/$job"
+  done
+
   # kubectl leaves an operator behind, which would hold the network to its old files.
-  delete "/apis/apps/v1/namespaces/$NAMESPACE/deployments/$NETWORK-operator" &&
-    delete "$config_maps/$NETWORK-operator-files-0"
-}
-
-# Takes or renews the Lease of a namespace, by the rules of `cluster/lease.rs`.
-take_lease() {
-  leases=/apis/coordination.k8s.io/v1/namespaces/$1/leases
-  api GET "$leases/fabkube" || return 1
-  holder=$(field holderIdentity) version=$(field resourceVersion)
-  if [ -n "$holder" ] && [ "$holder" != "$identity" ]; then
-    why="$holder is changing the network"
-    [ "$version" = "$seen_version" ] || { seen_version=$version seen_at=$(date +%s) && progress; }
-    [ "$(since "$seen_at")" -gt 15 ] || return 1
-  fi
-  lease=$(printf '{"metadata": {"name": "fabkube", "resourceVersion": "%s"},
-    "spec": {"holderIdentity": "%s", "leaseDurationSeconds": 15, "renewTime": "%s.000000Z"}}' \
-    "$version" "$identity" "$(date -u +%Y-%m-%dT%H:%M:%S)")
-  if [ -z "$version" ]; then send POST "$leases" "$lease"; else send PUT "$leases/fabkube" "$lease"; fi &&
-    field resourceVersion >"$work/lease-$1"
-}
-identity="the pod $NAMESPACE/$(uname -n)" seen_version=''
-
-# Nothing renews the Leases in the background. So each write first renews them, and fails if
-# somebody else has had one meanwhile.
-renew_leases() {
-  for place in $LEASES; do
-    held=$(cat "$work/lease-$place")
-    take_lease "$place" || return 1
-    [ "$version" = "$held" ] || { why="the Lease has expired"; return 1; }
-  done
-}
-
-release_leases() {
-  for place in $LEASES; do
-    [ -e "$work/lease-$place" ] || continue
-    # After a failure, the Lease expires.
-    send DELETE "/apis/coordination.k8s.io/v1/namespaces/$place/leases/fabkube" \
-      "{\"preconditions\": {\"resourceVersion\": \"$(cat "$work/lease-$place")\"}}" || true
-    rm "$work/lease-$place"
-  done
+  delete "/apis/apps/v1/namespaces/$NAMESPACE/deployments/$NETWORK-operator"
+  delete "$config_maps/$NETWORK-operator-files-0"
 }
 
 # Runs a command while no `apply`, backup, restore or other Job is at work.
-exclusively() {
-  result=0
-  for place in $LEASES; do take_lease "$place" || { result=1 && break; }; done
-  { [ $result = 0 ] && has_no_restore && "$@"; } || result=1
-  release_leases
-  return $result
+exclusively() (
+  local -A versions=()
+  local lease leases restore worker renewed=$SECONDS
+  trap release_leases EXIT
+  leases=$(get '.leases[] | "/apis/coordination.k8s.io/v1/namespaces/\(.)/leases"')
+  for lease in $leases; do take_lease "$lease"; done
+
+  restore=$(api GET "$config_maps/$NETWORK-restore")
+  [[ $restore == null ]] || stop "a restore is unfinished: complete it with \`fabkube backup restore\`"
+
+  # The command gets a process group, so that all of it can be stopped if a Lease is lost.
+  set -m
+  "$@" &
+  worker=$!
+  set +m
+  while kill -0 "$worker" 2>/dev/null; do
+    if ((SECONDS - renewed >= 3)); then
+      for lease in $leases; do write_lease "$lease" || kill -- "-$worker"; done
+      renewed=$SECONDS
+    fi
+    sleep 0.1
+  done
+  wait "$worker"
+)
+
+# A Lease is free if it has no holder, or has not changed for 15 seconds.
+take_lease() {
+  local found version holder seen='' since
+  while true; do
+    found=$(api GET "$1/fabkube" | jq -r '[.metadata.resourceVersion, .spec.holderIdentity] | join(" ")')
+    read -r version holder <<<"$found"
+    [[ $version == "$seen" ]] || since=$SECONDS
+    if [[ -z $holder ]] || ((SECONDS - since > 15)); then break; fi
+    [[ -n $seen ]] || say "waiting: $holder is changing the network"
+    seen=$version
+    sleep "$PAUSE"
+  done
+  versions[$1]=$version
+  write_lease "$1"
 }
 
-has_no_restore() {
-  api GET "$config_maps/$NETWORK-restore" || return 1
-  [ "$status" = 404 ] || stop "a restore is unfinished: complete it with \`fabkube backup restore\`"
+# Kubernetes refuses this if the Lease no longer has the version that this process saw last.
+write_lease() {
+  local request=(PUT "$1/fabkube")
+  [[ -n ${versions[$1]} ]] || request=(POST "$1")
+  versions[$1]=$(api "${request[@]}" --max-time 4 --data @- <<END | jq -r .metadata.resourceVersion
+{"metadata": {"name": "fabkube", "resourceVersion": "${versions[$1]}"},
+ "spec": {"holderIdentity": "the pod $NAMESPACE/$HOSTNAME", "leaseDurationSeconds": 15,
+          "renewTime": "$(date -u +%FT%T.000000Z)"}}
+END
+  )
+}
+
+# After a failure, the Lease expires.
+release_leases() {
+  local lease
+  for lease in "${!versions[@]}"; do
+    (delete "$lease/fabkube" "\"resourceVersion\": \"${versions[$lease]:-1}\"") 2>/dev/null || true
+  done
 }

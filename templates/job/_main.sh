@@ -1,58 +1,54 @@
+# Carries out the manifests of one namespace: sets up its channels and chaincodes, makes everyday
+# edits, and restarts changed nodes. `fabkube render` has made all decisions, and has written them
+# to network.json. Every step first looks at the network, so a Job that was killed can start again.
+# shellcheck source-path=SCRIPTDIR
+scripts=$(dirname "${BASH_SOURCE[0]}")
+source "$scripts/_common.sh"
+source "$scripts/_kubernetes.sh"
+source "$scripts/_nodes.sh"
+source "$scripts/_record.sh"
+source "$scripts/_fabric.sh"
+source "$scripts/_channels.sh"
+source "$scripts/_chaincodes.sh"
 
-# The main container. It decides whether the Job may act, and restarts nodes. Channels and
-# chaincodes are set up at the same time, because a node can need either before it becomes ready.
+main() {
+  trap finish EXIT
+  trap 'exit 143' TERM
+  await "the earlier Jobs were not replaced" replace_jobs
+  await "the ConfigMaps did not get the right files" copy_files
+  await "the records could not be read" exclusively for_each_channel check_record
+  await "the manifests were not applied" has_manifests
 
-checksum() { (cd "$1" && for file in *; do [ ! -f "$file" ] || sha256sum -- "$file"; done) | sort | sha256sum | cut -c -64; }
+  # These run at the same time: a new peer needs its channel before it becomes ready, and a broken
+  # node needs a restart before it answers.
+  set_up &
+  roll_out $!
+  await "the records could not be written" exclusively for_each_channel record_end
+  say "done"
+}
+
+set_up() {
+  for_each_channel check_channel
+  for_each_channel join_orderers
+  await "the records could not be written" exclusively for_each_channel announce_configuration
+  touch "$work/may-restart"
+
+  for_each_channel set_up_channel
+  for_each_org '.orgs | keys[]' install_packages
+  for_each_channel await_blocks
+  for_each_channel for_each_chaincode set_up_chaincode
+}
 
 # Others may be able to edit the ConfigMaps, so the Job uses only checked copies of their files.
 copy_files() {
-  why="they differ from those of this Job"
-  rm -rf "$files" && mkdir "$files" && cp "$FILES"/* "$files" && [ "$(checksum "$files")" = "$CHECKSUM" ]
+  rm -rf "$files"
+  mkdir "$files"
+  cp "$FILES"/* "$files"
+  [[ $(checksum "$files") == "$CHECKSUM" ]] || fail "they differ from those of this Job"
+  cat "$files"/network.json.* >"$files/network.json"
 }
 
-may_begin() { look "$NAMESPACE" && has_manifests && exclusively for_channels check_channel; }
-
-is_done() {
-  cat <&4
-  [ ! -e "$SHARED/failed" ] || exit 3
-  if [ -e "$SHARED/orderers.done" ] && [ ! -e "$SHARED/peers.alive" ]; then
-    exclusively for_channels record_beginning || return 1
-    touch "$SHARED/peers.alive"
-    if ls "$files"/*.peers.sh >/dev/null 2>&1; then echo >&3; else touch "$SHARED/peers.done"; fi
-  fi
-  has_no_restore && roll_out || return 1
-
-  why="channels and chaincodes are being set up"
-  # The other container has its own time limits, as long as it runs.
-  [ -z "$(find "$SHARED" -name peers.alive -mmin -1)" ] || progress
-  [ -e "$SHARED/peers.done" ] && exclusively for_channels record_end
-}
-
+# `fabkube status` shows the last line.
 finish() {
-  release_leases
-  cat <&4
-  [ ! -e "$SHARED/failed" ] || say "stopped: $(head -n 1 "$SHARED/failed" | tee "$TERMINATION_LOG")"
+  [[ ! -e $work/failed ]] || say "stopped: $(head -n 1 "$work/failed" | tee "$TERMINATION_LOG")"
 }
-
-# The other container starts its work when it reads a line from this pipe, and ends when the pipe
-# closes. All work in the background writes to the log, so that the last line is that of `finish`.
-mkfifo "$work/pipe"
-touch "$SHARED/log"
-exec 3<>"$work/pipe" 4<"$SHARED/log"
-mv "$work/pipe" "$SHARED/pipe"
-LEASES=''
-trap finish EXIT
-trap 'exit 143' TERM
-
-await "the earlier Jobs were not replaced" replace_jobs
-await "the ConfigMaps did not get the right files" copy_files
-. "$files/network.sh"
-await "the records could not be read" for_channels check_age
-[ -z "$OBSTACLE" ] || stop "$OBSTACLE"
-await "the manifests were not applied" may_begin
-
-for_orgs orderers join_orderers >>"$SHARED/log" 2>&1 3>&- &
-disturbed=$(date +%s) last_healthy=$(date +%s) left_before=''
-await "the network did not become ready" is_done
-cat <&4
-say "done"

@@ -176,7 +176,7 @@ pipe_or_apply() {
     before=$(node_pods)
     pipe
     if [ "$colour" = red ]; then
-        is_red 'run `fabkube apply`'
+        is_red 'run `fabkube apply( --allow-destructive)?`'
         if [ "$PIPE" = scripts ]; then echo "$before" >"$work/before"; same_pods; fi
         apply_by_hand "$@"
         pipe

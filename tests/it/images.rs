@@ -20,9 +20,9 @@ fn images_are_unique_and_sorted() {
                [{name: b, image: 'busybox:1'}]}\n";
     let all = [
         "busybox:1",
-        "docker.io/curlimages/curl:8.16.0",
         "docker.io/hyperledger/fabric-orderer:2.5.16",
         "docker.io/hyperledger/fabric-peer:2.5.16",
+        "docker.io/hyperledger/fabric-tools:2.5.16",
     ];
     let all: Vec<&str> = all
         .into_iter()
@@ -32,14 +32,14 @@ fn images_are_unique_and_sorted() {
 }
 
 #[test]
-fn list_includes_optional_components_and_flows() {
+fn list_includes_optional_components_and_jobs() {
     let own = "ca: {enabled: true}\ncli: {enabled: true}\n\
-               flow: {image: {registry: tools.corp, repository: curl, tag: v1}}\n";
+               jobs: {image: {registry: tools.corp, repository: tools, tag: v1}}\n";
     let listed = images(&Project::sample_with_stores(), own);
     for image in [
         "docker.io/hyperledger/fabric-ca:1.5.21",
         "docker.io/hyperledger/fabric-tools:2.5.16",
-        "tools.corp/curl:v1",
+        "tools.corp/tools:v1",
     ] {
         assert!(
             listed.iter().any(|known| known == image),

@@ -334,7 +334,7 @@ fn every_key_is_described() {
     let all = schema().unwrap();
     assert_eq!(undescribed(&all, ""), Vec::<String>::new());
     assert!(
-        all.pointer("/properties/flow/properties/image/properties/tag/description")
+        all.pointer("/properties/jobs/properties/image/properties/tag/description")
             .is_some()
     );
 }

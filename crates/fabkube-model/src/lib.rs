@@ -29,7 +29,7 @@ pub use memo::Memo;
 pub use network::{
     Acl, Address, Addressing, ApplicationConfig, BftConsenter, BftOptions, Build, Capabilities,
     CertificateSource, Chaincode, ChaincodeChannel, ChaincodeServer, ChaincodeTls, Channel,
-    ChannelConfig, Cli, Collection, Consensus, Consenter, Consortium, Content, CreatedBy,
+    ChannelConfig, Cli, Collection, Consensus, Consenter, Consortium, Content, CreatedBy, Defined,
     Endorsement, EnvVar, ExposedBy, Exposure, ExternalNode, ExternalSecrets, FabricCa,
     FabricVersion, Forward, HostPort, Immutable, ImplicitRule, Install, JoinBy, Kafka,
     KeyAlgorithm, LOCALHOST, Labels, Language, Lifecycle, Listener, MemberOrg, MspSource,
@@ -37,7 +37,7 @@ pub use network::{
     OrgKind, OrgRoot, Paths, Period, Policy, Port, Principal, PrincipalRole, RaftOptions, Role,
     Rule, SYSTEM_BLOCK, ServerTls, ServicePort, Stage, StandaloneOrg, StateDatabase, Storage, Tls,
     Upstream, User, Workload, addresses, agent, backup, check_channel_name, cluster_domain,
-    duration, gate, is_inner, job, named_version, names, organization as resolve_organization,
+    defined, duration, gate, is_inner, named_version, names, organization as resolve_organization,
     quantity, resolve, sample, take_definitions,
 };
 pub use project::{AddressForm, Assignment, ChannelChoice, Project};

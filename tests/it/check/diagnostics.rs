@@ -181,12 +181,9 @@ fn disagreement(text: &str) -> Option<String> {
     None
 }
 
-/// The first line of each problem, except for the note that stored blocks differ from the files.
+/// The first line of each problem.
 fn verdict(report: &str) -> Vec<&str> {
-    let mut lines: Vec<_> = report
-        .lines()
-        .filter(|line| line.contains("[FK") && !line.contains("[FK1010]"))
-        .collect();
+    let mut lines: Vec<_> = report.lines().filter(|line| line.contains("[FK")).collect();
     lines.sort_unstable();
     lines
 }

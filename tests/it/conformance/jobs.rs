@@ -1,20 +1,27 @@
-//! Runs the set-up functions of the Jobs against real nodes, configured only from their manifests.
-//! The rest of their scripts needs Kubernetes.
+//! Runs the scripts of the Jobs against real nodes, configured only from their manifests. Only their
+//! access to Kubernetes is replaced, which `tests/e2e` covers.
 
 use super::cluster::Cluster;
 use super::manifests::{Manifests, name_of};
 use super::net;
 use super::pod::Pod;
 use super::process::{Access, PATIENCE, PAUSE, Process};
+use super::programs::tools_of_jobs;
 use crate::support::{Project, read, write_program};
 use fabkube_model::agent::KEYS;
 use std::path::PathBuf;
 use std::time::Instant;
 
-/// Parts of a Job, each of which runs as its own process here.
-pub const ALL: &[&str] = &["orderers", "peers", "chaincodes"];
-pub const CHANNELS: &[&str] = &["orderers", "peers"];
-pub const CHAINCODES: &[&str] = &["chaincodes"];
+/// A whole Job. It finds the records of earlier ones.
+pub const ALL: &[&str] = &["records=$RECORDS; main"];
+
+/// Steps of a Job, for channels that a test also changes by hand. They find no record.
+pub const ORDERERS: &str = "for_each_channel check_channel; for_each_channel join_orderers";
+pub const PEERS: &str = "for_each_channel set_up_channel";
+pub const CHANNELS: &[&str] = &[ORDERERS, PEERS];
+pub const CHAINCODES: &[&str] = &["for_each_org '.orgs | keys[]' install_packages
+    for_each_channel await_blocks
+    for_each_channel for_each_chaincode set_up_chaincode"];
 
 /// The Jobs of a project.
 #[derive(Clone, Copy)]
@@ -37,7 +44,7 @@ pub enum Answers {
 /// Wraps `peer` and `curl`.
 const LOSES: &str = r#"#!/bin/sh
 PATH=${PATH#*:}
-asked=$HOME/asked.$(printf '%s' "$0 $CORE_PEER_ADDRESS $*" | cksum | tr ' ' _)
+asked=$TMPDIR/asked.$(echo "$0 $CORE_PEER_ADDRESS $*" | sed 's/block\.[0-9]*//' | cksum | tr ' ' _)
 if [ ! -e "$asked" ]; then : >"$asked"; echo "Error: the question was lost" >&2; exit 1; fi
 if [ -s "$asked" ]; then exec "${0##*/}" "$@"; fi
 # For a query, a lost answer is the same as a lost request.
@@ -48,24 +55,34 @@ echo "Error: the answer was lost" >&2
 exit 1
 "#;
 
-/// Replaces the work of the main container before and after the set-up.
+/// Loads the scripts, with a folder in place of Kubernetes. The keys are below `$TMPDIR`.
 const BEGINNING: &str = r#"
-mkdir "$files" && cp "$FILES"/* "$files" && chmod u+w "$files"/*
-for org in "$FILES"/*.*.sh; do echo 'ADMIN=$SHARED$ADMIN' >>"$files/${org##*/}"; done
-. "$files/network.sh"
-trap 'wait; [ ! -e "$SHARED/failed" ] || head -n 1 "$SHARED/failed"' EXIT
+source /scripts/_main.sh
+records=$work TERMINATION_LOG=/dev/null
+api() {
+  local path=${2%%\?*}
+  if [[ $1 == PATCH ]]; then cat >"$records/${path##*/}"; else cat "$records/${path##*/}" 2>/dev/null || echo null; fi
+}
+exclusively() ("$@")
+replace_jobs() { :; }
+has_manifests() { :; }
+next_node() { :; }
+
+copy_files
+copy_files() { :; }
+sed -i "s|$KEYS|$TMPDIR&|g" "$files/network.json"
+for name in $(get '.channels[].name'); do echo null >"$work/$name.record"; done
+trap finish EXIT
 "#;
 
-/// Acts as the last org, with options of `peer` for the first orderer, and for one peer of each org.
+/// Acts as the last org, with options of `peer` for the first orderer, and for peers that can
+/// commit a chaincode.
 const OPTIONS: &str = r#"
-for org in "$files"/*.peers.sh; do . "$org"; done
-JOINS= CREATED= ANCHORS= INSTALLS= DEFINITIONS=
-set_up
-set +eu
-export CORE_PEER_ADDRESS=$PEER
-set -- $ORDERERS
-orderer="-o $1 --tls --cafile $FILES/$2"
-peers=$(echo "$PEERS" | while read -r _ _ root at _; do echo "--peerAddresses $at --tlsRootCertFiles $FILES/$root"; done)
+channel=$(get '.channels[-1].name')
+org=$(get 'channel.peer_orgs[-1]')
+export $(get 'org | .environment[], "CORE_PEER_ADDRESS=\(.peers[0])"')
+orderer=$(get 'channel.orderers[0] | "-o \(.address) --cafile \($files)/\(.root)", org.tls_options[]')
+peers=$(get 'channel.chaincodes[0].committers[0][]? | "--peerAddresses \(.address) --tlsRootCertFiles \($files)/\(.root)"')
 "#;
 
 impl<'a> Jobs<'a> {
@@ -80,40 +97,39 @@ impl<'a> Jobs<'a> {
 
     /// Runs Jobs that must succeed, and returns their logs.
     #[track_caller]
-    pub fn run(&self, kinds: &[&str]) -> String {
-        self.start(kinds).end_with(0)
+    pub fn run(&self, steps: &[&str]) -> String {
+        self.start(steps).end_with(0)
     }
 
     /// Runs Jobs that must all fail without a retry, and leave the change to `apply`.
     #[track_caller]
-    pub fn refuse(&self, kinds: &[&str], reason: &str) {
-        let running = self.start(kinds);
+    pub fn refuse(&self, steps: &[&str], reason: &str) {
+        let running = self.start(steps);
         let count = running.jobs.len();
         let said = running.end_with(3);
         let line = format!("{reason}: run `fabkube apply`\n");
         assert_count!(said, &line, count);
     }
 
-    /// Starts these parts at once.
-    pub fn start(&self, kinds: &[&str]) -> Running<'a> {
-        let start = |kind: &&str| {
-            let pod = match *kind {
-                "orderers" => self.pod("main", "for_orgs orderers join_orderers"),
-                // A partner's peers can join before their org is a member, and get no blocks then.
-                "peers" => self.pod(
-                    "peers",
-                    "install_chaincodes() { :; }; set_up_chaincodes() { :; }; await_blocks() { :; }; for_orgs peers set_up",
-                ),
-                _ => self.pod("peers", "join_peers() { :; }; for_orgs peers set_up"),
-            };
-            let invocation = pod.invocation();
+    /// Starts these steps at once, each as its own process.
+    pub fn start(&self, steps: &[&str]) -> Running<'a> {
+        let records = self.cluster.folder("records");
+        std::fs::create_dir_all(&records).unwrap();
+        let start = |commands: &&str| {
+            let mut pod = self.pod(commands);
+            pod.env
+                .insert("RECORDS".into(), records.display().to_string());
+            let mut invocation = pod.invocation();
+            invocation
+                .folders
+                .push((records.clone(), Access::ReadWrite));
             let log = invocation.working_dir.with_file_name("log");
             let sandbox = &self.cluster.sandbox;
             (sandbox.start(&pod.name, &invocation, log.clone()), log)
         };
         Running {
             cluster: self.cluster,
-            jobs: kinds.iter().map(start).collect(),
+            jobs: steps.iter().map(start).collect(),
         }
     }
 
@@ -122,7 +138,7 @@ impl<'a> Jobs<'a> {
     pub fn shell(&self, command: &str) -> Result<String, String> {
         let answers = Answers::Come;
         let folder = self.project.path();
-        let mut pod = Self { answers, ..*self }.pod("peers", "eval \"$COMMANDS\"");
+        let mut pod = Self { answers, ..*self }.pod("eval \"$COMMANDS\"");
         // In the script, the path of the folder would count as one in the container.
         let commands = format!("{OPTIONS}cd {}\n{command}", folder.display());
         pod.env.insert("COMMANDS".into(), commands);
@@ -132,21 +148,13 @@ impl<'a> Jobs<'a> {
         sandbox.run(&invocation, invocation.working_dir)
     }
 
-    /// The Job's pod, which runs `commands` with the functions of one container.
-    fn pod(&self, container: &str, commands: &str) -> Pod {
+    /// The Job's pod, which runs `commands` with the functions of its scripts.
+    fn pod(&self, commands: &str) -> Pod {
         let render = [&["render", "--frozen"], self.set].concat();
         let manifests = Manifests::read(&self.project.run(&render).ok().stdout);
         let mut job = manifests.jobs[0].clone();
         let spec = job.spec.as_mut().unwrap().template.spec.as_mut().unwrap();
-        let own = spec.containers.iter().find(|own| own.name == container);
-        let whole = &own.unwrap().command.as_ref().unwrap()[2];
-        let ends = ["\nmkfifo ", "\ntrap "]
-            .iter()
-            .filter_map(|end| whole.find(end));
-        let mut script = vec![whole[..ends.min().unwrap()].to_owned()];
-
-        // The main container has all mounts and variables.
-        spec.containers.truncate(1);
+        let mut script = Vec::new();
         let main = &mut spec.containers[0];
         main.env
             .as_mut()
@@ -156,7 +164,7 @@ impl<'a> Jobs<'a> {
             let path = &mount.mount_path;
             if path.starts_with(KEYS) {
                 script.push(format!(
-                    "mkdir -p $SHARED{path} && cp -R {path}/. $SHARED{path}"
+                    "mkdir -p $TMPDIR{path} && cp -R {path}/. $TMPDIR{path}"
                 ));
             }
         }
@@ -173,19 +181,23 @@ impl<'a> Jobs<'a> {
         pod.env.insert("PAUSE".into(), "0.2".into());
         pod.env
             .insert("TIMEOUT".into(), PATIENCE.as_secs().to_string());
-        if self.answers == Answers::AreLost {
-            pod.env.insert("PATH".into(), self.losing_path());
-        }
+        pod.env.insert("KEYS".into(), KEYS.into());
+        pod.env.insert("PATH".into(), self.path());
         pod
     }
 
-    /// A `PATH` whose programs lose requests and answers.
-    fn losing_path(&self) -> String {
-        let folder = self.cluster.folder("losing");
-        for name in ["peer", "curl"] {
-            write_program(&folder.join(name), LOSES);
+    fn path(&self) -> String {
+        let sandbox = &self.cluster.sandbox;
+        let mut all = Vec::new();
+        if self.answers == Answers::AreLost {
+            let folder = self.cluster.folder("losing");
+            for name in ["peer", "curl"] {
+                write_program(&folder.join(name), LOSES);
+            }
+            all.push(folder);
         }
-        let all = [folder].into_iter().chain(self.cluster.sandbox.path());
+        all.push(tools_of_jobs(&sandbox.bin));
+        all.extend(sandbox.path());
         std::env::join_paths(all).unwrap().into_string().unwrap()
     }
 }

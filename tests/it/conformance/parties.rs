@@ -2,7 +2,7 @@
 //! joins later. Each has only its own keys and the others' exports.
 
 use super::cluster::{Cluster, Peers, World};
-use super::jobs::{CHAINCODES, CHANNELS, Jobs};
+use super::jobs::{CHAINCODES, CHANNELS, Jobs, ORDERERS, PEERS};
 use super::lifecycle;
 use super::manifests::Manifests;
 use super::net;
@@ -236,7 +236,6 @@ fn join(case: &str, first: &Company, second: &Company) {
     pass_with(harbor, mill, "harbor.yaml", first.told);
     let of_mill = start(mill, second.dns, (&bin, &second.world), case);
     let at_mill = Jobs::of(mill, &of_mill);
-    at_mill.run(CHANNELS);
     pass_with(mill, harbor, "mill.yaml", second.told);
     harbor.replace("configtx.yaml", "Organizations: [*Harbor]", BOTH);
     harbor.replace(
@@ -245,6 +244,7 @@ fn join(case: &str, first: &Company, second: &Company) {
         "'HarborMSP.peer', 'MillMSP.peer'",
     );
     update(at_harbor, &[]);
+    at_mill.run(CHANNELS);
 
     // Each waits for the other's approval, and needs the other's peer to commit and to initialize.
     let waiting = at_mill.start(CHAINCODES);
@@ -302,9 +302,9 @@ fn companies_create_a_channel_together() {
     }
     let jobs = |index: usize| Jobs::of(&parties[index], &clusters[index]);
     for index in 0..names.len() {
-        jobs(index).run(&["orderers"]);
+        jobs(index).run(&[ORDERERS]);
     }
-    (0..names.len()).for_each(|index| drop(jobs(index).run(&["peers"])));
+    (0..names.len()).for_each(|index| drop(jobs(index).run(&[PEERS])));
 
     // Two of three must sign.
     for party in &parties {
@@ -385,12 +385,12 @@ fn a_company_joins_with_an_orderer() {
     only(&mill, &["Harbor", "Mill"]);
     let of_mill = start(&mill, &hosts[1]);
     let at_mill = Jobs::of(&mill, &of_mill);
-    at_mill.run(&["orderers"]);
-    at_mill.refuse(&["peers"], "not a member of the running channel");
+    at_mill.run(&[ORDERERS]);
+    at_mill.refuse(&[PEERS], "may read the running channel");
     pass(&mill, &harbor, "mill.yaml");
     only(&harbor, &["Harbor", "Mill"]);
     update(at_harbor, &[]);
-    at_mill.run(&["peers"]);
+    at_mill.run(&[PEERS]);
 
     // From now on, both companies are needed for ordering and for signing.
     harbor.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s");

@@ -73,6 +73,16 @@ pub fn legacy_programs() -> PathBuf {
     programs_of("1.4", |version| !version.features().lifecycle)
 }
 
+/// The directory of the `peer` and `configtxlator` for Jobs, whose image is never older than 2.5.
+pub fn tools_of_jobs(bin: &Path) -> PathBuf {
+    let version: FabricVersion = version(bin).parse().unwrap();
+    if version.is_from(2, 5) {
+        bin.to_owned()
+    } else {
+        path_from("FABKUBE_TOOLS_BIN")
+    }
+}
+
 /// The directory of `fabric-ca-server` and `fabric-ca-client`, if set.
 pub fn programs_of_fabric_ca() -> Option<PathBuf> {
     std::env::var_os("FABKUBE_FABRIC_CA_BIN")

@@ -1,7 +1,7 @@
-//! The scripts of the Jobs set up real networks, and refuse to change running ones.
+//! The scripts of the Jobs set up real networks, even if answers get lost. `tests/e2e` has the edits.
 
 use super::cluster::{Cluster, Peers};
-use super::jobs::{ALL, Answers, CHAINCODES, CHANNELS, Jobs};
+use super::jobs::{ALL, Answers, Jobs, ORDERERS, PEERS};
 use super::manifests::Manifests;
 use super::network::{leave_couchdb_out, no_secret_is_logged};
 use super::process::Invocation;
@@ -12,7 +12,7 @@ use super::{lifecycle, system_channel};
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn jobs_set_up_a_network_and_refuse_to_change_it() {
+fn jobs_set_up_a_network_and_refuse_a_damaged_one() {
     let bin = programs_from(2, 5);
     let builder = ccaas_builder(&bin);
     let project = lifecycle::project("");
@@ -42,69 +42,22 @@ fn jobs_set_up_a_network_and_refuse_to_change_it() {
         answers: Answers::AreLost,
         ..jobs
     };
-    for (jobs, orderers) in [(unreliable, 3), (jobs, 0)] {
-        let said = jobs.run(CHANNELS) + &jobs.run(CHAINCODES);
-        let lines = [
-            "has joined the channel",
-            "is in the channel",
-            "mychannel: store 1.0 is ready (sequence 1)",
-            "mychannel: audit 1.0 is ready (sequence 2)",
-        ];
-        assert_eq!(
-            lines.map(|line| said.matches(line).count()),
-            [orderers, 4, 2, 2],
-            "{said}"
-        );
+    for jobs in [unreliable, jobs] {
+        jobs.run(ALL);
+        let committed = jobs
+            .shell("peer lifecycle chaincode querycommitted -C mychannel")
+            .unwrap();
+        assert_contains!(committed, "store, Version: 1.0, Sequence: 1,");
+        assert_contains!(committed, "audit, Version: 1.0, Sequence: 2,");
         // Peers refuse all other calls before `Init`.
         let put = r#"peer chaincode invoke -C mychannel -n audit -c '{"Args":["put","a","b"]}' --waitForEvent $orderer"#;
         jobs.shell(put).unwrap();
     }
     lifecycle::put_and_get(&cluster, &project);
 
-    refuse_other_definitions(jobs);
-    refuse_an_empty_orderer(jobs);
     refuse_another_genesis_block(jobs);
+    refuse_an_empty_orderer(jobs);
     no_secret_is_logged(&cluster);
-}
-
-fn refuse_other_definitions(jobs: Jobs) {
-    let network = jobs.project.read("network.yaml");
-    for (old, new, reason) in [
-        (
-            "AND(",
-            "OR(",
-            "store 1.0: the channel has another definition",
-        ),
-        (
-            "Org1MSP.member",
-            "Org2MSP.member",
-            "store 1.0: the channel has another definition",
-        ),
-        (
-            "name: prices",
-            "name: costs",
-            "store 1.0: the channel has another definition",
-        ),
-        (
-            "'1.0'",
-            "'1.1'",
-            "store 1.1: the channel has another version",
-        ),
-    ] {
-        jobs.project.replace("network.yaml", old, new);
-        jobs.refuse(CHAINCODES, reason);
-        jobs.project.write("network.yaml", &network);
-    }
-    // Packages contain the certificates for the server.
-    let set = &["--set", "chaincode.tls.enabled=true"];
-    Manifests::of(jobs.project, set);
-    Jobs { set, ..jobs }.refuse(
-        CHAINCODES,
-        "store 1.0: the organization runs another package",
-    );
-
-    let committed = jobs.shell("peer lifecycle chaincode querycommitted -C mychannel -n store");
-    assert!(committed.unwrap().contains("Version: 1.0, Sequence: 1,"));
 }
 
 /// If all orderers are empty, only the peers show that the channel is in use.
@@ -118,7 +71,7 @@ fn refuse_an_empty_orderer(jobs: Jobs) {
             std::fs::create_dir(&volume).unwrap();
             jobs.cluster.begin(orderer);
         }
-        let said = jobs.start(&["orderers"]).end_with(3);
+        let said = jobs.start(&[ORDERERS]).end_with(3);
         let line = format!(
             "the channel is in use, but the orderer at {}.",
             emptied[0].name
@@ -133,7 +86,9 @@ fn refuse_another_genesis_block(jobs: Jobs) {
         .replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s");
     jobs.project
         .ok("channel genesis --replace --channel mychannel");
-    let said = jobs.start(&["peers"]).end_with(3);
+    jobs.project
+        .replace("configtx.yaml", "BatchTimeout: 1s", "BatchTimeout: 2s");
+    let said = jobs.start(&[PEERS]).end_with(3);
     assert_contains!(said, "has joined another channel with the same name");
 }
 
@@ -155,13 +110,13 @@ fn jobs_create_a_channel_with_a_system_channel() {
         ..Jobs::of(&project, &cluster)
     };
     for answers in [Answers::AreLost, Answers::Come] {
-        let said = Jobs { answers, ..jobs }.run(CHANNELS);
-        assert_count!(said, "is in the channel", 2);
-        // One update for the anchor peers of each org.
-        cluster.wait("three blocks", || {
+        Jobs { answers, ..jobs }.run(ALL);
+        assert_contains!(jobs.shell("peer channel list").unwrap(), "mychannel");
+        // One update sets the anchor peers of all orgs.
+        cluster.wait("two blocks", || {
             let fetched =
                 jobs.shell("peer channel fetch newest newest.block -c mychannel $orderer 2>&1")?;
-            fetched.contains("block: 2\n").then_some(()).ok_or(fetched)
+            fetched.contains("block: 1\n").then_some(()).ok_or(fetched)
         });
     }
     no_secret_is_logged(&cluster);
@@ -170,7 +125,7 @@ fn jobs_create_a_channel_with_a_system_channel() {
 /// Fabric 1.4 runs chaincodes with Docker. Here, peers are in development mode instead.
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn jobs_instantiate_a_chaincode_on_fabric_1_4() {
+fn jobs_instantiate_and_upgrade_a_chaincode_on_fabric_1_4() {
     let bin = legacy_programs();
     let of_version = version(&bin);
     let project = system_channel::without_tls(system_channel::solo());
@@ -193,9 +148,12 @@ fn jobs_instantiate_a_chaincode_on_fabric_1_4() {
     cluster.start("orderer");
     cluster.start_but_ready("peer", r#""component":"docker""#);
     let command = [program.to_str().unwrap().to_owned()];
-    let id = "store:v1";
     let mut running = Vec::new();
-    for peer in cluster.nodes("peer") {
+    let peers = cluster.nodes("peer");
+    for (peer, id) in peers
+        .iter()
+        .flat_map(|peer| [(peer, "store:v1"), (peer, "store:v2")])
+    {
         let variables = [
             (
                 "CORE_PEER_ADDRESS",
@@ -207,7 +165,7 @@ fn jobs_instantiate_a_chaincode_on_fabric_1_4() {
         let env = variables
             .map(|(name, value)| (name.to_owned(), value.to_owned()))
             .into();
-        let folder = cluster.folder(&format!("{}-store", peer.name));
+        let folder = cluster.folder(&format!("{}-{id}", peer.name));
         let invocation = Invocation {
             command: &command,
             env: &env,
@@ -223,14 +181,18 @@ fn jobs_instantiate_a_chaincode_on_fabric_1_4() {
     };
     for answers in [Answers::AreLost, Answers::Come] {
         let said = Jobs { answers, ..jobs }.run(ALL);
-        assert_count!(said, "mychannel: store v1 is ready", 2);
+        assert_contains!(said, "mychannel: store v1 is ready");
     }
-    let call = r#"peer chaincode invoke -C mychannel -n store -c '{"Args":["put","what","1.4"]}' --waitForEvent -o "$1" &&
+    let call = r#"peer chaincode invoke -C mychannel -n store -c '{"Args":["put","what","1.4"]}' --waitForEvent $orderer &&
         peer chaincode query -C mychannel -n store -c '{"Args":["get","what"]}'"#;
     assert_eq!(jobs.shell(call).unwrap(), "1.4\n");
 
     project.replace("network.yaml", "version: v1", "version: v2");
-    jobs.refuse(CHAINCODES, "the channel has another version of store");
+    jobs.run(ALL);
+    cluster.wait("the new version", || {
+        let listed = jobs.shell("peer chaincode list --instantiated -C mychannel")?;
+        listed.contains("Version: v2,").then_some(()).ok_or(listed)
+    });
     drop(running);
     no_secret_is_logged(&cluster);
 }

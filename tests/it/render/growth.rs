@@ -185,8 +185,8 @@ fn removed_orderers_are_left_to_apply() {
         .map(|(a, b)| (a.to_owned(), b.to_owned()))
         .unwrap();
     project.write("crypto-config.yaml", &format!("PeerOrgs:{peers}"));
-    let said = project.stderr("render --secrets omit");
-    assert_contains!(said, "note[FK1010]");
+    let objects = project.stdout("render --secrets omit -s StatefulSet/*");
+    assert_lacks!(objects, "name: orderer-orderer0");
 }
 
 /// The user has to delete the old nodes and their volumes.

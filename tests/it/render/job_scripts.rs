@@ -1,236 +1,387 @@
-//! The decisions of a Job's main script, with files in place of the API server.
+//! The decisions of the Jobs' scripts, for rendered files and the recorded answers of real servers.
+//! Only the programs that call a server are replaced.
 
-use crate::render::scripts::text;
-use crate::support::Project;
-use crate::support::cluster::{Cluster, environment};
+use crate::support::cluster::{Cluster, entries, environment};
+use crate::support::{Project, Ran, root, write_program};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use serde_json::{Value, json};
 use std::process::Command;
 
-/// A GET returns the file in `api/` that has the last part of its path as name. Other requests are
-/// printed.
-const STUBS: &str = r#"
-api() {
-  status=200 path=${2%%\?*}
-  if [ "$1" != GET ]; then echo "$1 ${path##*/}"
-  elif ! cat "api/${path##*/}" >"$work/answer" 2>/dev/null; then status=404; fi
-}
-trap '[ ! -e failed ] || cat failed; rm -f failed' EXIT
+/// Keeps each object in `answers/`, under the last part of its URL. It logs all writes, except
+/// renewals of the Lease, whose number depends on time.
+const CURL: &str = r#"#!/bin/bash
+[[ $* =~ https://[^\ ?]*/([^\ ?]+)[^\ ]*\ --request\ ([A-Z]+) ]]
+name=${BASH_REMATCH[1]} method=${BASH_REMATCH[2]}
+[[ $method == @(GET|PUT) ]] || echo "$method $name" >&3
+case $method in
+  GET) cat "answers/$name.json" 2>/dev/null || exec printf 404 ;;
+  PATCH) tee "answers/$name.json" ;;
+  POST | PUT) cat answers/lease.json ;;
+esac
+printf 200
 "#;
+const PEER: &str = "#!/bin/sh\n[ $2 = fetch ] || cat answers/$3.json\n";
+const CONFIGTXLATOR: &str = "#!/bin/sh\ncat answers/config.json\n";
 
-/// Returns what the commands print, and the reason if they fail the Job.
-fn run(folder: &Project, commands: &str) -> String {
-    let parts = ["common", "kubernetes", "digests", "restart"];
-    let functions = parts.map(|part| text(&format!("job/_{part}.sh"))).concat();
-    let output = Command::new("sh")
-        .args(["-c", &[&functions, STUBS, commands].concat()])
-        .envs([("SHARED", "."), ("TMPDIR", "."), ("NAMESPACE", "here")])
-        .envs([("NETWORK", "net"), ("JOB", "own")])
-        .current_dir(folder.path())
-        .output()
-        .unwrap();
-    assert!(output.stderr.is_empty(), "{output:?}");
-    String::from_utf8(output.stdout).unwrap().trim().to_owned()
-}
+/// What a Job does to the record.
+const CARRY_OUT: &str = "check_record; record_end";
 
-const CHECK: &str = "CHANNELS='trade record digests'; for_channels check_channel && echo accepted";
+/// The project in `tests/fixtures/job`, with the volumes of its Job.
+struct Job(Project);
 
-#[test]
-fn only_added_and_removed_chaincodes_may_differ_from_the_digests() {
-    let changed = |what: &str| format!("trade: your files change {what}, which this Job cannot do");
-    let accepted = || "accepted".to_owned();
-    for (applied, files, expected) in [
-        ("a size\nb chaincode x", "a size\nb chaincode x", accepted()),
-        ("a size\nb chaincode x", "a size\nc chaincode y", accepted()),
-        ("a chaincode x", "b chaincode x", changed("chaincode x")),
-        ("a size", "b size", changed("size")),
-        ("a size\nb old", "a size\nb new", changed("new, old")),
-        // As numbers, these digests would be equal.
-        ("1e2 size", "100 size", changed("size")),
-        ("a size\nb unfinished", "a size", "is unfinished".to_owned()),
-    ] {
-        let folder = Project::empty();
-        folder.write("api/digests", &format!("    \"digests\": {applied:?},\n"));
-        folder.write("files/trade.digests", files);
-        assert_contains!(run(&folder, CHECK), &expected);
+impl Job {
+    fn new() -> Self {
+        let job = Self(Project::copy_of(&root().join("tests/fixtures/job")));
+        job.0.write("token", "");
+        for (name, script) in [
+            ("curl", CURL),
+            ("peer", PEER),
+            ("configtxlator", CONFIGTXLATOR),
+        ] {
+            write_program(&job.0.join("bin").join(name), script);
+        }
+        job.render();
+        job
+    }
+
+    /// Its files are in the record.
+    fn deployed() -> Self {
+        let job = Self::new();
+        job.run(CARRY_OUT).ok();
+        job
+    }
+
+    /// Fills the volumes, and returns the Job.
+    fn render(&self) -> Value {
+        let project = &self.0;
+        let cluster = Cluster::read(&project.stdout("render -s Job/* -s ConfigMap/*"));
+        let job = cluster.of_kind("Job").next().unwrap();
+        project.write("checksum", environment(job)["CHECKSUM"]);
+        for volume in entries(&job["spec"]["template"]["spec"]["volumes"]) {
+            let folder = project.join(volume["name"].as_str().unwrap());
+            drop(std::fs::remove_dir_all(&folder));
+            std::fs::create_dir(&folder).unwrap();
+            let sources = entries(&volume["projected"]["sources"]).chain([volume]);
+            for name in sources.filter_map(|source| source["configMap"]["name"].as_str()) {
+                let map = cluster.find(job, "ConfigMap", name).unwrap();
+                for (name, text) in map["data"].as_object().into_iter().flatten() {
+                    std::fs::write(folder.join(name), text.as_str().unwrap()).unwrap();
+                }
+                for (name, text) in map["binaryData"].as_object().into_iter().flatten() {
+                    let bytes = BASE64_STANDARD.decode(text.as_str().unwrap()).unwrap();
+                    std::fs::write(folder.join(name), bytes).unwrap();
+                }
+            }
+        }
+        job.clone()
+    }
+
+    fn edit(&self, file: &str, old: &str, new: &str) {
+        self.0.replace(file, old, new);
+        self.render();
+    }
+
+    fn answer(&self, name: &str) -> Value {
+        serde_json::from_str(&self.0.read(&format!("answers/{name}.json"))).unwrap()
+    }
+
+    fn set_answer(&self, name: &str, answer: &Value) {
+        self.0
+            .write(&format!("answers/{name}.json"), &answer.to_string());
+    }
+
+    fn bash(&self, arguments: &[&str]) -> Ran {
+        let mut bash = Command::new("bash");
+        Ran::new(
+            bash.args(arguments)
+                .current_dir(self.0.path())
+                .output()
+                .unwrap(),
+        )
+    }
+
+    fn run(&self, commands: &str) -> Ran {
+        let beginning = "
+            export PATH=$PWD/bin:$PATH TMPDIR=$PWD/tmp NAMESPACE=p NETWORK=p JOB=own
+            FILES=files CHECKSUM=$(<checksum) ACCOUNT=. TERMINATION_LOG=/dev/null TIMEOUT=0
+            KUBERNETES_SERVICE_HOST=api KUBERNETES_SERVICE_PORT=443
+            source $PWD/scripts/_main.sh
+            trap finish EXIT
+            copy_files
+            channel=mychannel";
+        self.bash(&["-c", &format!("{beginning}\n{commands}")])
+    }
+
+    #[track_caller]
+    fn prints(&self, commands: &str) -> String {
+        self.run(commands).ok().stdout.trim().to_owned()
+    }
+
+    #[track_caller]
+    fn stops(&self, commands: &str, reason: &str) {
+        let ran = self.run(commands);
+        assert_eq!(ran.code, 3, "{reason}: {ran:?}");
+        assert_contains!(ran.stdout, reason);
     }
 }
 
 #[test]
-fn files_with_fewer_retired_keys_are_older_than_the_network() {
-    let folder = Project::empty();
-    folder.write("api/digests", r#"    "digests": "10 retired keys of A\n","#);
-    let commands = format!("channel=trade applied=digests; check_age; {CHECK}");
-    for (files, expected) in [
-        ("9 retired keys of A", "older than the network"),
-        ("10 retired keys of A", "accepted"),
-        ("11 retired keys of A", "accepted"),
-        ("0 retired keys of B", "accepted"),
+#[ignore = "needs jq"]
+fn only_everyday_edits_are_accepted_with_jq() {
+    let job = Job::deployed();
+    let added = "collections: [{name: costs, policy: \"OR('Org2MSP.member')\"}, ";
+    for (file, old, new, refusal) in [
+        ("configtx.yaml", "300ms", "1s", None),
+        (
+            "configtx.yaml",
+            "300ms",
+            "1h",
+            Some("BatchTimeout (clients"),
+        ),
+        ("configtx.yaml", "V2_5", "V2_0", Some("Capabilities")),
+        ("network.yaml", "collections: [", added, None),
+        (
+            "network.yaml",
+            "1MSP.member",
+            "2MSP.member",
+            Some("only be added"),
+        ),
     ] {
-        folder.write("files/trade.digests", files);
-        assert_contains!(run(&folder, &commands), expected);
+        let before = job.0.read(file);
+        job.edit(file, old, new);
+        match refusal {
+            None => drop(job.run("check_record").ok()),
+            Some(reason) => job.stops("check_record", reason),
+        }
+        job.0.write(file, &before);
     }
 }
 
 #[test]
-fn a_channel_without_digests_must_be_new_and_begin_as_in_the_files() {
-    let folder = Project::empty();
-    assert_eq!(run(&folder, CHECK), "accepted");
-    folder.write("files/trade.stale", "an old block");
-    assert_eq!(run(&folder, CHECK), "trade: an old block");
-    folder.write("api/record", "{}");
-    assert_contains!(run(&folder, CHECK), "carried out: run `fabkube apply`");
+#[ignore = "needs jq"]
+fn an_org_can_be_added_but_not_removed_with_jq() {
+    let job = Job::new();
+    job.0.replace("network.yaml", ", 'Org2MSP.peer'", "");
+    job.0.replace("configtx.yaml", "[*Org1, *Org2]", "[*Org1]");
+    job.0.ok("channel genesis --replace --channel mychannel");
+    job.render();
+    job.run(CARRY_OUT).ok();
+
+    job.edit("configtx.yaml", "[*Org1]", "[*Org1, *Org2]");
+    job.run(CARRY_OUT).ok();
+    job.edit("configtx.yaml", "[*Org1, *Org2]", "[*Org1]");
+    job.stops("check_record", "change /Channel/Application/Org2MSP");
 }
 
 #[test]
-fn nodes_restart_one_by_one_and_orderers_first() {
-    let folder = Project::empty();
-    let choice = |states: &str| {
-        let nodes = [
-            "orderer here o0",
-            "orderer there o1",
-            "peer here p0",
-            "peer here p1",
-        ];
-        let lines: Vec<_> = states
-            .split(' ')
-            .zip(nodes)
-            .map(|(state, node)| format!("{state} {node} uid\n"))
-            .collect();
-        folder.write("states", &lines.concat());
-        let commands = r#"
-            look() { cp states "$work"; }
-            has_manifests() { :; }
-            NAMESPACES=here SETTLE=0 disturbed=0
-            if choose_node; then echo "$name"; else echo "$why"; fi"#;
-        run(&folder, commands)
-    };
-    assert_contains!(choice("outdated current current current"), "not confirmed");
+#[ignore = "needs jq"]
+fn renewals_are_accepted_but_not_new_keys_or_older_files_with_jq() {
+    let job = Job::deployed();
+    job.0.ok("crypto renew --node orderer0.example.com");
+    job.render();
+    job.run("check_record; cp -R files older; cp checksum older.checksum")
+        .ok();
 
-    folder.write("orderers.done", "");
-    for (states, expected) in [
-        ("outdated outdated outdated outdated", "o0"),
-        ("outdated current failing current", "o0"),
-        ("outdated starting current current", "o1 is starting"),
-        ("outdated stuck current current", "o1 is stuck"),
-        ("current outdated outdated outdated", "o1 is outdated"),
-        ("current current outdated outdated", "p0"),
-        ("current current failing outdated", "p0 is failing"),
-        ("starting current outdated stuck", "p1"),
+    job.0
+        .ok("crypto renew --new-key --node peer0.org1.example.com");
+    job.render();
+    job.stops("check_record", "which this Job cannot do");
+
+    // `apply` writes the same record.
+    job.run("fetch_record >$work/$channel.record; record_end")
+        .ok();
+    let older = "FILES=older CHECKSUM=$(<older.checksum) copy_files; check_record";
+    job.stops(older, "older than the network");
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn an_interrupted_apply_is_left_to_apply_with_jq() {
+    let job = Job::new();
+    let first = "cp answers/p-job.json answers/$(get channel.record_of_apply).json; check_record";
+    job.stops(first, "no record says");
+    let later = "fetch_record >$work/$channel.record
+        write_record '$record + {unfinished: [1]}'; check_record";
+    job.stops(later, "is unfinished");
+}
+
+/// An edit passes only if jq computes the digest that Rust has computed for the earlier files.
+#[test]
+#[ignore = "needs jq"]
+fn a_value_is_replaced_only_if_it_has_the_recorded_digest_with_jq() {
+    let job = Job::deployed();
+    let compare = "check_record; compare_configuration; jq -r '.path[-1]' $work/parts.json | sort";
+    assert_eq!(job.prints(compare), "");
+
+    for (old, new) in [
+        ("300ms", "1s"),
+        ("Count: 500", "Count: 50"),
+        ("'Org1MSP.admin', 'Org1MSP.client'", "'Org1MSP.member'"),
+        (
+            " Endorsement: {Type: ImplicitMeta, Rule: \"MAJORITY",
+            " Endorsement: {Type: ImplicitMeta, Rule: \"ANY",
+        ),
     ] {
-        assert_eq!(choice(states), expected, "{states}");
+        job.0.replace("configtx.yaml", old, new);
     }
-}
-
-#[test]
-fn the_current_job_deletes_the_others_and_any_other_only_itself() {
-    let folder = Project::empty();
-    folder.write(
-        "api/jobs",
-        "        \"name\": \"other\",\n        \"name\": \"own\",\n",
-    );
-    folder.write("api/net-job", "    \"current\": \"own\"\n");
+    job.render();
     assert_eq!(
-        run(&folder, "replace_jobs"),
-        "DELETE other\nDELETE net-operator\nDELETE net-operator-files-0"
+        job.prints(compare),
+        "BatchSize\nBatchTimeout\nEndorsement\nWriters"
     );
 
-    folder.replace("api/net-job", "own", "other");
-    let after = |seconds: u32| {
-        let start = format!("first_try=$(($(date +%s) - {seconds}))");
-        run(&folder, &format!("{start}; replace_jobs || echo waits"))
-    };
-    assert_eq!([after(0), after(60)], ["waits", "DELETE own\nwaits"]);
+    job.0.replace("answers/config.json", "300ms", "5s");
+    job.stops(compare, "BatchTimeout is neither as in your files");
 }
 
 #[test]
-fn a_job_waits_for_the_lease_and_fails_during_a_restore() {
-    let folder = Project::empty();
-    let commands = "LEASES=here TIMEOUT=1; exclusively echo work || echo \"$why\"";
-    assert_eq!(run(&folder, commands), "POST leases\nwork\nDELETE fabkube");
-    folder.write("api/net-restore", "{}");
-    assert_contains!(
-        run(&folder, commands),
-        "POST leases\na restore is unfinished"
-    );
-    folder.write(
-        "api/fabkube",
-        "\"resourceVersion\": \"1\",\n\"holderIdentity\": \"Ada\"\n",
-    );
-    assert_eq!(run(&folder, commands), "Ada is changing the network");
+#[ignore = "needs jq"]
+fn a_definition_is_replaced_only_if_it_is_recorded_and_not_newer_with_jq() {
+    let job = Job::deployed();
+    let compare = "check_record; chaincode=assets; compare_definition";
+    // The recorded approval is that of Org1's package.
+    let unapproved =
+        "approvals=$committed sequence=2; for_each_org 'chaincode.orgs[]' print_unless_approved";
+    assert_eq!(job.prints(&format!("{compare}; {unapproved}")), "org2");
+
+    job.edit("network.yaml", "\"1.0\"", "\"0.9\"");
+    job.stops(compare, "go back from version 1.0 to 0.9");
+    job.edit("network.yaml", "\"0.9\"", "abc");
+    job.run(&format!("{compare}; record_end")).ok();
+
+    // Only the record can order these versions.
+    let committed = "answers/querycommitted.json";
+    job.0.replace(committed, "\"1.0\"", "\"abc\"");
+    job.edit("network.yaml", "abc", "\"1.0\"");
+    job.stops(compare, "go back from version abc to 1.0");
+    job.0.replace(committed, "prices", "costs");
+    job.stops(compare, "somebody else may have changed it");
 }
 
-/// The scripts execute some of these files, with the administrators' keys.
 #[test]
-fn a_job_refuses_edited_config_maps() {
-    let project = Project::sample_with_stores();
-    let cluster = Cluster::read(&project.stdout("render -s Job/* -s ConfigMap/sample-job-*"));
-    std::fs::create_dir(project.join("maps")).unwrap();
-    for map in cluster.of_kind("ConfigMap") {
-        for (name, text) in map["data"].as_object().into_iter().flatten() {
-            project.write(&format!("maps/{name}"), text.as_str().unwrap());
-        }
-        for (name, text) in map["binaryData"].as_object().into_iter().flatten() {
-            let bytes = BASE64_STANDARD.decode(text.as_str().unwrap()).unwrap();
-            std::fs::write(project.join("maps").join(name), bytes).unwrap();
-        }
+#[ignore = "needs jq"]
+fn the_state_of_a_node_follows_from_its_pod_with_jq() {
+    let job = Job::new();
+    let next = "next_node | cut -d ' ' -f 1,3";
+    // The recorded network had other keys.
+    assert_eq!(job.prints(next), "unapplied orderer-orderer0");
+    let mut sets = job.answer("statefulsets");
+    for (index, checksum) in job.prints("get '.nodes[].checksum'").lines().enumerate() {
+        sets["items"][index]["metadata"]["annotations"]["checksum/manifest"] = checksum.into();
     }
-    let checksum = environment(cluster.of_kind("Job").next().unwrap())["CHECKSUM"];
-    let main = text("job/_main.sh");
-    let (functions, _) = main.split_once("\nmkfifo").unwrap();
-    let copy = format!("{functions}\nFILES=maps CHECKSUM={checksum}; copy_files || echo refused");
-    assert_eq!(run(&project, &copy), "");
-    project.append("maps/network.sh", "cat /etc/fabkube/*/tls/*\n");
-    assert_eq!(run(&project, &copy), "refused");
-}
+    job.set_answer("statefulsets", &sets);
 
-/// Runs commands with the functions of the container that has Fabric's command line.
-fn run_for_peers(commands: &str) -> String {
-    let parts = ["join-peers", "define-chaincodes"];
-    let functions = parts.map(|part| text(&format!("job/_{part}.sh"))).concat();
-    let variables = "channel=trade name=cc arguments={} MSP_ID=A PEER=a0 TLS=false
-        PEERS='a A - a0 a1\nb B - b0 b1 b2\nc C - c0'\n";
-    run(
-        &Project::empty(),
-        &[&functions, variables, commands].concat(),
-    )
-}
-
-#[test]
-fn an_update_that_needs_more_administrators_fails_the_job_at_once() {
-    let orderer = "by_orderer() { why='policy for [Group]  /Channel not satisfied'; false; }";
-    for command in ["role=makes; exists", "sets_anchors"] {
-        let said = run_for_peers(&format!("{orderer}; {command} || true"));
-        assert_contains!(said, "one administrator of A is not enough");
-        assert_contains!(said, "run `fabkube apply`");
-    }
-}
-
-#[test]
-fn only_the_peers_of_one_exact_set_endorse() {
-    for (down, expected) in [("a0", "b0 c0"), ("c0", "a0 b0 b1"), ("b?", "too few")] {
-        let said = run_for_peers(&format!(
-            "is_up() {{ case $address in {down}) false ;; esac; }}
-            choose '((@B ==1)+(@C ==1)>=2);((@A ==1)+(@B ==2)>=2)' is_up || endorsing='too few'
-            echo $endorsing"
-        ));
-        assert_eq!(said.replace("--peerAddresses ", ""), expected);
-    }
-}
-
-#[test]
-fn too_few_peers_only_find_out_whether_a_chaincode_is_initialized() {
-    for (answer, expected) in [
-        ("endorsement failure: unknown function", "ready"),
-        ("endorsement failure: error in simulation", "waits"),
-        ("connection refused", "waits"),
+    let recorded = job.answer("pods");
+    let ready = &recorded["items"][1]["status"];
+    assert_eq!(ready["containerStatuses"][0]["restartCount"], 2);
+    let crashing = job.answer("crashing");
+    let mut unready = ready.clone();
+    unready["conditions"] = crashing["conditions"].clone();
+    let newest = &sets["items"][1]["status"]["updateRevision"];
+    for (status, revision, expected) in [
+        (ready, newest, ""),
+        (&unready, newest, "starting org1-peer0"),
+        (&crashing, newest, "failing org1-peer0"),
+        (ready, &json!("old"), "outdated org1-peer0"),
+        (&crashing, &json!("old"), "stuck org1-peer0"),
     ] {
-        let said = run_for_peers(&format!(
-            "has_definition() {{ [ $address = a1 ]; }}
-            by_peer() {{ why='{answer}'; false; }}
-            by_orderer() {{ echo sent; }}
-            init='a (@A >1)' endorsers=others
-            if initializes; then echo ready; else echo waits; fi"
-        ));
-        assert_eq!(said, expected);
+        let mut pods = recorded.clone();
+        pods["items"][1]["status"] = status.clone();
+        pods["items"][1]["metadata"]["labels"]["controller-revision-hash"] = revision.clone();
+        job.set_answer("pods", &pods);
+        assert_eq!(job.prints(next), expected);
     }
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn nodes_restart_one_by_one_and_orderers_first_with_jq() {
+    let job = Job::new();
+    // Two orderers, of which the second is in another namespace, and two peers.
+    let choose = r#"get '.nodes[:1] + .nodes | .[1].namespace = "other"
+        | [to_entries[] | .value + {key, state: ($states / " ")[.key]}] | next_node("p").key'"#;
+    for (states, next) in [
+        ("outdated outdated outdated outdated", "0"),
+        ("outdated current failing current", "0"),
+        ("outdated starting current current", "1"),
+        ("outdated stuck current current", "1"),
+        ("current outdated outdated outdated", "1"),
+        ("current current outdated outdated", "2"),
+        ("current current outdated failing", "3"),
+        ("starting current outdated stuck", "3"),
+    ] {
+        assert_eq!(
+            job.prints(&format!("{choose} --arg states '{states}'")),
+            next,
+            "{states}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn the_current_job_deletes_the_others_and_any_other_only_itself_with_jq() {
+    let job = Job::new();
+    assert_eq!(job.run("waited=0; replace_jobs").wrong().stdout, "");
+    assert_eq!(
+        job.run("waited=60; replace_jobs").wrong().stdout,
+        "DELETE own\n"
+    );
+
+    let map = job.answer("p-job");
+    let recorded = map["data"]["current"].as_str().unwrap();
+    let operator = "DELETE p-operator\nDELETE p-operator-files-0";
+    assert_eq!(
+        job.prints(&format!("JOB={recorded} replace_jobs")),
+        operator
+    );
+    job.0.replace("answers/p-job.json", recorded, "own");
+    assert_eq!(
+        job.prints("replace_jobs"),
+        format!("DELETE {recorded}\n{operator}")
+    );
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn a_job_waits_for_the_lease_and_fails_during_a_restore_with_jq() {
+    let job = Job::new();
+    let work = "exclusively echo work";
+    assert_eq!(job.prints(work), "POST leases\nwork\nDELETE fabkube");
+
+    // The holder releases the Lease during the first pause.
+    job.set_answer("fabkube", &job.answer("lease"));
+    let said = job.prints(&format!(
+        "sleep() {{ rm -f answers/fabkube.json; }}; {work}"
+    ));
+    assert_contains!(said, "is changing the network\nPOST leases\nwork");
+
+    job.set_answer("p-restore", &job.answer("p-job"));
+    job.stops(work, "a restore is unfinished");
+}
+
+/// The scripts have the administrators' keys.
+#[test]
+#[ignore = "needs jq"]
+fn a_job_refuses_edited_files_and_scripts_with_jq() {
+    let job = Job::new();
+    let manifest = job.render();
+    job.0.replace("files/network.json.0000", "300ms", "1s");
+    assert_contains!(job.run("").wrong().stderr, "differ from those of this Job");
+
+    let command = &manifest["spec"]["template"]["spec"]["containers"][0]["command"];
+    let script = command[2]
+        .as_str()
+        .unwrap()
+        .replace(" /", " ./")
+        .replace("exec bash", "echo");
+    let start = || job.bash(&["-c", &script, command[3].as_str().unwrap()]);
+    start().ok();
+    job.0.remove("tmp/scripts");
+    job.0.append("scripts/_nodes.jq", "\n");
+    let ran = start();
+    assert_eq!(
+        (ran.code, &*ran.stdout),
+        (4, "the scripts differ from those of this Job\n")
+    );
 }

@@ -5,9 +5,9 @@ use crate::render::agents::large_network;
 use crate::schemas;
 use crate::support::cluster::{Cluster, entries};
 use crate::support::{OWN_IMAGE, Project};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
-use std::process::Command;
 
 fn rendered(project: &Project, options: &[&str]) -> Cluster {
     Cluster::read(&project.run(&[&["render"], options].concat()).ok().stdout)
@@ -17,8 +17,8 @@ fn pod(job: &Value) -> &Value {
     &job["spec"]["template"]["spec"]
 }
 
-/// Projects that together have every script of the Jobs.
-fn projects_with_all_scripts() -> [Project; 3] {
+/// Projects that together have every kind of file of the Jobs.
+fn projects_with_all_files() -> [Project; 3] {
     let old = Project::other_sample("solo");
     old.write("chaincode/basic/main.go", "package main\n");
     let chaincodes =
@@ -39,6 +39,23 @@ fn file<'a>(cluster: &'a Cluster, name: &str) -> Option<&'a str> {
         .find_map(|map| map["data"][name].as_str())
 }
 
+/// The text of network.json.
+fn document(cluster: &Cluster) -> Vec<u8> {
+    let name = "network.json.0000";
+    if let Some(text) = file(cluster, name) {
+        return text.into();
+    }
+    let encoded = cluster
+        .of_kind("ConfigMap")
+        .find_map(|map| map["binaryData"][name].as_str());
+    BASE64_STANDARD.decode(encoded.unwrap()).unwrap()
+}
+
+/// Its entry in network.json.
+pub fn first_channel(cluster: &Cluster) -> Value {
+    serde_json::from_slice::<Value>(&document(cluster)).unwrap()["channels"][0].take()
+}
+
 /// The numbers of Jobs and of administrators' Secrets.
 fn jobs_and_keys(cluster: &Cluster) -> [usize; 2] {
     let keys = cluster
@@ -56,17 +73,9 @@ fn a_new_project_has_jobs_unless_it_turns_them_off() {
 }
 
 #[test]
-fn an_old_first_block_is_noted_until_it_is_replaced() {
-    let project = Project::sample_with_stores();
-    project.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s");
-    let replace = "channel genesis --replace --channel mychannel";
-    assert_contains!(project.stderr("render"), replace);
-    let cluster = rendered(&project, &[]);
-    assert_contains!(file(&cluster, "mychannel.stale").unwrap(), "BatchTimeout");
-
-    project.ok(replace);
-    assert_lacks!(project.stderr("render"), "FK1010");
-    assert_eq!(file(&rendered(&project, &[]), "mychannel.stale"), None);
+fn the_job_of_the_sample_is_short_enough_to_read() {
+    let job = Project::sample_with_stores().stdout("render -s Job/*");
+    assert!((1..=200).contains(&job.lines().count()), "{job}");
 }
 
 #[test]
@@ -75,18 +84,10 @@ fn an_org_without_anchor_peers_gets_its_first_peer() {
     let anchors = "    AnchorPeers:\n      - Host: peer0.org1.example.com\n        Port: 7051\n";
     project.replace("configtx.yaml", anchors, "");
     let cluster = rendered(&project, &["--deny-warnings"]);
-    assert_contains!(
-        file(&cluster, "org1.peers.sh").unwrap(),
-        "ANCHORS='mychannel org1-peer0"
-    );
-    assert_contains!(file(&cluster, "org2.peers.sh").unwrap(), "ANCHORS=''");
-    assert_eq!(file(&cluster, "mychannel.stale"), None);
-    let transaction = "Org1MSP.mychannel.anchors.tx";
-    assert!(
-        cluster
-            .of_kind("ConfigMap")
-            .any(|map| map["binaryData"][transaction].is_string())
-    );
+    let channel = first_channel(&cluster);
+    let part = entries(&channel["parts"])
+        .find(|part| part["subject"] == "/Channel/Application/Org1MSP AnchorPeers");
+    assert_contains!(part.unwrap()["element"].to_string(), "org1-peer0");
 }
 
 #[test]
@@ -125,13 +126,12 @@ fn with_the_image_each_namespace_runs_the_loop() {
         .flat_map(|job| entries(&pod(job)["containers"]));
     let commands: Vec<_> = containers.map(|container| &container["command"]).collect();
     assert_eq!(commands, [&json!(["fabkube", "agent"]); 2]);
-    assert_eq!(file(&cluster, "network.sh"), None);
+    assert_eq!(file(&cluster, "_main.sh"), None);
 }
 
 #[test]
-fn jobs_are_valid_restricted_and_have_valid_shell_syntax() {
-    let mut scripts = BTreeSet::new();
-    for project in projects_with_all_scripts() {
+fn jobs_are_valid_and_restricted() {
+    for project in projects_with_all_files() {
         let cluster = rendered(&project, &[]);
         cluster
             .objects
@@ -141,9 +141,6 @@ fn jobs_are_valid_restricted_and_have_valid_shell_syntax() {
             assert_eq!(violations(pod(job), "restricted"), [""; 0]);
             // Argo CD and Flux would create a deleted Job again.
             assert!(job["spec"]["ttlSecondsAfterFinished"].is_null());
-            for container in entries(&pod(job)["containers"]) {
-                scripts.insert(container["command"][2].as_str().unwrap().to_owned());
-            }
             for volume in pod(job)["volumes"].as_array().unwrap() {
                 let maps = entries(&volume["projected"]["sources"]);
                 let maps = maps.map(|source| match source.get("secret") {
@@ -162,22 +159,6 @@ fn jobs_are_valid_restricted_and_have_valid_shell_syntax() {
             }
         }
     }
-    assert_eq!(scripts.len(), 3);
-    for script in &scripts {
-        check_syntax(script);
-    }
-}
-
-fn check_syntax(script: &str) {
-    let read = Command::new("sh")
-        .args(["-n", "-c", script])
-        .output()
-        .unwrap();
-    assert!(
-        read.status.success(),
-        "{}\n{script}",
-        String::from_utf8_lossy(&read.stderr)
-    );
 }
 
 /// kubectl runs a Job only if its name is new.
@@ -193,7 +174,7 @@ fn the_name_of_a_job_changes_with_the_network() {
         };
         let first = job("--frozen");
         assert_eq!(first, job("--secrets=omit"));
-        assert_ne!(first, job("--set=flow.resources.limits.memory=3Gi"));
+        assert_ne!(first, job("--set=jobs.resources.limits.memory=3Gi"));
         assert_ne!(first, job("--set=peer.resources.limits.memory=3Gi"));
         project.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s");
         assert_ne!(first, job("--frozen"));
@@ -207,9 +188,9 @@ fn an_org_without_a_runtime_approves_chaincodes_too() {
         &project,
         &["--set", "orgs.org1\\.example\\.com.chaincode.runtime=none"],
     );
-    for name in ["org1.peers.sh", "org2.peers.sh"] {
-        assert_count!(file(&cluster, name).unwrap(), "mychannel|", 2);
-    }
+    let chaincode = &first_channel(&cluster)["chaincodes"][0];
+    assert_eq!(chaincode["orgs"], json!(["org1", "org2"]));
+    assert!(chaincode["packages"]["org1"].is_null());
 }
 
 /// Kubernetes cannot store objects larger than 1.5 MB.

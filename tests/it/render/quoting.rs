@@ -42,16 +42,9 @@ fn chaincode_arguments_are_preserved() {
     );
     project.append("network.yaml", &chaincode);
     project.write("own.yaml", "{}");
-    let cluster = rendered(&project);
-    let variables = cluster
-        .of_kind("ConfigMap")
-        .find_map(|map| map["binaryData"]["org1.peers.sh"].as_str())
-        .unwrap();
-    let variables = String::from_utf8(BASE64_STANDARD.decode(variables).unwrap()).unwrap();
-    let script = format!("{variables}printf %s \"$DEFINITIONS\"");
-    let line = crate::support::stdout_of(std::process::Command::new("sh").args(["-c", &script]));
-    assert_lacks!(line, '\n');
-    let passed: Value = serde_json::from_str(line.split('|').nth(5).unwrap()).unwrap();
+    let channel = super::jobs::first_channel(&rendered(&project));
+    let passed: Value =
+        serde_json::from_str(channel["chaincodes"][0]["init"].as_str().unwrap()).unwrap();
     assert_eq!(passed, json!({"Args": [TEXT]}));
 }
 

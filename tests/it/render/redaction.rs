@@ -137,7 +137,7 @@ fn input_of_plan(build: &Build) -> Result<String, Stop> {
     // The rest of a configuration is for trying updates.
     let settings: Vec<_> = std::mem::take(&mut bundle.payload.configs)
         .values()
-        .map(Wanted::digests)
+        .map(Wanted::subjects)
         .collect();
     let objects: String = objects.iter().map(Manifest::text).collect();
     Ok(format!("{objects}{settings:?}{}", bundle.into_text()))

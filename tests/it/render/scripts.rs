@@ -2,7 +2,6 @@
 
 use crate::support::{Project, root};
 use fabkube_generate::{Template, Templates};
-use std::collections::BTreeMap;
 use std::process::Command;
 
 fn scripts() -> Vec<Template> {
@@ -16,54 +15,31 @@ fn scripts() -> Vec<Template> {
     scripts
 }
 
-pub fn text(name: &str) -> String {
+fn text(name: &str) -> String {
     std::fs::read_to_string(root().join("templates").join(name)).unwrap()
 }
 
 #[test]
 #[ignore = "needs shellcheck"]
 fn scripts_are_clean_with_shellcheck() {
-    let mut all = BTreeMap::new();
-    for script in scripts() {
-        if !script.name.starts_with("job/") {
-            all.insert(script.name, script.text);
-        }
-    }
-    // The scripts of the Jobs are checked as their containers get them, but with their comments.
-    for (name, parts) in [
-        (
-            "main",
-            "common kubernetes digests restart join-orderers main",
-        ),
-        ("peers", "common peer join-peers define-chaincodes peers"),
-        (
-            "peers-1.4",
-            "common peer join-peers instantiate-chaincodes peers",
-        ),
-    ] {
-        let parts = parts
-            .split(' ')
-            .map(|part| text(&format!("job/_{part}.sh")));
-        all.insert(name.to_owned(), parts.collect());
-    }
-
-    let folder = Project::empty();
-    let mut shellcheck = Command::new("shellcheck");
-    for (name, text) in all {
-        folder.write(&name, &text);
-        shellcheck.arg(name);
-    }
+    let folder = Project::copy_of(&root().join("templates"));
     folder.write(".shellcheckrc", "shell=sh\n");
-
-    let output = shellcheck.current_dir(folder.path()).output().unwrap();
-    let findings = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success(), "{findings}");
+    let mut others: Vec<_> = scripts().into_iter().map(|script| script.name).collect();
+    others.retain(|name| !name.starts_with("job/"));
+    let of_job = "-x -a -s bash -e SC2016,SC2153 job/_main.sh job/_start.sh";
+    for arguments in [&others.join(" "), of_job] {
+        folder.execute(Command::new("shellcheck").args(arguments.split(' ')));
+    }
 }
 
 /// Flux replaces `${name}`, Kubernetes replaces `$(NAME)`, and both replace `$$`.
 #[test]
 fn kubernetes_and_flux_find_nothing_to_substitute() {
     for Template { name, text, .. } in scripts() {
+        // These are in a ConfigMap, so they are not part of a command.
+        if name.starts_with("job/") && name != "job/_start.sh" {
+            continue;
+        }
         assert!(!text.contains("${") && !text.contains("$$"), "{name}");
         for rest in text.split("$(").skip(1) {
             if let Some((command, _)) = rest.split_once(')') {

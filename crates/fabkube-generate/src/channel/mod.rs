@@ -25,6 +25,7 @@ pub(crate) use encode::creation::{
 };
 pub(crate) use encode::definition::{as_base64, definition};
 pub use encode::definition::{definition_digest, instantiation};
+pub(crate) use encode::definition_json::definition_json;
 pub(crate) use encode::deployment::deployment;
 pub(crate) use encode::genesis::genesis_block;
 pub use encode::input::AddressForm;
@@ -42,6 +43,7 @@ pub use update::compute::{Form, Update};
 pub use update::current::{ConsensusState, Current};
 pub use update::edit::Edit;
 pub use update::order::{Operation, UpdateGroup, UpdateOrder};
+pub(crate) use update::parts::EditablePart;
 pub use update::proposal::{Review, Standing};
 pub use update::settings::{Comparison, Part, Setting, SettingHazard, SettingKey, Settings};
 pub use update::signing::Signable;

@@ -5,11 +5,11 @@ use super::{
     RetiredCa, RunLimits, Security, Volume, Workload,
 };
 use crate::crypto::{self, Usage, Wallet};
-use fabkube_model::job::chaincodes::{Defined, defined};
 use fabkube_model::{
     Consensus, Content, CreatedBy, Lifecycle, Listener, Network, OrgId, ServicePort, StateDatabase,
     Storage, Tls, names,
 };
+use fabkube_model::{Defined, defined};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl Desired {

@@ -1,10 +1,11 @@
-//! The digests by which the scripts of a Job see an edit of a channel without decoding anything.
+//! The digests by which the scripts of a Job tell edits of the files from changes by others.
 //!
 //! `render` gives them the digests of the files. Whoever has carried out these files writes the
 //! same digests to the cluster: the scripts, the operator or `apply`.
 
-use super::{Channel, Desired, Payload, digest};
+use super::{Chaincode, Channel, Desired, Payload, digest};
 use crate::channel::definition_digest;
+use crate::channel::definition_json;
 use fabkube_model::Role;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -12,19 +13,33 @@ use std::fmt;
 /// The subject that no files have. It marks a channel that may be between two versions of them.
 const UNFINISHED: &str = "unfinished";
 
+/// In place of a digest: the value does not exist.
+const ABSENT: &str = "none";
+
 /// The digest of each subject, such as `/Channel/Orderer BatchSize` or `chaincode assets`. As text,
 /// each is a line with the digest, a space and the subject. The subjects `retired keys of …` have a
-/// number instead.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// number instead. During a change, scripts list the digests of both sides, separated by commas.
+///
+/// Three kinds of subjects only help to judge the others:
+/// - `value of …`: the same value in the form that scripts can read from a channel.
+/// - `identity of …`: the part of a value that scripts cannot change.
+/// - `version … of CHAINCODE`: it has run, so it stays when the digests are replaced.
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize)]
 pub struct Digests(BTreeMap<String, String>);
 
 impl Digests {
-    /// Everything about a channel that only the loop can change.
+    /// Everything about a channel that kubectl cannot change.
     pub fn new(channel: &Channel, desired: &Desired, payload: &Payload) -> Self {
         let mut all = Self::default();
         if let Some(wanted) = payload.configs.get(&channel.name) {
-            for (subject, value) in wanted.digests() {
+            for (subject, value) in wanted.subjects() {
                 all.add(&subject, &value);
+            }
+            let features = desired.version.features();
+            if features.raft_knows_keys && (!channel.is_bft || features.bft_knows_keys) {
+                for (subject, value) in wanted.consenter_identities() {
+                    all.add(&format!("identity of {subject}"), &value);
+                }
             }
         }
         let version = format!("{}.{}", desired.version.major, desired.version.minor);
@@ -35,6 +50,11 @@ impl Digests {
             &digest(artifact.map_or(&[], Vec::as_slice)),
         );
 
+        if channel.created_by == fabkube_model::CreatedBy::Transaction {
+            // The transaction is not stored, and follows the files.
+            all.add("identity of the first block", "");
+        }
+
         // Scripts can join more peers of an org.
         let members: BTreeSet<_> = desired
             .members(channel)
@@ -44,6 +64,18 @@ impl Digests {
             })
             .collect();
         all.add("the members", &serde_json::json!(members).to_string());
+
+        let orderers: BTreeSet<_> = desired
+            .orderers_of(channel)
+            .map(|node| &node.common_name)
+            .collect();
+        all.add(
+            "identity of the members",
+            &serde_json::json!(orderers).to_string(),
+        );
+        for msp_id in members.difference(&orderers) {
+            all.add(&format!("peers of {msp_id}"), "");
+        }
 
         // These numbers only grow, so scripts can tell older files from an edit.
         let orgs: BTreeSet<_> = desired.members(channel).map(|node| &node.org).collect();
@@ -56,15 +88,43 @@ impl Digests {
         }
 
         for chaincode in &channel.chaincodes {
-            let subject = format!("chaincode {}", chaincode.name);
-            all.add(&subject, &definition_digest(&chaincode.definition));
-            let rest = serde_json::json!([chaincode.packages, chaincode.definition.sequence]);
-            all.add(
-                &format!("{subject} (packages or sequence)"),
-                &rest.to_string(),
-            );
+            all.add_chaincode(chaincode);
         }
         all
+    }
+
+    /// From a text that identifies each subject, or `None` if it does not exist.
+    pub(crate) fn of_subjects(subjects: &BTreeMap<String, Option<String>>) -> Self {
+        let all = subjects
+            .iter()
+            .map(|(subject, value)| (plain(subject), token(value.as_deref())));
+        Self(all.collect())
+    }
+
+    fn add_chaincode(&mut self, chaincode: &Chaincode) {
+        let Chaincode {
+            name, definition, ..
+        } = chaincode;
+        let subject = format!("chaincode {name}");
+        self.add(&subject, &definition_digest(definition));
+        let rest = serde_json::json!([chaincode.packages, definition.sequence]);
+        self.add(
+            &format!("{subject} (packages or sequence)"),
+            &rest.to_string(),
+        );
+        let value = definition_json(definition, chaincode.lifecycle);
+        self.add(&format!("value of {subject}"), &value.to_string());
+        self.0
+            .insert(version_subject(name, &definition.version), "ran".to_owned());
+
+        let configs = definition.collections.iter().flat_map(|all| &all.config);
+        for collection in configs.flat_map(|config| &config.static_collection_config) {
+            let content = hex::encode(prost::Message::encode_to_vec(collection));
+            self.add(
+                &format!("{subject} collection {}", collection.name),
+                &content,
+            );
+        }
     }
 
     fn add(&mut self, subject: &str, value: &str) {
@@ -85,9 +145,32 @@ impl Digests {
         self.0.is_empty()
     }
 
-    /// Whether they give a setting or a chaincode the value with this digest.
-    pub fn has(&self, subject: &str, value: &str) -> bool {
-        self.0.get(&plain(subject)) == Some(&digest(value.as_bytes()))
+    /// Whether they give a setting or a chaincode the value with this digest; `None` for no value.
+    pub fn has(&self, subject: &str, value: Option<&str>) -> bool {
+        let known = self.0.get(&plain(subject)).map_or(ABSENT, String::as_str);
+        known.split(',').any(|known| known == token(value))
+    }
+
+    /// Whether scripts can have changed a subject since the loop last finished.
+    pub fn is_editable(&self, subject: &str) -> bool {
+        !self.is_unfinished() && self.0.contains_key(&plain(&format!("value of {subject}")))
+    }
+
+    pub fn is_unfinished(&self) -> bool {
+        self.0.contains_key(UNFINISHED)
+    }
+
+    /// Whether a version of a chaincode has run.
+    pub fn has_version(&self, chaincode: &str, version: &str) -> bool {
+        self.0.contains_key(&version_subject(chaincode, version))
+    }
+
+    /// The same, with the versions of chaincodes that `earlier` digests have.
+    pub fn after(&self, earlier: Option<&Self>) -> Self {
+        let mut all = earlier.cloned().unwrap_or_default();
+        all.0.retain(|subject, _| subject.starts_with("version "));
+        all.0.extend(self.0.clone());
+        all
     }
 
     /// The same, marked so that scripts accept no files.
@@ -107,10 +190,19 @@ impl fmt::Display for Digests {
     }
 }
 
-/// Replaces the characters that JSON would escape, because scripts read the text from JSON.
-fn plain(subject: &str) -> String {
+/// The subject which says that a version of a chaincode has run.
+pub(crate) fn version_subject(chaincode: &str, version: &str) -> String {
+    plain(&format!("version {version} of {chaincode}"))
+}
+
+/// A subject as digests have it: on one line, and without special characters.
+pub(crate) fn plain(subject: &str) -> String {
     subject.replace(
         |c: char| !c.is_ascii_alphanumeric() && !" /.:_-()".contains(c),
         "?",
     )
+}
+
+fn token(value: Option<&str>) -> String {
+    value.map_or(ABSENT.to_owned(), |value| digest(value.as_bytes()))
 }

@@ -8,6 +8,7 @@ mod settings;
 
 pub use bundle::{Bundle, Payload};
 pub use digests::Digests;
+pub(crate) use digests::{plain, version_subject};
 pub use settings::WorkloadSettings;
 
 pub use build::joins;

@@ -5,7 +5,6 @@ use super::import::LocalState;
 use super::organization::Organization;
 use crate::channel::FirstBlock;
 use crate::crypto::{MspFolder, Trusted};
-use fabkube_model::job::elsewhere;
 use fabkube_model::yaml::Spanned;
 use fabkube_model::{Code, OrgKind, Problem, Problems, Stop, lock};
 
@@ -27,7 +26,7 @@ pub(super) fn known(
     }
     let members = [OrgKind::Orderer, OrgKind::Peer]
         .into_iter()
-        .flat_map(|kind| elsewhere::orgs(local.network, kind));
+        .flat_map(|kind| local.network.external_members(kind));
     for (_, dir) in members.filter(|(member, _)| member.msp_id == msp_id) {
         all.push(MspFolder::elsewhere(dir, &mut Problems::new())?);
     }

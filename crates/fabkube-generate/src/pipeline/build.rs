@@ -105,6 +105,8 @@ pub fn build_despite_faults(
             generated: &generated,
             renderer: &renderer,
             objects: &objects,
+            templates,
+            faults: &faults,
         };
         objects.extend(jobs.render_all(&content, &bundle, problems)?);
     }
@@ -147,7 +149,7 @@ impl Build {
         problems: &mut Problems,
     ) -> Result<(Generated, Vec<Manifest>), Stop> {
         let network = &self.generated.network;
-        jobs::note_old_blocks(network, &self.content.starts, problems);
+
         self.objects
             .retain(|object| network.agents.has_jobs || !object.is_for_jobs);
         let manifests = render::print(self.objects, secrets, network, problems)?;

@@ -2,9 +2,9 @@
 
 use super::Generated;
 use crate::chaincode::{self, Package};
-use crate::channel::{self, AddressForm, Current, Encoding, Faults, Signable, Start, Wanted};
+use crate::channel::{self, AddressForm, Encoding, Faults, Signable, Wanted};
 use crate::crypto::{Material, OwnCertificates, RetiredCa, Revocations, Wallet};
-use crate::desired::{Bundle, Desired, Digests, Key, Payload, WorkloadSettings, digest};
+use crate::desired::{Bundle, Desired, Key, Payload, WorkloadSettings, digest};
 use crate::render::{Manifest, Object};
 use fabkube_model::{CreatedBy, Network, OrgId, Problem, Problems, Severity, Stop, guard};
 use std::collections::BTreeMap;
@@ -14,10 +14,6 @@ pub(super) struct BundleContent {
     /// From public files only.
     pub desired: Desired,
     pub payload: Payload,
-    /// In the order of the network's channels.
-    pub starts: Vec<Start>,
-    /// In the same order.
-    pub digests: Vec<Digests>,
     pub packages: Vec<Packed>,
     /// Its errors say why packages are missing.
     pub packing_problems: Problems,
@@ -45,13 +41,8 @@ impl BundleContent {
         };
         let desired = desired(generated, &public_wallets(generated), &packages);
         Ok(Self {
-            digests: desired
-                .channels
-                .iter()
-                .map(|channel| Digests::new(channel, &desired, &payload))
-                .collect(),
             desired,
-            starts: starts(&generated.network, &payload, problems)?,
+
             payload,
             packages,
             packing_problems,
@@ -303,29 +294,4 @@ fn add_packages(network: &Network, packages: &[Packed], desired: &mut Desired) {
             }
         }
     }
-}
-
-/// How each channel of the network would start, in their order.
-fn starts(
-    network: &Network,
-    payload: &Payload,
-    problems: &mut Problems,
-) -> Result<Vec<Start>, Stop> {
-    let system = network.system_channel();
-    let mut all = Vec::new();
-    for channel in &network.channels {
-        let wanted = &payload.configs[&channel.name];
-        all.push(match (channel.created_by, system) {
-            (CreatedBy::Transaction, None) => Start::default(),
-            (CreatedBy::Transaction, Some(system)) => {
-                Start::of_transaction(&payload.configs[&system.name], wanted)
-            }
-            (CreatedBy::Block | CreatedBy::SystemBlock, _) => {
-                let block = &payload.genesis_artifacts[&channel.name];
-                let block = Current::from_bytes(block, channel.place.clone(), problems)?;
-                Start::of_block(&block, wanted)
-            }
-        });
-    }
-    Ok(all)
 }

@@ -19,6 +19,11 @@ pub struct Manifest {
 }
 
 impl Manifest {
+    /// Whether it is a Job, or one of its ConfigMaps.
+    pub(super) fn is_of_job(&self) -> bool {
+        self.template.starts_with("job/")
+    }
+
     /// Creates an object from a rendered document, or returns why it is not an object.
     pub fn new(value: &Value, template: String, place: Place) -> Result<Self, String> {
         let metadata = &value["metadata"];

@@ -21,7 +21,7 @@ mod secret_data;
 mod supplied;
 mod templates;
 
-pub(crate) use context::{ConfigMapData, Descriptions, Scripts};
+pub(crate) use context::{ConfigMapData, Descriptions, Scripts, config_map_parts};
 pub use context::{Masking, ScopeBuilder};
 pub use external_secrets::secret_store_entry;
 pub use manifest::Manifest;

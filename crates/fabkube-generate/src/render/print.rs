@@ -85,7 +85,7 @@ fn for_cluster(object: Object, secrets: SecretsMode) -> Result<Manifest, Problem
         object.secret_data.reveal(&mut manifest)?;
     }
     // A plan compares Secrets by their data, and never compares the objects of Jobs.
-    if !manifest.is_secret() && !manifest.template.starts_with("job/") {
+    if !manifest.is_secret() && !manifest.is_of_job() {
         manifest.add_checksum(&object.checksum);
     }
     Ok(manifest)
@@ -98,16 +98,12 @@ fn check_sizes(objects: &[Object], problems: &mut Problems) {
             continue;
         }
         let Manifest {
-            kind,
-            name,
-            template,
-            place,
-            ..
+            kind, name, place, ..
         } = &object.manifest;
         let fact = format!("the {kind} `{name}` has {} KiB", size / 1024);
         let problem = if size > LARGEST_SIZE {
             let message = format!("{fact}, but Kubernetes accepts at most 1024");
-            let help = if template.starts_with("job/") {
+            let help = if object.manifest.is_of_job() {
                 "write `jobs: {enabled: false}` in values.yaml, and deploy with `fabkube apply`"
             } else {
                 "make it smaller, or split it into several objects"

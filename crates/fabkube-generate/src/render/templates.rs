@@ -45,7 +45,7 @@ impl Template {
         is_partial(&self.name)
     }
 
-    /// A script is a partial with plain shell commands, such as `peer/_start.sh`.
+    /// A script is a partial with plain shell or jq code, such as `peer/_start.sh`.
     pub fn is_script(&self) -> bool {
         is_script(&self.name)
     }
@@ -62,7 +62,8 @@ fn is_partial(name: &str) -> bool {
 }
 
 fn is_script(name: &str) -> bool {
-    is_partial(name) && Path::new(name).extension() == Some("sh".as_ref())
+    let extension = Path::new(name).extension();
+    is_partial(name) && extension.is_some_and(|end| end == "sh" || end == "jq")
 }
 
 /// Whose files a folder of templates has.

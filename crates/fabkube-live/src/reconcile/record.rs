@@ -232,6 +232,13 @@ impl Record {
         self.values.insert(key, both.into());
     }
 
+    /// Notes that somebody else has set the running value.
+    pub fn disown(&mut self, key: &str, running: Option<&str>) {
+        if let Some(known) = self.values.get_mut(key) {
+            known.retain(|digest| digest != running.unwrap_or(ABSENT));
+        }
+    }
+
     /// Keeps the entry of a value that cannot be seen now.
     pub fn keep(&mut self, before: Option<&Record>, key: String) {
         match before.map(|record| record.values.get(&key)) {

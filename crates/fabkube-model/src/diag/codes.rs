@@ -335,7 +335,6 @@ codes! {
 
     // Any subject. A new code takes the next number.
     FK1006 Error RestoreWithoutNamespace
-    FK1010 Note BlockDiffersFromFiles
     FK1011 Error UnknownEnvironment
     FK1012 Error NeedsEnvironment
     FK1013 Error KeysOutsideEnvironments

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// A file and, if known, a line in it. It is cheap to clone, because every value keeps its own.
-/// The default is no place, for values that do not come from a file.
+/// Values that do not come from a file have an empty place.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Place {
     file: Arc<str>,

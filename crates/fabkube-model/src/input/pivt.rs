@@ -241,6 +241,15 @@ pub(super) fn take_out(tree: &mut Node, problems: &mut Problems) {
             problems.report_at(Code::PivtSetting, &key.place, message, instead);
         });
     }
+
+    // fabkube once had the settings of its Jobs beside those of PIVT's flows.
+    take(tree, "flow", &mut |key, rest| {
+        if matches!(&rest.content, Content::Mapping(pairs) if !pairs.is_empty()) {
+            let message = "unknown key `flow`";
+            let help = "move these settings to `jobs`, whose `image` is `hyperledger/fabric-tools`";
+            problems.report_at(Code::UnknownKey, &key.place, message, help);
+        }
+    });
 }
 
 /// Removes the keys at a path and passes them to `taken` with their values. `[]` means every entry

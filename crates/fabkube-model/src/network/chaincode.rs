@@ -232,3 +232,30 @@ pub struct ChaincodeTls {
     /// The names in a generated certificate.
     pub sans: Vec<String>,
 }
+
+/// A chaincode, and a channel that it is defined in.
+#[derive(Clone, Copy, Debug)]
+pub struct Defined<'n> {
+    pub chaincode: &'n Chaincode,
+    pub of: &'n ChaincodeChannel,
+}
+
+/// The definitions of the chosen chaincodes that are installed here. Each channel gets only the
+/// last version in the list.
+pub fn defined<'n>(chosen: &[&'n Chaincode], channel: Option<&str>) -> Vec<Defined<'n>> {
+    let mut defined: Vec<Defined<'n>> = Vec::new();
+    for &chaincode in chosen {
+        if chaincode.installs.is_empty() {
+            continue;
+        }
+        for of in &chaincode.channels {
+            if channel.is_none_or(|name| of.name == name) {
+                defined.retain(|earlier| {
+                    earlier.chaincode.name != chaincode.name || earlier.of.name != of.name
+                });
+                defined.push(Defined { chaincode, of });
+            }
+        }
+    }
+    defined
+}

@@ -20,7 +20,6 @@ mod fabric_ca;
 mod forward;
 mod host_port;
 mod immutable;
-pub mod job;
 mod kafka;
 mod kubernetes;
 pub(crate) mod monitoring;
@@ -46,7 +45,7 @@ pub use application::take_definitions;
 pub(crate) use chaincode::ChaincodePlugins;
 pub use chaincode::{
     Build, Chaincode, ChaincodeChannel, ChaincodeServer, ChaincodeTls, Collection, Content,
-    Endorsement, Install, Lifecycle, ServerTls,
+    Defined, Endorsement, Install, Lifecycle, ServerTls, defined,
 };
 pub(crate) use chaincode_runtime::{ChaincodeRuntime, K8sBuilder};
 pub use channel::{
@@ -104,6 +103,7 @@ pub use workload::Workload;
 use crate::diag::{Code, Place, Problems, Stop, names_or};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 /// A whole network. Everything is in the user's order: ordering orgs first, then peer orgs, as
 /// their file lists them.
@@ -141,7 +141,7 @@ pub struct Network {
     /// Kafka, if channels use it and fabkube runs it.
     pub kafka: Option<Kafka>,
     /// Settings for the Jobs, flows and backups. Its image has curl.
-    pub flow: PodTemplate,
+    pub job_pod: PodTemplate,
     #[serde(skip)]
     pub agents: agent::Settings,
     /// How many brokers should store a channel's topic; `None` if no channel uses Kafka.
@@ -159,6 +159,26 @@ pub struct Network {
 }
 
 impl Network {
+    /// The members of channels that other companies run, with the folders of their MSPs. Each MSP
+    /// ID is listed once.
+    pub fn external_members(&self, kind: OrgKind) -> Vec<(&MemberOrg, &Path)> {
+        let mut found: Vec<(&MemberOrg, &Path)> = Vec::new();
+        for channel in &self.channels {
+            let members = match kind {
+                OrgKind::Orderer => channel.config.orderer_orgs(),
+                OrgKind::Peer => channel.config.application_orgs(),
+            };
+            for member in members {
+                if let MspSource::Folder(dir) = &member.msp
+                    && !found.iter().any(|(known, _)| known.msp_id == member.msp_id)
+                {
+                    found.push((member, dir));
+                }
+            }
+        }
+        found
+    }
+
     pub fn org(&self, id: OrgId) -> &Org {
         &self.orgs[id.index()]
     }

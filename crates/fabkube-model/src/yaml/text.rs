@@ -39,7 +39,11 @@ fn write(position: Position, out: &mut String, value: &Value) {
         Value::Mapping(map) if map.is_empty() => position.plain(out, "{}"),
         Value::Sequence(items) => {
             for (index, item) in items.iter().enumerate() {
-                write(position.item(out, index), out, item);
+                let position = position.item(out, index);
+                match projected_source(item) {
+                    Some(line) => position.plain(out, &line),
+                    None => write(position, out, item),
+                }
             }
         }
         Value::Mapping(map) => {
@@ -52,6 +56,40 @@ fn write(position: Position, out: &mut String, value: &Value) {
             }
         }
         Value::Tagged(tagged) => write(position, out, &tagged.value),
+    }
+}
+
+/// A source of a projected volume, on one line. A Job has two for each node, which would be most
+/// of its lines.
+fn projected_source(item: &Value) -> Option<String> {
+    let is_source = item.as_mapping()?.len() == 1
+        && ["secret", "configMap"]
+            .iter()
+            .any(|kind| item[kind].is_mapping());
+    is_source.then(|| in_flow_style(item))?
+}
+
+/// `None` unless all scalars are simple names.
+fn in_flow_style(value: &Value) -> Option<String> {
+    match value {
+        Value::String(text) => text
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || "-.".contains(c))
+            .then(|| one_line(text).to_string()),
+        Value::Sequence(items) => {
+            let items: Option<Vec<_>> = items.iter().map(in_flow_style).collect();
+            Some(format!("[{}]", items?.join(", ")))
+        }
+        Value::Mapping(map) => {
+            let entries: Option<Vec<_>> = map
+                .iter()
+                .map(|(key, item)| {
+                    Some(format!("{}: {}", in_flow_style(key)?, in_flow_style(item)?))
+                })
+                .collect();
+            Some(format!("{{{}}}", entries?.join(", ")))
+        }
+        _ => None,
     }
 }
 

@@ -13,33 +13,6 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
 data:
-  network.sh: |
-    NAMESPACES='ord
-    org1'
-    LEASES='ord'
-    RECORD_LABELS='{
-      "app.kubernetes.io/component": "record",
-      "app.kubernetes.io/instance": "ordered-by-kafka",
-      "app.kubernetes.io/managed-by": "fabkube",
-      "app.kubernetes.io/name": "fabkube",
-      "app.kubernetes.io/part-of": "ordered-by-kafka"
-    }'
-    TLS='true'
-    ORDERERS='orderer-orderer0.ord.svc.cluster.local:7050 orderer.ord.pem
-    orderer-orderer1.ord.svc.cluster.local:7050 orderer.ord.pem'
-    PEERS='org1 Org1MSP org1.org1.pem org1-peer0.org1.svc.cluster.local:7051 org1-peer1.org1.svc.cluster.local:7051'
-    CONSENTERS=''
-    METRICS='http://orderer-orderer0.ord.svc.cluster.local:9443/metrics
-    http://org1-peer0.org1.svc.cluster.local:9443/metrics'
-    CHANNELS='testchainid ordered-by-kafka-record-3c06096203 ordered-by-kafka-record-3c06096203-digests
-    mychannel ordered-by-kafka-record-6c1a493db1 ordered-by-kafka-record-6c1a493db1-digests'
-    CERTIFICATES_CHECKSUM='c56b7b63d970872f7a10f87c7082cf5ac8771ca0279e33fec0339c2d5165ca93'
-    OBSTACLE=''
-  nodes: |
-    ord orderer-orderer0 orderer sha256-c3fbc6ca71364497814b
-    ord orderer-orderer1 orderer sha256-625de184ca00617207c9
-    org1 org1-peer0 peer
-    org1 org1-peer1 peer
   orderer.ord.pem: |
     -----BEGIN CERTIFICATE-----
     MIICQjCCAemgAwIBAgIQbtCjuf6+1GJrEUiKp6icMjAKBggqhkjOPQQDAjBsMQsw

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-3d49ba0635
+  name: ordered-by-kafka-job-929f59ae46
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -27,6 +27,7 @@ spec:
             - 1
             - 2
             - 3
+  activeDeadlineSeconds: 3600
   template:
     metadata:
       labels:
@@ -36,8 +37,6 @@ spec:
         app.kubernetes.io/name: fabric-flow
         app.kubernetes.io/part-of: ordered-by-kafka
         fabkube/job: ordered-by-kafka
-      annotations:
-        kubectl.kubernetes.io/default-container: main
     spec:
       restartPolicy: Never
       serviceAccountName: ordered-by-kafka-job
@@ -53,435 +52,28 @@ spec:
           type: RuntimeDefault
       containers:
         - name: main
-          image: docker.io/curlimages/curl:8.16.0
+          image: docker.io/hyperledger/fabric-tools:2.5.16
           imagePullPolicy: IfNotPresent
           command:
-            - sh
+            - bash
             - -c
             - |
-              set -eu
-              work=$(mktemp -d) files=$SHARED/files why='' reported=''
-              say() { printf '%s %s\n' "$(date -u +%H:%M:%S)" "$*"; }
-
-              stop() {
-                printf '%s\n' "$(printf '%s' "$1" | tr '\n' ' ')" >>"$SHARED/failed"
-                exit 3
-              }
-              refuse() { stop "$1: run \`fabkube apply\`"; }
-              give_up() {
-                stop "$1. See \`fabkube status\`. Correct your files and apply them, or retry with the same files after \
-              \`kubectl -n $NAMESPACE delete job $JOB\`"
-              }
-
-              await() {
-                problem=$1 first_try=$(date +%s)
-                shift
-                progress
-                until "$@"; do
-                  [ "$(date +%s)" -lt "$deadline" ] || give_up "$problem within $TIMEOUT seconds: $why"
-                  if [ "$(since "$first_try")" -ge 10 ] && [ "$why" != "$reported" ]; then
-                    reported=$why
-                    say "waiting: $why"
-                  fi
-                  sleep "$PAUSE"
-                done
-              }
-              progress() { deadline=$(($(date +%s) + TIMEOUT)); }
-              since() { echo $(($(date +%s) - $1)); }
-
-              for_orgs() {
-                workers=''
-                for variables in "$files"/*."$1".sh; do
-                  [ -e "$variables" ] || continue
-                  (
-                    work=$(mktemp -d)
-                    . "$variables"
-                    "$2"
-                  ) &
-                  workers="$workers $!"
-                done
-                for worker in $workers; do wait "$worker" || give_up "the script for the $1 has failed"; done
-                touch "$SHARED/$1.done"
-              }
-
-
-              api() {
-                method=$1 path=$2 status=''
-                shift 2
-                case $path in *\?*) url="$path&pretty=true" ;; *) url="$path?pretty=true" ;; esac
-                case $KUBERNETES_SERVICE_HOST in *:*) host="[$KUBERNETES_SERVICE_HOST]" ;; *) host=$KUBERNETES_SERVICE_HOST ;; esac
-                printf 'Authorization: Bearer %s\n' "$(cat "$ACCOUNT/token")" >"$work/header"
-                status=$(curl --silent --show-error --noproxy '*' --max-time 60 --request "$method" --header "@$work/header" \
-                  --cacert "$ACCOUNT/ca.crt" --output "$work/answer" --write-out '%{http_code}' "$@" \
-                  "https://$host:$KUBERNETES_SERVICE_PORT$url" 2>"$work/log") || { why=$(cat "$work/log"); return 1; }
-                case $status in 2* | 404) return 0 ;; esac
-                why="Kubernetes answers $method $path with $status: $(field message)"
-                return 1
-              }
-              send() { api "$1" "$2" --max-time 5 --header 'Content-Type: application/json' --data "$3"; }
-              delete() { api DELETE "$1?propagationPolicy=Background"; }
-
-              field() { sed -n "s/^ *\"$1\": \"\(.*\)\",*\$/\1/p" "$work/answer" | head -n 1; }
-
-              config_maps=/api/v1/namespaces/$NAMESPACE/configmaps
-              jobs=/apis/batch/v1/namespaces/$NAMESPACE/jobs
-
-              replace_jobs() {
-                api GET "$jobs?labelSelector=fabkube/job%3D$NETWORK" || return 1
-                others=$(sed -n 's/^        "name": "\(.*\)",$/\1/p' "$work/answer")
-                api GET "$config_maps/$NETWORK-job" || return 1
-                if [ "$(field current)" != "$JOB" ]; then
-                  why="other manifests were applied after those of this Job"
-                  [ "$(since "$first_try")" -lt 15 ] || delete "$jobs/$JOB"
-                  return 1
-                fi
-                for other in $others; do [ "$other" = "$JOB" ] || delete "$jobs/$other" || return 1; done
-                delete "/apis/apps/v1/namespaces/$NAMESPACE/deployments/$NETWORK-operator" &&
-                  delete "$config_maps/$NETWORK-operator-files-0"
-              }
-
-              take_lease() {
-                leases=/apis/coordination.k8s.io/v1/namespaces/$1/leases
-                api GET "$leases/fabkube" || return 1
-                holder=$(field holderIdentity) version=$(field resourceVersion)
-                if [ -n "$holder" ] && [ "$holder" != "$identity" ]; then
-                  why="$holder is changing the network"
-                  [ "$version" = "$seen_version" ] || { seen_version=$version seen_at=$(date +%s) && progress; }
-                  [ "$(since "$seen_at")" -gt 15 ] || return 1
-                fi
-                lease=$(printf '{"metadata": {"name": "fabkube", "resourceVersion": "%s"},
-                  "spec": {"holderIdentity": "%s", "leaseDurationSeconds": 15, "renewTime": "%s.000000Z"}}' \
-                  "$version" "$identity" "$(date -u +%Y-%m-%dT%H:%M:%S)")
-                if [ -z "$version" ]; then send POST "$leases" "$lease"; else send PUT "$leases/fabkube" "$lease"; fi &&
-                  field resourceVersion >"$work/lease-$1"
-              }
-              identity="the pod $NAMESPACE/$(uname -n)" seen_version=''
-
-              renew_leases() {
-                for place in $LEASES; do
-                  held=$(cat "$work/lease-$place")
-                  take_lease "$place" || return 1
-                  [ "$version" = "$held" ] || { why="the Lease has expired"; return 1; }
-                done
-              }
-
-              release_leases() {
-                for place in $LEASES; do
-                  [ -e "$work/lease-$place" ] || continue
-                  send DELETE "/apis/coordination.k8s.io/v1/namespaces/$place/leases/fabkube" \
-                    "{\"preconditions\": {\"resourceVersion\": \"$(cat "$work/lease-$place")\"}}" || true
-                  rm "$work/lease-$place"
-                done
-              }
-
-              exclusively() {
-                result=0
-                for place in $LEASES; do take_lease "$place" || { result=1 && break; }; done
-                { [ $result = 0 ] && has_no_restore && "$@"; } || result=1
-                release_leases
-                return $result
-              }
-
-              has_no_restore() {
-                api GET "$config_maps/$NETWORK-restore" || return 1
-                [ "$status" = 404 ] || stop "a restore is unfinished: complete it with \`fabkube backup restore\`"
-              }
-
-
-              check_age() {
-                api GET "$config_maps/$applied" || return 1
-                older=$(printf '%b' "$(field digests)" | awk '
-                  $2 != "retired" { next }
-                  FILENAME == ARGV[1] { own[$5] = $1; next }
-                  ($5 in own) && own[$5] + 0 < $1 + 0 { print $5; exit }' "$files/$channel.digests" -)
-                [ -z "$older" ] || stop "these files are older than the network, which has revoked or replaced keys of $older \
-              since: get the newest files, or undo the \`git revert\`, and run \`fabkube apply\` with those"
-              }
-
-              check_channel() {
-                api GET "$config_maps/$applied" || return 1
-                if [ "$status" = 404 ]; then
-                  api GET "$config_maps/$record" || return 1
-                  [ "$status" = 404 ] || refuse "$channel: no record says that your files were carried out"
-                  [ ! -e "$files/$channel.stale" ] || stop "$channel: $(cat "$files/$channel.stale")"
-                  return 0
-                fi
-
-                printf '%b' "$(field digests)" >"$SHARED/$channel.applied"
-                edits=$(awk '
-                  $2 == "retired" { next }
-                  { subject = substr($0, length($1) + 2); sides[subject]++ }
-                  FILENAME == ARGV[1] { old[subject] = $1; next }
-                  { new[subject] = $1 }
-                  END {
-                    for (subject in sides)
-                      if (old[subject] "" != new[subject] "" && (sides[subject] == 2 || subject !~ /^chaincode /)) print subject
-                  }' "$SHARED/$channel.applied" "$files/$channel.digests" | sort)
-                [ -n "$edits" ] || return 0
-                [ "$edits" != unfinished ] ||
-                  stop "$channel: an earlier change of this channel is unfinished: run \`fabkube apply\` with the newest files"
-                edits=$(printf '%s\n' "$edits" | grep -vx unfinished |
-                  awk 'NR <= 4 { printf "%s%s", (NR > 1 ? ", " : ""), $0 } END { if (NR > 4) printf " and %d more", NR - 4 }')
-                refuse "$channel: your files change $edits, which this Job cannot do"
-              }
-
-              write_digests() {
-                {
-                  printf 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: "%s", labels: %s}\n' \
-                    "$applied" "$(printf '%s' "$RECORD_LABELS" | tr -d '\n')"
-                  printf 'data:\n  format: "1"\n  digests: |\n'
-                  sed 's/^/    /'
-                } >"$work/record"
-                renew_leases && api PATCH "$config_maps/$applied?fieldManager=fabkube&force=true" --max-time 5 \
-                  --header 'Content-Type: application/apply-patch+yaml' --data-binary "@$work/record"
-              }
-
-              record_beginning() {
-                check_channel || return 1
-                [ ! -e "$SHARED/$channel.applied" ] || return 0
-                grep -v '^[^ ]* chaincode ' "$files/$channel.digests" >"$work/digests"
-                write_digests <"$work/digests"
-              }
-              record_end() { check_channel && write_digests <"$files/$channel.digests"; }
-
-              for_channels() {
-                while read -r channel record applied; do
-                  [ -z "$channel" ] || "$1" || return 1
-                done <<END
-              $CHANNELS
-              END
-              }
-
-
-              look() {
-                selector='labelSelector=app.kubernetes.io/component+in+(peer,orderer)'
-                : >"$work/objects"
-                for place in "$@"; do
-                  for list in "/apis/apps/v1/namespaces/$place/statefulsets" "/api/v1/namespaces/$place/pods"; do
-                    api GET "$list?$selector" || return 1
-                    cat "$work/answer" >>"$work/objects"
-                  done
-                done
-                awk -F '"' '
-                  FILENAME == ARGV[1] {
-                    depth = length($1)
-                    if (depth == 2 && $2 == "kind") kind = $4
-                    else if (depth == 8 && $2 == "name") name = $4
-                    else if (depth == 8 && $2 == "namespace") object = kind " " $4 " " name
-                    else if (depth == 8 || depth == 10) value[object, $2] = (NF > 3 ? $4 : substr($3, 3) + 0)
-                    else if (depth == 12 && $2 == "type") condition = $4
-                    else if (depth == 12 && $2 == "status" && condition == "Ready") ready[object] = ($4 == "True")
-                    else if ($2 == "restartCount" && substr($3, 3) + 0 >= 2) failing[object] = 1
-                    else if ($2 == "reason" && $4 ~ /InvalidImageName|NeverPull/) failing[object] = 1
-                    else if ($2 == "message" && /pull.*(not found|manifest unknown|denied|nauthorized|no match)/) failing[object] = 1
-                    next
-                  }
-                  {
-                    split($0, node, " ")
-                    set = "StatefulSetList " node[1] " " node[2]
-                    pod = "PodList " node[1] " " node[2] "-0"
-                    is_old = value[pod, "controller-revision-hash"] != value[set, "updateRevision"]
-                    if (node[4] != "" && value[set, "checksum/manifest"] "" != node[4] "") state = "unapplied"
-                    else if (value[set, "generation"] != value[set, "observedGeneration"]) state = "starting"
-                    else if (value[pod, "uid"] == "" || value[pod, "deletionTimestamp"] != "") state = "starting"
-                    else if (ready[pod]) state = is_old ? "outdated" : "current"
-                    else if (is_old) state = "stuck"
-                    else state = failing[pod] ? "failing" : "starting"
-                    print state, node[3], node[1], node[2], value[pod, "uid"]
-                  }' "$work/objects" "$files/nodes" >"$work/states"
-              }
-
-              find_node() {
-                grep -E "^($1) ($2) ($3) " "$work/states" >"$work/found" && read -r state role where name uid <"$work/found"
-              }
-
-              has_manifests() {
-                if find_node unapplied '.*' "$NAMESPACE"; then
-                  why="the StatefulSet $name differs from the manifests of this Job"
-                  return 1
-                fi
-                why="the Secrets of the nodes have other certificates than your files"
-                [ "$(checksum "$CERTIFICATES")" = "$CERTIFICATES_CHECKSUM" ]
-              }
-
-              choose_node() {
-                look $NAMESPACES && has_manifests || return 1
-                if find_node stuck '.*' "$NAMESPACE"; then return 0; fi
-
-                why="the nodes are starting"
-                find_node outdated '.*' "$NAMESPACE" || return 1
-                why="the orderers have not confirmed their channels yet"
-                [ -e "$SHARED/orderers.done" ] || return 1
-                if find_node 'starting|stuck|failing' "orderer|$role" '.*' ||
-                  { [ "$role" = peer ] && find_node outdated orderer '.*'; }; then
-                  why="$name is $state" disturbed=$(date +%s)
-                  return 1
-                fi
-                why="the last node has only just become ready"
-                [ "$(since "$disturbed")" -ge "$SETTLE" ]
-              }
-
-              restart_node() {
-                choose_node && renew_leases || return 1
-                say "restarting $name, which has old settings or certificates"
-                disturbed=$(date +%s)
-                send DELETE "/api/v1/namespaces/$NAMESPACE/pods/$name-0" "{\"preconditions\": {\"uid\": \"$uid\"}}"
-              }
-
-              check_failures() {
-                if find_node failing '.*' '.*'; then
-                  [ "$(since "$last_healthy")" -lt 60 ] ||
-                    give_up "$name does not start (\`kubectl -n $where describe pod $name-0\`, \`fabkube logs $name\`)"
-                else
-                  last_healthy=$(date +%s)
-                fi
-              }
-
-              roll_out() {
-                look "$NAMESPACE" && has_manifests || return 1
-                if find_node 'outdated|stuck' '.*' "$NAMESPACE"; then
-                  if choose_node; then exclusively restart_node; fi
-                  left=$(grep -c '^outdated ' "$work/states")
-                  [ "$left" = "$left_before" ] || { left_before=$left && progress; }
-                elif find_node 'starting|failing' '.*' "$NAMESPACE"; then
-                  why="$name is $state"
-                else
-                  last_healthy=$(date +%s)
-                  return 0
-                fi
-                check_failures
-                return 1
-              }
-
-
-              ask() {
-                url=https://$1/participation/v1/channels$2
-                shift 2
-                status=$(curl --silent --show-error --connect-timeout 3 --max-time 60 --output "$work/answer" --write-out '%{http_code}' \
-                  --cacert "$ADMIN/tls/ca.crt" --cert "$ADMIN/tls/tls.crt" \
-                  --key "$ADMIN/tls/tls.key" "$@" "$url" 2>"$work/log") ||
-                  { why=$(cat "$work/log"); return 1; }
-                why="it responded with HTTP $status: $(cat "$work/answer")"
-              }
-              answers() { ask "$address" "/$channel" && { [ "$status" = 200 ] || [ "$status" = 404 ]; }; }
-
-              joins() {
-                ask "$address" '' --form "config-block=@$files/$channel.block" || return 1
-                case $status in 201) return 0 ;; 4*) refusal=$why ;; *) return 1 ;; esac
-                answers || return 1
-                [ "$status" = 200 ] || refuse "$channel: the orderer at $address rejects the genesis block: $refusal"
-              }
-
-              has_metrics() { why=$(curl --silent --show-error --connect-timeout 3 --fail --max-time 10 --output "$work/answer" "$url" 2>&1); }
-
-              join_orderers() {
-                touch "$work/empty" "$work/used"
-                while read -r channel address; do
-                  [ -n "$channel" ] || continue
-                  await "$channel: the orderer at $address did not respond" answers
-                  if [ "$status" = 404 ]; then echo "$channel $address" >>"$work/empty"
-                  elif ! grep -q '"height":[01][,}]' "$work/answer"; then echo "$channel" >>"$work/used"; fi
-                done <<END
-              $JOINS
-              END
-                for url in $METRICS; do
-                  [ -s "$work/empty" ] || break
-                  await "cannot read $url" has_metrics
-                  sed -n '/ [01]$/!s/^ledger_blockchain_height{channel="\(.*\)"}.*/\1/p' "$work/answer" >>"$work/used"
-                done
-                while read -r channel address; do
-                  if [ -e "$SHARED/$channel.applied" ] || grep -qxF "$channel" "$work/used"; then
-                    refuse "$channel: the channel is in use, but the orderer at $address lacks it"
-                  fi
-                done <"$work/empty"
-
-                while read -r channel address; do
-                  await "$channel: the orderer at $address did not join" joins
-                  say "$channel: the orderer at $address has joined the channel"
-                done <"$work/empty"
-              }
-
-
-              checksum() { (cd "$1" && for file in *; do [ ! -f "$file" ] || sha256sum -- "$file"; done) | sort | sha256sum | cut -c -64; }
-
-              copy_files() {
-                why="they differ from those of this Job"
-                rm -rf "$files" && mkdir "$files" && cp "$FILES"/* "$files" && [ "$(checksum "$files")" = "$CHECKSUM" ]
-              }
-
-              may_begin() { look "$NAMESPACE" && has_manifests && exclusively for_channels check_channel; }
-
-              is_done() {
-                cat <&4
-                [ ! -e "$SHARED/failed" ] || exit 3
-                if [ -e "$SHARED/orderers.done" ] && [ ! -e "$SHARED/peers.alive" ]; then
-                  exclusively for_channels record_beginning || return 1
-                  touch "$SHARED/peers.alive"
-                  if ls "$files"/*.peers.sh >/dev/null 2>&1; then echo >&3; else touch "$SHARED/peers.done"; fi
-                fi
-                has_no_restore && roll_out || return 1
-
-                why="channels and chaincodes are being set up"
-                [ -z "$(find "$SHARED" -name peers.alive -mmin -1)" ] || progress
-                [ -e "$SHARED/peers.done" ] && exclusively for_channels record_end
-              }
-
-              finish() {
-                release_leases
-                cat <&4
-                [ ! -e "$SHARED/failed" ] || say "stopped: $(head -n 1 "$SHARED/failed" | tee "$TERMINATION_LOG")"
-              }
-
-              mkfifo "$work/pipe"
-              touch "$SHARED/log"
-              exec 3<>"$work/pipe" 4<"$SHARED/log"
-              mv "$work/pipe" "$SHARED/pipe"
-              LEASES=''
-              trap finish EXIT
-              trap 'exit 143' TERM
-
-              await "the earlier Jobs were not replaced" replace_jobs
-              await "the ConfigMaps did not get the right files" copy_files
-              . "$files/network.sh"
-              await "the records could not be read" for_channels check_age
-              [ -z "$OBSTACLE" ] || stop "$OBSTACLE"
-              await "the manifests were not applied" may_begin
-
-              for_orgs orderers join_orderers >>"$SHARED/log" 2>&1 3>&- &
-              disturbed=$(date +%s) last_healthy=$(date +%s) left_before=''
-              await "the network did not become ready" is_done
-              cat <&4
-              say "done"
+              mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
+              [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
+              PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
+            - "28b3156c16d6b5e9dc970b6ccbf9522105f9ab57276361c10c2e41954499e209"
           env:
-            - name: HOME
-              value: /tmp
-            - name: SHARED
-              value: /tmp
             - name: NAMESPACE
               value: ord
+            - name: NETWORK
+              value: ordered-by-kafka
             - name: JOB
               valueFrom:
                 fieldRef:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
-            - name: TIMEOUT
-              value: "600"
-            - name: PAUSE
-              value: "1"
-            - name: NETWORK
-              value: ordered-by-kafka
-            - name: SETTLE
-              value: "6"
-            - name: ACCOUNT
-              value: /var/run/secrets/kubernetes.io/serviceaccount
-            - name: TERMINATION_LOG
-              value: /dev/termination-log
-            - name: CERTIFICATES
-              value: /certificates
-            - name: FILES
-              value: /files
             - name: CHECKSUM
-              value: "dadbae5e9ec418bd705df881a1eb3061f93912dbe9915026a3a4cae72253e037"
+              value: "2b0669137721d6b95d40140325b018991730b15be57cd6e622b63b898c71341c"
           resources:
             requests:
               cpu: 50m
@@ -498,16 +90,14 @@ spec:
               mountPath: /tmp
             - name: msp-1
               mountPath: /etc/fabkube/orderer-msp/msp
-              readOnly: true
             - name: tls-1
               mountPath: /etc/fabkube/orderer-msp/tls
-              readOnly: true
+            - name: scripts
+              mountPath: /scripts
             - name: files
               mountPath: /files
-              readOnly: true
             - name: certificates
               mountPath: /certificates
-              readOnly: true
       volumes:
         - name: tmp
           emptyDir: {}
@@ -530,37 +120,20 @@ spec:
           secret:
             secretName: orderer-admin-tls
             defaultMode: 288
+        - name: scripts
+          configMap:
+            name: ordered-by-kafka-job-scripts
         - name: files
           projected:
             sources:
-              - configMap:
-                  name: ordered-by-kafka-job-channel-mychannel
-              - configMap:
-                  name: ordered-by-kafka-job-channel-testchainid
-              - configMap:
-                  name: ordered-by-kafka-job-network
-              - configMap:
-                  name: ordered-by-kafka-job-org-orderer
+              - {configMap: {name: ordered-by-kafka-job-channel-mychannel}}
+              - {configMap: {name: ordered-by-kafka-job-channel-testchainid}}
+              - {configMap: {name: ordered-by-kafka-job-document-0}}
+              - {configMap: {name: ordered-by-kafka-job-network}}
         - name: certificates
           projected:
             sources:
-              - secret:
-                  name: orderer-orderer0-msp
-                  items:
-                    - key: cert.pem
-                      path: orderer-orderer0-msp
-              - secret:
-                  name: orderer-orderer0-tls
-                  items:
-                    - key: tls.crt
-                      path: orderer-orderer0-tls
-              - secret:
-                  name: orderer-orderer1-msp
-                  items:
-                    - key: cert.pem
-                      path: orderer-orderer1-msp
-              - secret:
-                  name: orderer-orderer1-tls
-                  items:
-                    - key: tls.crt
-                      path: orderer-orderer1-tls
+              - {secret: {name: orderer-orderer0-msp, items: [{key: cert.pem, path: orderer-orderer0-msp}]}}
+              - {secret: {name: orderer-orderer0-tls, items: [{key: tls.crt, path: orderer-orderer0-tls}]}}
+              - {secret: {name: orderer-orderer1-msp, items: [{key: cert.pem, path: orderer-orderer1-msp}]}}
+              - {secret: {name: orderer-orderer1-tls, items: [{key: tls.crt, path: orderer-orderer1-tls}]}}

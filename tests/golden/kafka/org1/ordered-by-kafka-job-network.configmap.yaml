@@ -13,32 +13,6 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
 data:
-  network.sh: |
-    NAMESPACES='ord
-    org1'
-    LEASES='ord org1'
-    RECORD_LABELS='{
-      "app.kubernetes.io/component": "record",
-      "app.kubernetes.io/instance": "ordered-by-kafka",
-      "app.kubernetes.io/managed-by": "fabkube",
-      "app.kubernetes.io/name": "fabkube",
-      "app.kubernetes.io/part-of": "ordered-by-kafka"
-    }'
-    TLS='true'
-    ORDERERS='orderer-orderer0.ord.svc.cluster.local:7050 orderer.ord.pem
-    orderer-orderer1.ord.svc.cluster.local:7050 orderer.ord.pem'
-    PEERS='org1 Org1MSP org1.org1.pem org1-peer0.org1.svc.cluster.local:7051 org1-peer1.org1.svc.cluster.local:7051'
-    CONSENTERS=''
-    METRICS='http://orderer-orderer0.ord.svc.cluster.local:9443/metrics
-    http://org1-peer0.org1.svc.cluster.local:9443/metrics'
-    CHANNELS='mychannel ordered-by-kafka-record-6c1a493db1 ordered-by-kafka-record-6c1a493db1-digests'
-    CERTIFICATES_CHECKSUM='fc4453a48cfb1f706c2b8227d8fb67a904c5ae3ae7f5e30ec6a87c1e9172b0bb'
-    OBSTACLE=''
-  nodes: |
-    ord orderer-orderer0 orderer
-    ord orderer-orderer1 orderer
-    org1 org1-peer0 peer sha256-f8835b773649b7e085b4
-    org1 org1-peer1 peer sha256-ce4ffc22b67a09257710
   orderer.ord.pem: |
     -----BEGIN CERTIFICATE-----
     MIICQjCCAemgAwIBAgIQbtCjuf6+1GJrEUiKp6icMjAKBggqhkjOPQQDAjBsMQsw

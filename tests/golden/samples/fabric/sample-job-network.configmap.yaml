@@ -13,39 +13,6 @@ metadata:
     app.kubernetes.io/part-of: sample
     fabkube/job: sample
 data:
-  network.sh: |
-    NAMESPACES='fabric'
-    LEASES='fabric'
-    RECORD_LABELS='{
-      "app.kubernetes.io/component": "record",
-      "app.kubernetes.io/instance": "sample",
-      "app.kubernetes.io/managed-by": "fabkube",
-      "app.kubernetes.io/name": "fabkube",
-      "app.kubernetes.io/part-of": "sample"
-    }'
-    TLS='true'
-    ORDERERS='orderer-orderer0.fabric.svc.cluster.local:7050 orderer.fabric.pem
-    orderer-orderer1.fabric.svc.cluster.local:7050 orderer.fabric.pem
-    orderer-orderer2.fabric.svc.cluster.local:7050 orderer.fabric.pem'
-    PEERS='org1 Org1MSP org1.fabric.pem org1-peer0.fabric.svc.cluster.local:7051 org1-peer1.fabric.svc.cluster.local:7051
-    org2 Org2MSP org2.fabric.pem org2-peer0.fabric.svc.cluster.local:7051 org2-peer1.fabric.svc.cluster.local:7051'
-    CONSENTERS='mychannel orderer-orderer0.fabric.svc.cluster.local:7050 orderer.fabric.pem
-    mychannel orderer-orderer1.fabric.svc.cluster.local:7050 orderer.fabric.pem
-    mychannel orderer-orderer2.fabric.svc.cluster.local:7050 orderer.fabric.pem'
-    METRICS='http://orderer-orderer0.fabric.svc.cluster.local:9443/metrics
-    http://org1-peer0.fabric.svc.cluster.local:9443/metrics
-    http://org2-peer0.fabric.svc.cluster.local:9443/metrics'
-    CHANNELS='mychannel sample-record-6c1a493db1 sample-record-6c1a493db1-digests'
-    CERTIFICATES_CHECKSUM='02476a9416d8be1923f6c41af5cf47453c5699c6bf005183e09aa86ebc4a0ba4'
-    OBSTACLE=''
-  nodes: |
-    fabric orderer-orderer0 orderer sha256-f44b947ca35c56fa520c
-    fabric orderer-orderer1 orderer sha256-fe686cb043c728d1c7e1
-    fabric orderer-orderer2 orderer sha256-80698eb14498d5ba537b
-    fabric org1-peer0 peer sha256-bfda2c8b4fb9c5369d00
-    fabric org1-peer1 peer sha256-546beb31a319a010c164
-    fabric org2-peer0 peer sha256-a0520ef5cf7aa3b0a37d
-    fabric org2-peer1 peer sha256-575edfd8bbfd34d00f93
   orderer.fabric.pem: |
     -----BEGIN CERTIFICATE-----
     MIICQjCCAemgAwIBAgIQVa5q1EpnlJoHUbEsndT3dDAKBggqhkjOPQQDAjBsMQsw

@@ -4,7 +4,7 @@ use super::input::Encoding;
 use crate::channel::config::policy::endorsement;
 use crate::channel::config::trial::{Identity, Kind, Known};
 use crate::crypto::MemberCerts;
-use fabkube_model::job::chaincodes::defined;
+use fabkube_model::defined;
 use fabkube_model::{Channel, Lifecycle, OrgKind, Role};
 use std::collections::BTreeMap;
 

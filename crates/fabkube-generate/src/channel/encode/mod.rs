@@ -3,6 +3,7 @@
 
 pub(super) mod creation;
 pub(super) mod definition;
+pub(super) mod definition_json;
 pub(super) mod deployment;
 pub(super) mod genesis;
 pub(super) mod groups;

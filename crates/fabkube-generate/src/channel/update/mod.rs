@@ -11,6 +11,7 @@ pub(super) mod signing;
 pub(super) mod wanted;
 mod checks;
 mod foreign;
+pub(super) mod parts;
 pub(super) mod start;
 pub(super) mod order;
 mod words;

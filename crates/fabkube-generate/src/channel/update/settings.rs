@@ -214,18 +214,6 @@ impl Setting {
     }
 }
 
-impl Wanted {
-    /// The digest of each setting, by its name. Parts that the files only name share one.
-    pub fn digests(&self) -> BTreeMap<String, String> {
-        let elsewhere = hex::encode(self.elsewhere());
-        settings(self.group())
-            .into_iter()
-            .map(|(key, setting)| (key.to_string(), setting.digest))
-            .chain([("the members of other companies".to_owned(), elsewhere)])
-            .collect()
-    }
-}
-
 impl Comparison {
     /// Whether so many peers of an org are enough to endorse its approval of a definition.
     pub fn can_approve(&self, msp_id: &str, peers: usize) -> bool {

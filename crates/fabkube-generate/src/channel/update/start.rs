@@ -1,78 +1,97 @@
-//! How the configuration with which a channel starts differs from the files.
+//! The way from the configuration with which a channel starts to the one in the files.
 
-use super::changes::{self, Change, ChangeKind, Element};
+use super::changes::both;
 use super::current::Current;
 use super::edit::edited;
+use super::parts::{EditablePart, subjects};
 use super::settings::{Part, SettingKey};
 use super::wanted::Wanted;
 use crate::channel::config::block::transaction;
+use crate::channel::config::consensus::is_bft;
 use crate::channel::config::delta;
 use crate::channel::config::orgs::msp_id_of;
 use fabkube_model::Problems;
-use fabric_proto::configtx::ConfigUpdateEnvelope;
+use fabric_proto::configtx::{ConfigGroup, ConfigUpdateEnvelope};
 use std::collections::BTreeMap;
 
-/// What a new channel lacks.
-#[derive(Debug, Default)]
+const ANCHOR_PEERS: &str = "AnchorPeers";
+
+/// What the scripts of a Job need to bring a channel up to date.
+#[derive(Default)]
 pub(crate) struct Start {
-    /// By MSP ID: an unsigned transaction that gives an org its first anchor peers.
+    /// The [`Wanted::subjects`] with which a new channel differs; `None` if it lacks them.
+    pub differences: BTreeMap<String, Option<String>>,
+    pub parts: Vec<EditablePart>,
+    /// For BFT, by MSP ID: an unsigned transaction that gives an org its first anchor peers.
     pub anchors: BTreeMap<String, Vec<u8>>,
-    /// All other differences, in words.
-    pub differences: Vec<String>,
 }
 
 impl Start {
-    /// Compares the configuration in a first block with the files.
+    /// For a channel that starts with this block.
     pub(crate) fn of_block(block: &Current, wanted: &Wanted) -> Self {
-        let mut start = Self::default();
         let Ok(target) = wanted.clone().target(block, &mut Problems::new()) else {
-            start.differences.push("the members".to_owned());
-            return start;
+            return Self {
+                differences: [("the members of other companies".to_owned(), None)].into(),
+                ..Self::default()
+            };
         };
 
-        let mut keys = Vec::new();
+        let mut anchors = BTreeMap::new();
         for (name, org) in block.group.groups_at(&["Application"]) {
-            if org.values.contains_key("AnchorPeers") {
+            if org.values.contains_key(ANCHOR_PEERS) || !is_bft(&block.group) {
                 continue;
             }
-            let key = SettingKey::new(&["Application", name], Part::Value("AnchorPeers".into()));
-            let group = edited(&block.group, &target.group, std::slice::from_ref(&key));
+            let key = SettingKey::new(&["Application", name], Part::Value(ANCHOR_PEERS.into()));
+            let group = edited(&block.group, &target.group, &[key]);
             let update = delta::config_update(&block.channel, &block.group, &group);
             if let Some((msp_id, update)) = msp_id_of(org).zip(update) {
                 let envelope = ConfigUpdateEnvelope::unsigned(&update);
-                start
-                    .anchors
-                    .insert(msp_id, transaction(&block.channel, &envelope, None));
-                keys.push(key);
+                anchors.insert(msp_id, transaction(&block.channel, &envelope, None));
             }
         }
-
-        let with_anchors = edited(&block.group, &target.group, &keys);
-        let mut found = changes::between(&with_anchors, &target.group);
-        found.retain(|change| {
-            let is_in_new_group =
-                change.element != Element::Group && block.group.at(&change.group).is_none();
-            change.kind != ChangeKind::Reencoded && !is_in_new_group
-        });
-        start.differences = found.iter().map(describe).collect();
-        start
+        Self {
+            differences: differences(&block.group, &target.group),
+            parts: wanted.editable_parts(&block.group),
+            anchors,
+        }
     }
 
-    /// For a channel that a transaction creates: the settings that it gets from the system channel,
-    /// although its profile has others. [`Self::anchors`] is left empty.
-    pub(crate) fn of_transaction(system: &Wanted, wanted: &Wanted) -> Self {
-        let mut found = changes::between(system.group(), wanted.group());
-        found.retain(|change| change.group.first().is_some_and(|name| name == "Orderer"));
+    /// For a channel that a transaction creates. It starts without anchor peers, and with the
+    /// Orderer section of the system channel.
+    pub(crate) fn of_transaction(system: Option<&Wanted>, wanted: &Wanted) -> Self {
+        let mut first = wanted.group().clone();
+        if let Some(orderer) = system.and_then(|system| system.group().at(&["Orderer"])) {
+            first.groups.insert("Orderer".to_owned(), orderer.clone());
+        }
+        if let Some(application) = first.at_mut(&["Application"]) {
+            for org in application.groups.values_mut() {
+                org.values.remove(ANCHOR_PEERS);
+            }
+        }
         Self {
-            differences: found.iter().map(describe).collect(),
-            ..Self::default()
+            differences: differences(&first, wanted.group()),
+            // Nothing says which members a running channel was created with.
+            parts: wanted.editable_parts(&ConfigGroup::default()),
+            anchors: BTreeMap::new(),
         }
     }
 }
 
-fn describe(change: &Change) -> String {
-    change
-        .to_string()
-        .trim_start()
-        .replace(char::is_control, " ")
+fn differences(first: &ConfigGroup, target: &ConfigGroup) -> BTreeMap<String, Option<String>> {
+    let mut all = BTreeMap::new();
+    if first == target {
+        return all;
+    }
+
+    let [old, new] = [first, target].map(subjects);
+    for subject in both(old.keys(), new.keys()) {
+        // An org's first anchor peers are part of the set-up, even where scripts make no edits.
+        let is_set_up = subject.starts_with('/')
+            && subject.ends_with(ANCHOR_PEERS)
+            && !old.contains_key(subject);
+        if old.get(subject) != new.get(subject) && !is_set_up {
+            all.insert(subject.clone(), old.get(subject).cloned());
+        }
+    }
+    all
 }

@@ -5,6 +5,7 @@
 use super::current::{Current, Target};
 use super::foreign::{Elsewhere, key_in};
 use super::normalize;
+use super::settings::{Part, SettingKey};
 use crate::channel::config::consensus::{consenters, orderer_type, replace_consenters};
 use crate::channel::config::orgs::{key_of, msp_id_of, msp_of, sections};
 use crate::channel::config::trial::{self, Known, Objections, Places};
@@ -13,7 +14,9 @@ use crate::channel::encode::input::Encoding;
 use crate::channel::encode::known::known;
 use crate::crypto::{Certificate, MspFolder, OwnCertificates, Usage};
 use fabkube_model::yaml::Mapping;
-use fabkube_model::{Channel, Code, CreatedBy, Network, Place, Problem, Problems, Role, Stop};
+use fabkube_model::{
+    Channel, Code, CreatedBy, Network, Place, Problem, Problems, Role, Severity, Stop,
+};
 use fabric_proto::configtx::ConfigGroup;
 use prost::Message;
 
@@ -58,6 +61,22 @@ pub struct Faults {
     pub problems: Vec<Problem>,
     /// The reason not to create it. Only the cluster shows whether it is new.
     pub refusal: Option<Problem>,
+    objections: Objections,
+}
+
+impl Faults {
+    /// Why a change to this value of the files may harm the channel.
+    pub(crate) fn risk(&self, key: &SettingKey) -> Option<&String> {
+        let Objections { fatal, doubts } = &self.objections;
+        let is_about_rights = !matches!(key.part, Part::Value(_)) || key.is_value("ACLs");
+        let doubt = doubts.iter().find(|(doubt, _)| match doubt.as_str() {
+            trial::TIMEOUT => key.is_value("BatchTimeout"),
+            trial::SIGNED_SIZE => true,
+            trial::ENDPOINTS | trial::QUICK_ELECTION => false,
+            _ => is_about_rights,
+        });
+        fatal.as_ref().or(doubt.map(|(_, reason)| reason))
+    }
 }
 
 /// Channels without the orgs and consenters that are defined elsewhere.
@@ -211,15 +230,28 @@ impl Wanted {
             };
             objections = trial::try_config(None, root, &without_chaincodes, certificates);
         }
+        let mut reported = objections.clone();
         if !found.is_empty() {
             // The problems of a chaincode say this more exactly.
-            objections
+            reported
                 .doubts
                 .retain(|key, _| !key.starts_with(trial::ENDORSERS));
         }
+        let mut problems = reported.warnings(channel);
+        if let Some(problem) = found
+            .iter()
+            .find(|problem| problem.severity != Severity::Note)
+        {
+            objections
+                .doubts
+                .insert(trial::ENDORSERS.to_owned(), problem.message.clone());
+        }
+        objections.doubts.extend(trial::lacks_room(self.group()));
+        problems.extend(found);
         Faults {
-            problems: [objections.warnings(channel), found].concat(),
+            problems,
             refusal: objections.refusal(self.channel(), &self.places),
+            objections,
         }
     }
 

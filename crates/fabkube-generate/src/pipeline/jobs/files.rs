@@ -1,97 +1,77 @@
-//! The files that the scripts of the Jobs read. None of them is secret.
+//! The scripts of the Jobs, and the files that they read. None of them is secret.
 
-use super::replace_command;
-use crate::channel::{self, AddressForm, AnchorsOf, Start};
-use crate::crypto::MspFolder;
-use crate::desired::joins;
+use super::channels::PreparedChannel;
+use super::endorsers::external_root;
+use super::{JobRenderer, chaincodes, document};
+use crate::crypto::{KeyKind, MspFolder};
 use crate::pipeline::Generated;
-use crate::pipeline::bundle::{BundleContent, Packed};
-use crate::render::{ConfigMapData, Object, Scripts};
+use crate::pipeline::bundle::BundleContent;
+use crate::render::{ConfigMapData, Object, Scripts, Templates, config_map_parts};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::agent::Agent;
-use fabkube_model::job::chaincodes::{self, Packaged};
-use fabkube_model::job::{elsewhere, variables};
-use fabkube_model::{
-    Channel, CreatedBy, Network, Org, OrgId, OrgKind, OrgRoot, Place, Problem, Problems, Role,
-    Stop, first, guard, names,
-};
+use fabkube_model::{Network, Org, OrgKind, OrgRoot, Place, Problem, Problems, Stop, guard, names};
+use rayon::prelude::*;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 
 /// The contents of files, by name.
-type Files = BTreeMap<String, Vec<u8>>;
+pub(super) type Files = BTreeMap<String, Vec<u8>>;
 
 /// The files of all Jobs of a network.
 pub(super) struct ScriptFiles<'a> {
     generated: &'a Generated,
+    content: &'a BundleContent,
+    code: Files,
     /// Root certificates and collections.
     common: Files,
-    /// In the order of the network's channels.
-    channels: Vec<ChannelFiles>,
-    packages: Vec<Packaged>,
-    /// The contents of the packages, by ID.
-    archives: &'a Files,
-    /// Why the Jobs fail at once.
-    obstacle: Option<String>,
-}
-
-struct ChannelFiles {
-    /// Its digests, its first block or transaction, and the transactions for anchor peers.
-    files: Files,
-    /// Its line in the variable `CHANNELS`.
-    line: String,
-    /// Its line in the variable `ANCHORS` of each org that has such a transaction.
-    anchors: BTreeMap<OrgId, String>,
+    /// A system channel comes first.
+    channels: Vec<PreparedChannel<'a>>,
 }
 
 impl<'a> ScriptFiles<'a> {
     pub(super) fn new(
-        generated: &'a Generated,
+        jobs: &JobRenderer<'a>,
         content: &'a BundleContent,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
+        let JobRenderer {
+            generated, faults, ..
+        } = *jobs;
         let network = &generated.network;
-        let replaced = generated.stores.old_lock.replacing.keys().next();
-        let mut obstacle =
-            replaced.map(|org| format!("a CA of {org} is being replaced: run `fabkube apply`"));
-        if content.packing_problems.has_errors() {
-            obstacle = Some("a chaincode could not be packed: `fabkube check` says why".to_owned());
-        }
-
-        if !has_plain_msp_ids(network) {
-            obstacle = Some("scripts accept only letters, digits and `-_.` in MSP IDs: set `fabkube.image`, or switch off `jobs.enabled` and run `fabkube apply`".to_owned());
-        }
-
         let mut common = roots(generated)?;
         common.extend(collections(network));
-        let mut channels = Vec::new();
-        for (index, channel) in network.channels_with_anchor_peers().iter().enumerate() {
-            let mut own = ChannelFiles::new(generated, channel, &content.starts[index], problems)?;
-            own.files.insert(
-                format!("{}.digests", channel.name),
-                content.digests[index].to_string().into(),
-            );
-            channels.push(own);
-        }
+
+        let mut channels = (0..network.channels.len())
+            .into_par_iter()
+            .map(|index| PreparedChannel::new(network, content, faults, index))
+            .collect::<Result<Vec<_>, _>>()?;
+        channels.sort_by_key(|own| own.channel.created_by != fabkube_model::CreatedBy::SystemBlock);
 
         // The files of packages are checked when they are read, and can be test keys.
-        for (name, content) in channels.iter().flat_map(|own| &own.files).chain(&common) {
+        let configs: Files = content
+            .payload
+            .configs
+            .iter()
+            .map(|(name, config)| (name.clone(), config.to_bytes()))
+            .collect();
+        for (name, content) in channels
+            .iter()
+            .flat_map(|own| &own.files)
+            .chain(&common)
+            .chain(&configs)
+        {
             if guard::holds_key(content) {
                 let problem = Problem::private_key(&format!("the file `{name}` of the Jobs"));
-                return Err(problem.at(&Place::option(name)).into());
+                problems.push(problem.at(&Place::option(name)));
+                return Err(Stop::Reported);
             }
         }
         Ok(Self {
             generated,
+            content,
+            code: code(jobs.templates),
             common,
             channels,
-            packages: content
-                .packages
-                .iter()
-                .map(|packed| packaged(network, packed))
-                .collect(),
-            archives: &content.payload.packages,
-            obstacle,
         })
     }
 
@@ -99,57 +79,45 @@ impl<'a> ScriptFiles<'a> {
     pub(super) fn of_job(&self, job: &Agent, objects: &[Object]) -> Scripts {
         let network = &self.generated.network;
         let namespace = &job.workload.namespace;
-        let mut maps = BTreeMap::<String, Files>::new();
-
-        let mut lines = Vec::new();
-        for (channel, own) in network.channels.iter().zip(&self.channels) {
-            if job
-                .admins
-                .iter()
-                .any(|org| joins(network, *org, channel) && !network.org(*org).nodes.is_empty())
-            {
-                // Channels whose names differ only in a dot share a ConfigMap.
-                let name = format!("{}-channel-{}", job.account, names::slug(&channel.name));
-                maps.entry(name).or_default().extend(own.files.clone());
-                lines.push(own.line.as_str());
-            }
-        }
-        for org in job.admins.iter().map(|org| network.org(*org)) {
-            if !org.nodes.is_empty() {
-                maps.insert(
-                    format!("{}-org-{}", job.account, org.name),
-                    self.of_org(org),
-                );
-            }
-        }
-        for package in self
-            .packages
-            .iter()
-            .filter(|package| job.admins.contains(&package.org))
-        {
-            let archive = self.archives.get(&package.id).cloned().unwrap_or_default();
-            maps.insert(
-                chaincodes::files_of(network, package),
-                [(package.file.clone(), archive)].into(),
-            );
-        }
-
         let (certificates, of_certificates) = self.certificates(namespace);
-        let mut all = variables::of_network(network, namespace);
-        all.extend([
-            ("CHANNELS", lines.join("\n")),
-            ("CERTIFICATES_CHECKSUM", of_certificates),
-            ("OBSTACLE", self.obstacle.clone().unwrap_or_default()),
-        ]);
-        let mut common = self.common.clone();
-        common.insert("network.sh".to_owned(), variables::to_shell(&all).into());
-        common.insert(
-            "nodes".to_owned(),
-            nodes(network, namespace, objects).into(),
-        );
-        maps.insert(format!("{}-network", job.account), common);
+        let mut document =
+            document::Document::new(self.generated, self.content, job, objects, of_certificates);
+
+        let mut maps = BTreeMap::<String, Files>::new();
+        for own in &self.channels {
+            if let Some(entry) = own.entry(namespace) {
+                document.channels.push(entry);
+                // Channels whose names differ only in a dot share a ConfigMap.
+                let name = format!("{}-channel-{}", job.account, names::slug(&own.channel.name));
+                maps.entry(name).or_default().extend(own.files.clone());
+            }
+        }
+        for packed in &self.content.packages {
+            if job.admins.contains(&packed.org) {
+                let org = network.org(packed.org);
+                let server = names::chaincode_server(&org.name, &packed.chaincode, &packed.version);
+                let file = (
+                    chaincodes::package_file(org, packed),
+                    packed.package.bytes.clone(),
+                );
+                maps.insert(format!("{server}-package"), [file].into());
+            }
+        }
+        maps.insert(format!("{}-network", job.account), self.common.clone());
+        let text = serde_json::to_string(&document).unwrap_or_default();
+        for (index, part) in config_map_parts(&text).into_iter().enumerate() {
+            let file = (format!("network.json.{index:04}"), part.into());
+            maps.insert(format!("{}-document-{index}", job.account), [file].into());
+        }
 
         Scripts {
+            code: self
+                .code
+                .iter()
+                .map(|(name, text)| (name.clone(), String::from_utf8_lossy(text).into()))
+                .collect(),
+            code_checksum: checksum(&self.code),
+            copies_peer: self.has_ed25519_keys(job) && network.orgs.iter().any(Org::has_peers),
             checksum: checksum(maps.values().flatten()),
             config_maps: maps
                 .into_iter()
@@ -159,23 +127,15 @@ impl<'a> ScriptFiles<'a> {
         }
     }
 
-    fn of_org(&self, org: &Org) -> Files {
-        let mut all = variables::of_org(&self.generated.network, org, &self.packages);
-        let mut kind = "orderers";
-        if org.kind == OrgKind::Peer {
-            kind = "peers";
-            let anchors: Vec<_> = self
-                .channels
-                .iter()
-                .filter_map(|own| own.anchors.get(&org.id).cloned())
-                .collect();
-            all.push(("ANCHORS", anchors.join("\n")));
-        }
-        [(
-            format!("{}.{kind}.sh", org.name),
-            variables::to_shell(&all).into(),
-        )]
-        .into()
+    /// The `peer` of Fabric 2.5 cannot load an MSP with such a key.
+    fn has_ed25519_keys(&self, job: &Agent) -> bool {
+        job.admins.iter().any(|org| {
+            let public = self.generated.material.public().org(*org);
+            let users = public.users.iter().map(|user| &user.certificate);
+            users
+                .chain([&public.ca])
+                .any(|certificate| certificate.key_kind == KeyKind::Ed25519)
+        })
     }
 
     /// [`Scripts::certificates`], and the checksum of the folder in which a Job mounts them.
@@ -198,107 +158,17 @@ impl<'a> ScriptFiles<'a> {
     }
 }
 
-impl ChannelFiles {
-    /// `channel` has the anchor peers that fabkube chooses.
-    fn new(
-        generated: &Generated,
-        channel: &Channel,
-        start: &Start,
-        problems: &mut Problems,
-    ) -> Result<Self, Stop> {
-        let network = &generated.network;
-        let name = &channel.name;
-        let mut files = Files::new();
-        match channel.created_by {
-            CreatedBy::SystemBlock => {}
-            CreatedBy::Block => {
-                let block = generated
-                    .artifacts
-                    .blocks
-                    .iter()
-                    .find(|block| block.channel == *name);
-                files.extend(block.map(|block| (block.file.clone(), block.bytes.clone())));
-            }
-            CreatedBy::Transaction => {
-                let creation = channel::without_time(&channel::channel_creation(channel)?)?;
-                files.insert(channel.transaction_file(), creation);
-            }
-        }
-
-        let mut anchors = BTreeMap::new();
-        for member in channel.config.application_orgs() {
-            let Some(org) = member.org() else { continue };
-            let mut transaction = start.anchors.get(&member.msp_id).cloned();
-            if channel.created_by == CreatedBy::Transaction && !member.anchor_peers.is_empty() {
-                let of = AnchorsOf {
-                    network,
-                    org: &member.msp_id,
-                    hosts: AddressForm::Deployed,
-                    was_created: true,
-                };
-                let file = channel::anchor_peers(channel, &of, problems)?;
-                transaction = Some(channel::without_time(&file.bytes)?);
-            }
-            if let Some(transaction) = transaction {
-                files.insert(format!("{}.{name}.anchors.tx", member.msp_id), transaction);
-                let hosts: Vec<_> = member
-                    .anchor_peers
-                    .iter()
-                    .map(|anchor| anchor.address.deployed().host.clone())
-                    .collect();
-                anchors.insert(org, format!("{name} {}", hosts.join(",")));
-            }
-        }
-
-        let record = names::record(&network.name, name);
-        let digests = names::digests(&network.name, name);
-        if !start.differences.is_empty() {
-            files.insert(format!("{name}.stale"), stale_start(channel, start).into());
-        }
-        Ok(Self {
-            files,
-            line: format!("{name} {record} {digests}"),
-            anchors,
-        })
-    }
-}
-
-/// Why the scripts do not create a channel that would start with another configuration.
-fn stale_start(channel: &Channel, start: &Start) -> String {
-    let mut text = format!(
-        "it begins without these edits:\n{:.150}:\nrun `fabkube apply`",
-        first(2, start.differences.iter())
-    );
-    // Orderers start a system channel at once.
-    if channel.created_by == CreatedBy::Block {
-        text += &format!("; or, if it never ran, {}", replace_command(channel));
-    }
-    text + "\n"
-}
-
-/// The file `nodes`, which `_restart.sh` describes.
-fn nodes(network: &Network, namespace: &str, objects: &[Object]) -> String {
-    let checksums: BTreeMap<_, _> = objects
-        .iter()
-        .filter(|Object { manifest, .. }| {
-            manifest.kind == "StatefulSet" && manifest.namespace.as_deref() == Some(namespace)
-        })
-        .map(|object| (&object.manifest.name, &object.checksum))
-        .collect();
-    let mut nodes: Vec<_> = network.nodes().collect();
-    nodes.sort_by_key(|node| node.role != Role::Orderer);
-
-    let mut text = String::new();
-    for node in nodes {
-        text += &format!("{} {} {}", node.namespace, node.name, node.role.as_str());
-        if node.namespace == namespace
-            && let Some(checksum) = checksums.get(&node.name)
+/// The scripts in `job/`, except the one in the Job itself, which checks the others.
+fn code(templates: &Templates) -> Files {
+    let mut all = Files::new();
+    for script in templates.iter().filter(|file| file.is_script()) {
+        if let Some(name) = script.name.strip_prefix("job/")
+            && name != "_start.sh"
         {
-            text += &format!(" {checksum}");
+            all.insert(name.to_owned(), script.text.clone().into());
         }
-        text.push('\n');
     }
-    text
+    all
 }
 
 /// What `sha256sum * | sort | sha256sum` prints in a folder with these files.
@@ -356,40 +226,11 @@ fn roots(
         );
     }
     for kind in [OrgKind::Orderer, OrgKind::Peer] {
-        for (member, dir) in elsewhere::orgs(network, kind) {
+        for (member, dir) in network.external_members(kind) {
             let files = MspFolder::elsewhere(dir, &mut Problems::new())?.tlscacerts;
             let bytes = files.into_iter().flat_map(|file| file.bytes).collect();
-            roots.insert(elsewhere::root_file(member), bytes);
+            roots.insert(external_root(member), bytes);
         }
     }
     Ok(roots)
-}
-
-/// Fabric accepts any MSP ID, but the scripts put them into expressions for sed and the shell.
-fn has_plain_msp_ids(network: &Network) -> bool {
-    let members = network
-        .channels
-        .iter()
-        .flat_map(|channel| channel.config.orgs());
-    members
-        .flat_map(|(_, org)| org.msp_id.chars())
-        .all(|c| c.is_alphanumeric() || "-_.".contains(c))
-}
-
-fn packaged(
-    network: &Network,
-    Packed {
-        chaincode,
-        version,
-        org,
-        package,
-    }: &Packed,
-) -> Packaged {
-    Packaged {
-        org: *org,
-        chaincode: chaincode.clone(),
-        version: version.clone(),
-        file: chaincodes::file_name(&package.file(&network.org(*org).msp_id)),
-        id: package.id.clone(),
-    }
 }

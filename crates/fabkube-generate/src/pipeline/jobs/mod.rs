@@ -1,22 +1,30 @@
 //! The Jobs that carry out the manifests after `kubectl apply`.
 
+mod chaincodes;
+mod channels;
+mod document;
+mod endorsers;
 mod files;
 
 use super::Generated;
 use super::bundle::BundleContent;
-use crate::channel::Start;
+use crate::channel::Faults;
 use crate::desired::digest;
-use crate::render::{Object, Renderer, Scope, Scripts};
+use crate::render::{Object, Renderer, Scope, Scripts, Templates};
 use fabkube_model::agent::Agent;
-use fabkube_model::{Channel, Code, CreatedBy, Network, Problem, Problems, Stop, first, names};
+use fabkube_model::{Problems, Stop, names};
 use files::ScriptFiles;
 use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
 
 pub(super) struct JobRenderer<'a> {
     pub generated: &'a Generated,
     pub renderer: &'a Renderer<'a>,
     /// All other objects of the network.
     pub objects: &'a [Object],
+    pub templates: &'a Templates,
+    /// By channel.
+    pub faults: &'a BTreeMap<String, Faults>,
 }
 
 impl JobRenderer<'_> {
@@ -30,7 +38,7 @@ impl JobRenderer<'_> {
         let network = &self.generated.network;
         let files = match network.agents.image {
             Some(_) => None,
-            None => Some(ScriptFiles::new(self.generated, content, problems)?),
+            None => Some(ScriptFiles::new(self, content, problems)?),
         };
         let checksum = digest(bundle.as_bytes());
         let mut objects = Vec::new();
@@ -80,39 +88,4 @@ impl JobRenderer<'_> {
         objects.extend(renderer.scope(&renderer.scopes.job(&job, of_agent, scripts), problems));
         objects
     }
-}
-
-/// One note for all channels whose stored block differs from the files.
-pub(super) fn note_old_blocks(network: &Network, starts: &[Start], problems: &mut Problems) {
-    let mut facts = Vec::new();
-    let mut commands = Vec::new();
-    for (channel, start) in network.channels.iter().zip(starts) {
-        if channel.created_by != CreatedBy::Transaction && !start.differences.is_empty() {
-            facts.push(format!(
-                "`{}` ({:.200})",
-                channel.name,
-                first(2, start.differences.iter())
-            ));
-            commands.push(replace_command(channel));
-        }
-    }
-    if !facts.is_empty() {
-        let message = format!(
-            "your files differ from the first block of {}",
-            first(3, facts.iter())
-        );
-        let help = format!(
-            "this is normal for a running channel, also after it has been updated (`fabkube explain \
-             channels`); only if it never ran, replace the block: {}",
-            first(3, commands.iter())
-        );
-        problems.push(Problem::new(Code::BlockDiffersFromFiles, message).help(help));
-    }
-}
-
-fn replace_command(channel: &Channel) -> String {
-    format!(
-        "`fabkube channel genesis --replace --channel {}`",
-        channel.name
-    )
 }

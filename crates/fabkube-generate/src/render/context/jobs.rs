@@ -9,13 +9,18 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// The most bytes of a bundle in one ConfigMap. `kubectl apply` copies it into an annotation.
+/// The most bytes of a text in one ConfigMap. `kubectl apply` copies it into an annotation.
 const PART_SIZE: usize = 100 * 1024;
 
-/// What the scripts of a Job read.
+/// The scripts of a Job, and what they read.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Scripts {
-    /// By name. The Job mounts all of them in one folder.
+    /// The scripts themselves, by the names of their files.
+    pub code: BTreeMap<String, String>,
+    pub code_checksum: String,
+    /// Whether the Job needs the `peer` of the peers' image.
+    pub copies_peer: bool,
+    /// Their files, by the name of the ConfigMap. The Job mounts all of them in one folder.
     pub config_maps: BTreeMap<String, ConfigMapData>,
     /// Of that folder.
     pub checksum: String,
@@ -28,6 +33,7 @@ impl Scripts {
     pub fn without_contents(&self) -> Self {
         let mut empty = self.clone();
         empty.certificates.clear();
+        empty.code.clear();
         for files in empty.config_maps.values_mut() {
             files
                 .text
@@ -47,18 +53,26 @@ pub struct ConfigMapData {
     pub binary: BTreeMap<String, String>,
 }
 
+/// Cuts a text into parts that each fit into a ConfigMap.
+pub(crate) fn config_map_parts(mut text: &str) -> Vec<&str> {
+    let mut parts = Vec::new();
+    while !text.is_empty() {
+        let end = (0..=PART_SIZE.min(text.len())).rfind(|index| text.is_char_boundary(*index));
+        let (part, rest) = text.split_at(end.unwrap_or(text.len()));
+        parts.push(part);
+        text = rest;
+    }
+    parts
+}
+
 impl ScopeBuilder<'_> {
     /// The scope of an agent, which gets the bundle with this text and checksum.
     pub fn agent(&self, agent: &Agent, bundle: &str, checksum: &str) -> Scope {
-        let mut rest = bundle;
         let mut parts = Vec::new();
-        while !rest.is_empty() {
-            let end = (0..=PART_SIZE.min(rest.len())).rfind(|index| rest.is_char_boundary(*index));
-            let (text, after) = rest.split_at(end.unwrap_or(rest.len()));
+        for text in config_map_parts(bundle) {
             let name = names::bundle_part(&agent.account, parts.len());
             parts.push(json!({"name": name, "text": text}));
             self.supplied().add_entry("files.json", text);
-            rest = after;
         }
         let admins: Vec<_> = agent
             .admins

@@ -5,7 +5,7 @@ mod jobs;
 mod orgs;
 mod secrets;
 
-pub(crate) use jobs::{ConfigMapData, Scripts};
+pub(crate) use jobs::{ConfigMapData, Scripts, config_map_parts};
 
 use super::scope::{Variable, Variables, variable};
 use super::supplied::Supplied;
@@ -63,7 +63,7 @@ fn network_variable(network: &Network) -> Variable {
         channels,
         chaincodes: _,
         kafka: _,
-        flow: _,
+        job_pod: _,
         agents: _,
         topic_replicas,
         monitoring: _,

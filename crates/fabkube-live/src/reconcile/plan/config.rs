@@ -127,7 +127,7 @@ impl<'a> Planner<'a> {
             let Some(origin) = out.record.compare(recorded, key.to_string(), old, new) else {
                 continue;
             };
-            let mut origin = view.origin(origin, &key.to_string(), old);
+            let mut origin = view.origin(origin, &key.to_string(), old, new);
 
             // A partner removes its lost consenter, and adds it again.
             let is_added_again = running.is_none() && self.partner_consenter(view, key).is_some();
@@ -145,6 +145,8 @@ impl<'a> Planner<'a> {
             }
             if origin == Origin::Files {
                 out.record.announce(key.to_string(), old, new);
+            } else if origin == Origin::Channel {
+                out.record.disown(&key.to_string(), old);
             }
 
             let parent = key

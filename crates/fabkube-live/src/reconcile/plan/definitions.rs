@@ -39,25 +39,32 @@ pub(super) fn check_definition(
         .compare(view.recorded, record_key(chaincode), Some(&old), Some(&new));
     let versions = out.record.versions.entry(name.clone()).or_default();
     versions.insert(committed.version.clone());
+    let has_run = versions.contains(&wanted.version)
+        || view
+            .digests
+            .iter()
+            .any(|all| all.has_version(name, &wanted.version));
     let is_older = committed.version != wanted.version
-        && is_older(&wanted.version, &committed.version)
-            .unwrap_or(versions.contains(&wanted.version));
+        && is_older(&wanted.version, &committed.version).unwrap_or(has_run);
     let Some(origin) = origin else {
         return Some(Vec::new());
     };
-    let mut origin = view.origin(origin, &record_key(chaincode), Some(&old));
+    let mut origin = view.origin(origin, &record_key(chaincode), Some(&old), Some(&new));
 
     let next = committed.sequence.unwrap_or(0).saturating_add(1);
     let written = wanted.sequence.unsigned_abs();
     if committed.sequence.is_some() && written >= next {
         // A user who writes the next sequence knows the committed definition.
         origin = Origin::Files;
+    }
+    if origin == Origin::Files {
         out.record
             .announce(record_key(chaincode), Some(&old), Some(&new));
     }
     let key = committed.difference(chaincode).unwrap_or("version");
     let what = format!("`{name}` in `{}`", view.name());
     if origin == Origin::Channel {
+        out.record.disown(&record_key(chaincode), Some(&old));
         let message =
             format!("somebody else has changed `{key}` of {what}, and fabkube keeps that");
         let help = format!(

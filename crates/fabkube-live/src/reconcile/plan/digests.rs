@@ -16,8 +16,8 @@ impl<'a> Planner<'a> {
         let wanted = self.wanted_digests();
         if plan.is_empty() {
             for (key, digests) in wanted {
-                if found.get(&key) != Some(digests) && self.has_seen_all(&key.namespace) {
-                    plan.add(write(key, digests.clone()));
+                if found.get(&key) != Some(&digests) && self.has_seen_all(&key.namespace) {
+                    plan.add(write(key, digests));
                 }
             }
             return plan;
@@ -30,7 +30,7 @@ impl<'a> Planner<'a> {
         let mut steps = Vec::new();
         for (key, digests) in found {
             let differs = match wanted.get(key) {
-                Some(wanted) => digests != *wanted,
+                Some(wanted) => digests != wanted,
                 // Only a person removes a channel.
                 None => desired.agent().is_none(),
             };
@@ -49,7 +49,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Each namespace has the digests of the channels that its nodes join.
-    fn wanted_digests(&self) -> BTreeMap<Key, &'a Digests> {
+    fn wanted_digests(&self) -> BTreeMap<Key, Digests> {
         let desired = self.desired;
         let mut all = BTreeMap::new();
         for channel in desired
@@ -59,7 +59,12 @@ impl<'a> Planner<'a> {
         {
             let name = names::digests(&desired.name, &channel.name);
             for node in desired.members(channel) {
-                all.insert(Key::new(&node.key.namespace, &name), &channel.digests);
+                all.entry(Key::new(&node.key.namespace, &name))
+                    .or_insert_with_key(|key| {
+                        channel
+                            .digests
+                            .after(self.observed.inventory.digests.get(key))
+                    });
             }
         }
         all

@@ -30,6 +30,8 @@ pub(super) struct View<'a> {
     pub recorded: Option<&'a Record>,
     /// What was last carried out, also by scripts, which write no record.
     pub digests: Vec<&'a Digests>,
+    /// Whether every run that changes the channel first marks one of these.
+    sees_all_digests: bool,
     pub quorum: Quorum<'a>,
     /// Whether its orderers have lost their quorum or some blocks.
     pub is_damaged: bool,
@@ -77,13 +79,39 @@ impl<'a> View<'a> {
             .is_some_and(|record| record.orderers.contains(&node.key.name))
     }
 
-    /// Corrects the origin of a difference if the running value is that of earlier files.
-    pub(super) fn origin(&self, origin: Origin, subject: &str, running: Option<&str>) -> Origin {
-        let is_ours =
-            running.is_some_and(|value| self.digests.iter().any(|all| all.has(subject, value)));
-        match origin {
-            Origin::Unknown | Origin::Both if is_ours => Origin::Files,
-            origin => origin,
+    /// Corrects the origin of a difference by the digests, which are newer than the record if
+    /// scripts have changed the channel. `running` and `wanted` are digests of the value.
+    pub(super) fn origin(
+        &self,
+        origin: Origin,
+        subject: &str,
+        running: Option<&str>,
+        wanted: Option<&str>,
+    ) -> Origin {
+        let mut ours = self
+            .digests
+            .iter()
+            .filter(|all| all.has(subject, running))
+            .peekable();
+        if ours.peek().is_some() {
+            let is_newer = ours.any(|all| !all.is_unfinished());
+            let is_earlier = origin != Origin::Channel && running.is_some();
+            return if is_newer || is_earlier {
+                Origin::Files
+            } else {
+                origin
+            };
+        }
+
+        // Scripts have set another value, and somebody has put back the one in the record.
+        let known = self.recorded.and_then(|record| record.values.get(subject));
+        let is_undone = self.sees_all_digests
+            && known.is_some_and(|known| known.iter().map(String::as_str).eq(running))
+            && self.digests.iter().all(|all| all.is_editable(subject));
+        match self.digests.first() {
+            Some(all) if is_undone && all.has(subject, wanted) => Origin::Channel,
+            Some(_) if is_undone => Origin::Both,
+            _ => origin,
         }
     }
 
@@ -181,6 +209,7 @@ impl<'a> Planner<'a> {
             comparison,
             recorded,
             digests: self.found_digests(name),
+            sees_all_digests: self.desired.agent().is_none() && desired.others.is_empty(),
             quorum: Quorum::new(self.desired, self.observed, desired, membership),
             is_damaged: self.damage.iter().any(|damage| damage.stops(name)),
             orderers,

@@ -38,7 +38,8 @@ pub struct FabkubeSettings {
 }
 
 pod_section! {
-    FlowSettings {
+    JobSettings {
+        enabled: Option<bool>,
         image: ImageSettings,
         resources: ResourceSettings,
         service_account: ServiceAccountSettings,
@@ -58,10 +59,4 @@ pod_section! {
 #[serde(default, rename_all = "camelCase")]
 pub struct AdministratorSettings {
     pub secrets: bool,
-}
-
-#[derive(Clone, Debug, Default, Deserialize)]
-#[serde(default, rename_all = "camelCase")]
-pub struct JobSettings {
-    pub enabled: Option<bool>,
 }

@@ -153,7 +153,7 @@ impl Values {
         self.of_one(domain, "gateway")
     }
 
-    /// The settings that `kafka`, `zookeeper`, `operator` or `flow` share with nodes.
+    /// The settings that `kafka`, `zookeeper`, `operator` or `jobs` share with nodes.
     pub fn pod(&self, component: &str) -> NodeSettings {
         merged([self.tree.get("defaults"), self.tree.get(component)])
     }

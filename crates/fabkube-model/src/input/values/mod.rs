@@ -15,8 +15,7 @@ mod operations;
 mod placement;
 
 pub use agents::{
-    AdministratorSettings, BackupSettings, FabkubeSettings, FlowSettings, JobSettings,
-    OperatorSettings,
+    AdministratorSettings, BackupSettings, FabkubeSettings, JobSettings, OperatorSettings,
 };
 pub use ca::CaSettings;
 pub use chaincode::{ChaincodeSettings, DindSettings, DockerSocketSettings};
@@ -107,7 +106,6 @@ pub struct Settings {
     pub jobs: JobSettings,
     pub operator: OperatorSettings,
     pub backup: BackupSettings,
-    pub flow: FlowSettings,
     pub orgs: Ordered<Spanned<OrgSettings>>,
 }
 

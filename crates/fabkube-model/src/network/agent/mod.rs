@@ -5,7 +5,6 @@ mod rights;
 
 pub use rights::{Grant, Rule};
 
-use super::Lifecycle;
 use super::backup::{Backups, Store};
 use super::monitoring::ServiceMonitor;
 use super::{Image, Labels, Network, Org, OrgId, OrgKind, PodTemplate, Workload, names};
@@ -19,6 +18,9 @@ pub const KEYS: &str = "/etc/fabkube";
 
 /// Where the CronJob mounts the claim for backups.
 const BACKUPS: &str = "/backups";
+
+/// The time in which the scripts must set up or restart 20 nodes, in seconds.
+const JOB_DEADLINE: usize = 3600;
 
 /// The operator's port for probes and metrics.
 pub const PORT: u16 = 9443;
@@ -76,10 +78,10 @@ pub enum Kind {
     Job,
     /// A Job that runs scripts in published images.
     Scripts {
-        /// The image with Fabric's command line, if the namespace has peers.
+        /// The image of the network's peers, if it has any.
         peer_image: Option<Image>,
-        /// Whether chaincodes have the lifecycle of Fabric 1.4.
-        instantiates: bool,
+        /// In seconds. It ends a Job whose container never starts; each step has a shorter limit.
+        deadline: usize,
     },
     /// Of Argo.
     Workflow,
@@ -170,15 +172,14 @@ impl Network {
         if !self.agents.has_jobs {
             return Vec::new();
         }
+        let peers = self.orgs.iter().find(|org| org.has_peers());
         let scripts = Kind::Scripts {
-            peer_image: None,
-            instantiates: self
-                .installed_chaincodes()
-                .any(|chaincode| chaincode.lifecycle == Lifecycle::Instantiation),
+            peer_image: peers.map(|org| org.nodes[0].image.clone()),
+            deadline: JOB_DEADLINE * (1 + self.nodes().count() / 20),
         };
         let (kind, image) = match &self.agents.image {
             Some(image) => (Kind::Job, image),
-            None => (scripts, &self.flow.image),
+            None => (scripts, &self.job_pod.image),
         };
         let account = names::job_account(&self.name);
         let mut workload = self.job(account.clone(), names::FLOW, image);
@@ -187,23 +188,14 @@ impl Network {
             labels.insert(names::JOB.to_owned(), self.name.clone());
         }
 
-        let mut jobs = self.in_each_namespace(&Agent {
+        self.in_each_namespace(&Agent {
             kind,
             workload,
             account,
             arguments: vec!["job".to_owned()],
             admins: Vec::new(),
             grants: Vec::new(),
-        });
-        for job in &mut jobs {
-            if let Kind::Scripts { peer_image, .. } = &mut job.kind {
-                let org = self
-                    .orgs_in(&job.workload.namespace)
-                    .find(|org| org.has_peers());
-                *peer_image = org.map(|org| org.nodes[0].image.clone());
-            }
-        }
-        jobs
+        })
     }
 
     /// The agents of a flow, one for each namespace with orgs.
@@ -283,11 +275,11 @@ impl Network {
         })
     }
 
-    /// A pod with the settings of `flow`, without a namespace.
+    /// A pod with the settings of `jobs`, without a namespace.
     fn job(&self, name: String, component: &str, image: &Image) -> Workload {
         let mut template = PodTemplate {
             image: image.clone(),
-            ..self.flow.clone()
+            ..self.job_pod.clone()
         };
         for labels in [&mut template.labels, &mut template.pod.labels] {
             labels.insert(names::COMPONENT.to_owned(), component.to_owned());

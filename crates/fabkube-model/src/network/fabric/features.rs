@@ -41,6 +41,8 @@ pub struct Features {
     /// Peers limit the requests to each service, and can distribute implicit collections (2.1; in
     /// 2.0 only `qscc` has a limit).
     pub limits: bool,
+    /// Peers say which package their org has approved (`queryapproved`, 2.2).
+    pub query_approved: bool,
     /// Ledgers have snapshots.
     pub snapshots: bool,
     /// A stopped peer can leave a channel (`peer node unjoin`, 2.4).
@@ -80,6 +82,7 @@ impl FabricVersion {
             ccaas_builder: self >= FabricVersion::new(2, 4, 1),
             own_deliveries: since(2, 2),
             limits: since(2, 1),
+            query_approved: since(2, 2),
             snapshots: since(2, 3),
             unjoin: since(2, 4),
             empties_couchdb: since(2, 2),

@@ -68,7 +68,7 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
         openshift: cx.inputs.values.settings.openshift.enabled,
         common_namespace: plan.roster.placement.common_namespace(),
         namespaces: namespaces::build(cx, &plan, &orgs),
-        flow: agents::flow(cx, &plan.external.hosts),
+        job_pod: agents::job_pod(cx, &plan.external.hosts),
         agents: agents::settings(cx),
         topic_replicas: plan
             .ordering

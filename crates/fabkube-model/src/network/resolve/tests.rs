@@ -358,7 +358,7 @@ fn every_kind_of_pod_refuses_the_same_mistakes() {
             ("cli", "enabled: true, "),
             ("chaincode", ""),
             ("chaincode", "runtime: dind, dind: {servers: org}, "),
-            ("flow", ""),
+            ("jobs", ""),
         ] {
             let values = format!("{kind}: {{{besides}{mistake}}}");
             let (_, problems) = try_beside(NETWORK, &configtx, &values);

@@ -8,11 +8,11 @@ use super::requirements::{
 use crate::channel::config::consensus::is_bft;
 use crate::channel::config::policy::{accept_all, application_policy, find, signature_policy};
 use crate::crypto::OwnCertificates;
-use fabkube_model::job::chaincodes::{Defined, defined};
 use fabkube_model::{
     Channel, Code, Collection, Content, Endorsement, Lifecycle, MemberOrg, Network, OrgId, Policy,
     Problem, count, first,
 };
+use fabkube_model::{Defined, defined};
 use fabric_proto::configtx::ConfigGroup;
 
 const LIFECYCLE: &str = "/Channel/Application/LifecycleEndorsement";

@@ -10,7 +10,9 @@ mod undo;
 
 pub(crate) use chaincodes::{try_capabilities, try_chaincodes};
 pub(crate) use evaluator::{Identity, Kind, Known};
-pub(crate) use requirements::ENDORSERS;
+pub(crate) use requirements::{
+    ENDORSERS, ENDPOINTS, QUICK_ELECTION, SIGNED_SIZE, TIMEOUT, lacks_room,
+};
 
 use crate::crypto::OwnCertificates;
 use evaluator::{Assumption, PolicyEvaluator};

@@ -25,6 +25,12 @@ pub(super) const BLOCK_VALIDATION: &str = "/Channel/Orderer/BlockValidation";
 /// Begins the keys of doubts about the endorsement of future chaincodes.
 pub(crate) const ENDORSERS: &str = "endorsers";
 
+/// The keys of the doubts that are not about policies.
+pub(crate) const ENDPOINTS: &str = "endpoints";
+pub(crate) const QUICK_ELECTION: &str = "quick election";
+pub(crate) const TIMEOUT: &str = "timeout";
+pub(crate) const SIGNED_SIZE: &str = "signed size";
+
 /// A signature with its certificate has about this many bytes.
 const SIGNATURE_SIZE: usize = 1000;
 
@@ -213,7 +219,7 @@ impl Requirements<'_> {
             let holds = has_consenter || consenters.is_empty() && !endpoints.is_empty();
             let failure =
                 "peers may find no orderer: none of the orderers' endpoints is a consenter";
-            self.add(Weight::Useful, "endpoints", failure, |_| holds);
+            self.add(Weight::Useful, ENDPOINTS, failure, |_| holds);
         }
     }
 
@@ -231,7 +237,7 @@ impl Requirements<'_> {
             "the orderers would have no leader for too long: `TickInterval` times `ElectionTick`";
         for (weight, key, limit) in [
             (Weight::Vital, "election", 100 * LONGEST_WAIT),
-            (Weight::Useful, "quick election", 2 * LONGEST_WAIT),
+            (Weight::Useful, QUICK_ELECTION, 2 * LONGEST_WAIT),
         ] {
             self.add(weight, key, failure, |_| election < limit);
         }
@@ -241,7 +247,7 @@ impl Requirements<'_> {
             .iter()
             .all(|text| duration(text).unwrap_or(0) < LONGEST_WAIT);
         let failure = "clients would give up before the orderers cut a block";
-        self.add(Weight::Useful, "timeout", failure, |_| is_short);
+        self.add(Weight::Useful, TIMEOUT, failure, |_| is_short);
     }
 
     /// Administrators must be able to sign and send the undo.
@@ -281,7 +287,7 @@ impl Requirements<'_> {
         );
         for (weight, key, size) in [
             (Weight::Vital, "size", undo.size),
-            (Weight::Useful, "signed size", signed),
+            (Weight::Useful, SIGNED_SIZE, signed),
         ] {
             self.add(weight, key, &failure, |_| limit >= size as u64);
         }
@@ -389,6 +395,15 @@ impl Requirements<'_> {
             });
         }
     }
+}
+
+/// A doubt if some undo might be too large, without knowing the change. An undo contains the
+/// configuration, the update and its signatures, and none is larger than the configuration.
+pub(crate) fn lacks_room(root: &ConfigGroup) -> Option<(String, String)> {
+    let batch: BatchSize = root.at(&["Orderer"])?.value("BatchSize")?;
+    let reason = "`AbsoluteMaxBytes` may be too small for later updates";
+    ((batch.absolute_max_bytes as usize) < 3 * root.encoded_len())
+        .then(|| (SIGNED_SIZE.to_owned(), reason.to_owned()))
 }
 
 /// The full path of a policy whose name may be relative to the group at `path`.

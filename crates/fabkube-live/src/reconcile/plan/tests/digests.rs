@@ -76,3 +76,55 @@ fn a_value_that_scripts_have_set_is_overwritten_without_consent() {
     };
     assert_eq!([hazards("running"), hazards("other")], [0, 1]);
 }
+
+/// Whether the plan changes a value from `running` to `wanted`, if the record has the value
+/// `recorded`, and the digests have `values` and the lines in `rest`.
+fn is_updated(recorded: &str, values: &[&str], rest: &str) -> bool {
+    let size = SettingKey::new(&["Orderer"], Part::Value("BatchSize".into()));
+    let values: Vec<_> = values
+        .iter()
+        .map(|value| digest(value.as_bytes()))
+        .collect();
+    let found = Digests::parse(&format!("{} {size}\n{rest}", values.join(",")));
+    let mut case = Case::new(|world| world.files.batch_size = 1).with_digests(found);
+    let record = case.observed.inventory.records.get_mut("one").unwrap();
+    record
+        .values
+        .insert(size.to_string(), vec![recorded.into()]);
+    case.comparison().running.get_mut(&size).unwrap().digest = "running".into();
+    case.comparison().wanted.get_mut(&size).unwrap().digest = "wanted".into();
+    // This is the second plan, so the record of the first must keep the decision.
+    case.plan()
+        .steps
+        .iter()
+        .any(|step| step.label().starts_with("update channel"))
+}
+
+#[test]
+fn an_edit_that_scripts_have_made_can_be_undone_by_the_files() {
+    assert!(is_updated("wanted", &["running"], ""));
+    assert!(is_updated("wanted", &["wanted", "running"], ""));
+    assert!(!is_updated("wanted", &["wanted"], ""));
+    // The loop has run since, so its record is newer.
+    assert!(!is_updated("wanted", &["running"], "1 unfinished"));
+}
+
+#[test]
+fn an_edit_of_scripts_that_somebody_has_undone_stays_undone() {
+    let editable = "1 value of /Channel/Orderer BatchSize";
+    assert!(!is_updated("running", &["wanted"], editable));
+    assert!(is_updated("running", &["wanted"], ""));
+    assert!(is_updated(
+        "running",
+        &["wanted"],
+        &format!("{editable}\n1 unfinished")
+    ));
+}
+
+#[test]
+fn only_the_versions_of_chaincodes_outlast_their_digests() {
+    let found = Digests::parse("old a setting\nold another\nran version abc of assets");
+    let mut case = Case::running().with_digests(found.unfinished());
+    let expected = Digests::parse("new a setting\nran version abc of assets");
+    assert_eq!(case.written_digests(), [expected]);
+}

@@ -17,14 +17,14 @@ const IN_FIRST_NAMESPACE: &str =
     "write the name of one that exists in the network's first namespace";
 
 /// The pods of all Jobs. `hosts` has the IP address of each host that DNS does not resolve.
-pub(crate) fn flow(cx: &Context<'_>, hosts: &BTreeMap<String, String>) -> PodTemplate {
-    let image = settings::image(cx, &cx.inputs.values.settings.flow.image, "");
+pub(crate) fn job_pod(cx: &Context<'_>, hosts: &BTreeMap<String, String>) -> PodTemplate {
+    let image = settings::image(cx, &cx.inputs.values.settings.jobs.image, "");
     let labels = names::labels(&cx.network, "fabric-flow", names::FLOW, None);
     let base = pod::Base {
         hosts: Some(hosts),
         ..pod::Base::new(labels, image)
     };
-    let mut template = pod::template(cx, &cx.inputs.values.pod(names::FLOW), base);
+    let mut template = pod::template(cx, &cx.inputs.values.pod("jobs"), base);
     // A Job has only one pod.
     template.pod.topology_spread_constraints.clear();
     template

@@ -1,0 +1,82 @@
+//! A chaincode's definition as `peer lifecycle chaincode querycommitted --output json` prints it.
+//! That uses Go's `encoding/json`, which names choices by their Go types and omits empty fields.
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use fabkube_model::Lifecycle;
+use fabric_proto::policies::{SignaturePolicy, SignaturePolicyEnvelope};
+use fabric_proto::rpc::lifecycle::{Definition, StaticCollectionConfig};
+use serde_json::{Value, json};
+
+/// The same as `definition` in `templates/job/_compare.jq`, with sorted keys. For Fabric 1.4,
+/// `peer` shows only the version.
+pub(crate) fn definition_json(definition: &Definition, lifecycle: Lifecycle) -> Value {
+    if lifecycle == Lifecycle::Instantiation {
+        return json!({"version": definition.version});
+    }
+
+    let configs = definition.collections.iter().flat_map(|all| &all.config);
+    let mut collections: Vec<_> = configs
+        .flat_map(|config| &config.static_collection_config)
+        .collect();
+    collections.sort_by_key(|collection| &collection.name);
+    let mut whole = without_empty_fields(json!({
+        "version": definition.version,
+        "endorsement_plugin": definition.endorsement_plugin,
+        "validation_plugin": definition.validation_plugin,
+        "validation_parameter": BASE64_STANDARD.encode(&definition.validation_parameter),
+        "init_required": definition.init_required,
+        "collections": collections.into_iter().map(collection).collect::<Value>(),
+    }));
+    whole.sort_all_objects();
+    whole
+}
+
+fn collection(config: &StaticCollectionConfig) -> Value {
+    let members = config
+        .member_orgs_policy
+        .as_ref()
+        .and_then(|policy| policy.signature_policy.as_ref());
+    let endorsement = config.endorsement_policy.as_ref().map(|policy| {
+        json!({"Type": without_empty_fields(json!({
+            "SignaturePolicy": policy.signature_policy.as_ref().map(envelope),
+            "ChannelConfigPolicyReference": policy.channel_config_policy_reference,
+        }))})
+    });
+    without_empty_fields(json!({
+        "name": config.name,
+        "member_orgs_policy": {"Payload": {"SignaturePolicy": members.map(envelope)}},
+        "required_peer_count": config.required_peer_count,
+        "maximum_peer_count": config.maximum_peer_count,
+        "block_to_live": config.block_to_live,
+        "member_only_read": config.member_only_read,
+        "member_only_write": config.member_only_write,
+        "endorsement_policy": endorsement,
+    }))
+}
+
+fn envelope(policy: &SignaturePolicyEnvelope) -> Value {
+    let identities: Value = policy
+        .identities
+        .iter()
+        .map(|identity| json!({"principal": BASE64_STANDARD.encode(&identity.principal)}))
+        .collect();
+    json!({"rule": policy.rule.as_ref().map(rule), "identities": identities})
+}
+
+fn rule(policy: &SignaturePolicy) -> Value {
+    match &policy.n_out_of {
+        Some(gate) => {
+            let rules: Value = gate.rules.iter().map(rule).collect();
+            json!({"Type": {"NOutOf": without_empty_fields(json!({"n": gate.n, "rules": rules}))}})
+        }
+        None => json!({"Type": {"SignedBy": policy.signed_by}}),
+    }
+}
+
+fn without_empty_fields(mut object: Value) -> Value {
+    let empty = [json!(null), json!(false), json!(0), json!([])];
+    if let Some(fields) = object.as_object_mut() {
+        fields.retain(|_, value| !empty.contains(value));
+    }
+    object
+}

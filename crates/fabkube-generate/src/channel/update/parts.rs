@@ -1,0 +1,179 @@
+//! The parts of a configuration that the scripts of a Job can set, in configtxlator's JSON.
+
+use super::settings::{Part, SettingKey, settings, tls_key};
+use super::wanted::Wanted;
+use crate::channel::config::consensus::consenters;
+use crate::channel::config::policy::required;
+use crate::channel::inspect::json;
+use crate::crypto::key_fingerprint;
+use fabkube_model::Rule;
+use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::policies::{POLICY_SIGNATURE, Policy};
+use fabric_proto::schema::{Declared, Major};
+use prost::Message;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The values of everyday edits. All policies and new members belong to these edits too.
+const VALUES: [&str; 4] = ["BatchSize", "BatchTimeout", "ACLs", "AnchorPeers"];
+
+/// A value, a policy or a member, as the files have it.
+pub(crate) struct EditablePart {
+    pub key: SettingKey,
+    /// Its place in a `common.Config`.
+    pub path: Vec<String>,
+    /// `null` if the files do not have it.
+    pub element: Value,
+    /// Who must sign its change.
+    pub guard: Rule,
+}
+
+impl Wanted {
+    /// A text that identifies each setting, by its name. Parts that the files only name share one.
+    pub fn subjects(&self) -> BTreeMap<String, String> {
+        let mut all = subjects(self.group());
+        all.insert(
+            "the members of other companies".to_owned(),
+            hex::encode(self.elsewhere()),
+        );
+        all
+    }
+
+    /// The parts that may differ in a channel that began with `first`. A member comes before its
+    /// content.
+    pub(super) fn editable_parts(&self, first: &ConfigGroup) -> Vec<EditablePart> {
+        let root = self.group();
+        let mut keys = &editable_keys(root, &[]) | &editable_keys(first, &[]);
+        keys.insert(SettingKey::new(
+            &["Application"],
+            Part::Value("ACLs".into()),
+        ));
+        keys.retain(|key| key.part != Part::Group || first.at(&key.group).is_none());
+        keys.into_iter()
+            .filter_map(|key| editable_part(root, key))
+            .collect()
+    }
+
+    /// For each consenter, by the name of its setting: what a renewal does not change.
+    pub(crate) fn consenter_identities(&self) -> BTreeMap<String, String> {
+        let mut all = BTreeMap::new();
+        for consenter in consenters(self.group()) {
+            let key = SettingKey::new(&["Orderer"], Part::Consenter(tls_key(&consenter)));
+            let identity = json!([
+                consenter.address(),
+                consenter.id,
+                consenter.msp_id,
+                key_fingerprint(&consenter.client_tls_cert),
+                key_fingerprint(&consenter.identity)
+            ]);
+            all.insert(key.to_string(), identity.to_string());
+        }
+        all
+    }
+}
+
+/// The texts whose digests the record has for a configuration, by subject: one for each setting,
+/// and `value of SETTING` with the JSON that the scripts compute for each one that they can set.
+pub(super) fn subjects(root: &ConfigGroup) -> BTreeMap<String, String> {
+    let mut all = BTreeMap::new();
+    for (key, setting) in settings(root) {
+        all.insert(key.to_string(), setting.digest);
+    }
+    for key in editable_keys(root, &[]) {
+        if key.part != Part::Group
+            && let Some(element) = element(root, &key)
+        {
+            all.insert(format!("value of {key}"), content(&element).to_string());
+        }
+    }
+    all
+}
+
+fn editable_keys(group: &ConfigGroup, path: &[&str]) -> BTreeSet<SettingKey> {
+    let mut parts: Vec<_> = group.policies.keys().cloned().map(Part::Policy).collect();
+    let values = group
+        .values
+        .keys()
+        .filter(|name| VALUES.contains(&name.as_str()));
+    parts.extend(values.cloned().map(Part::Value));
+    if matches!(path, ["Application", _] | ["Consortiums", _, _]) {
+        parts.push(Part::Group);
+    }
+
+    let mut keys: BTreeSet<_> = parts
+        .into_iter()
+        .map(|part| SettingKey::new(path, part))
+        .collect();
+    for (name, inner) in &group.groups {
+        keys.extend(editable_keys(inner, &[path, &[name.as_str()]].concat()));
+    }
+    keys
+}
+
+/// `None` if the files do not have its group.
+fn editable_part(root: &ConfigGroup, key: SettingKey) -> Option<EditablePart> {
+    let mut path = vec!["channel_group"];
+    path.extend(key.group.iter().flat_map(|name| ["groups", name]));
+    match &key.part {
+        Part::Value(name) => path.extend(["values", name]),
+        Part::Policy(name) => path.extend(["policies", name]),
+        Part::Group | Part::Consenter(_) => {}
+    }
+
+    // The files give these elements the `mod_policy` of the group that contains them.
+    let parent = key.parent()?.group;
+    let parent: Vec<_> = parent.iter().map(String::as_str).collect();
+    Some(EditablePart {
+        path: path.into_iter().map(str::to_owned).collect(),
+        element: element(root, &key).unwrap_or_default(),
+        guard: required(root, &parent, &root.at(&parent)?.mod_policy),
+        key,
+    })
+}
+
+fn element(root: &ConfigGroup, key: &SettingKey) -> Option<Value> {
+    let path: Vec<_> = key.group.iter().map(String::as_str).collect();
+    let group = root.at(&path)?;
+    match &key.part {
+        Part::Value(name) => {
+            let found = group.values.get(name)?;
+            let decoded = json::decode_value(&found.value, &path, name)?;
+            Some(json!({"mod_policy": found.mod_policy, "value": decoded.value}))
+        }
+        Part::Policy(name) => {
+            let found = group.policies.get(name)?;
+            let bytes = found.policy.as_ref()?.encode_to_vec();
+            let decoded = json::decode(&bytes, Policy::schema(), Major::V2).ok()?;
+            Some(json!({"mod_policy": found.mod_policy, "policy": decoded.value}))
+        }
+        Part::Group => {
+            let decoded = json::decode_org(&group.encode_to_vec(), "Application", Major::V2);
+            Some(decoded.ok()?.value)
+        }
+        Part::Consenter(_) => None,
+    }
+}
+
+/// The same as `content` in `templates/job/_compare.jq`, with sorted keys.
+fn content(element: &Value) -> Value {
+    let policy = &element["policy"];
+    let mut content = if policy["type"] == POLICY_SIGNATURE {
+        with_identities(&policy["value"]["rule"], &policy["value"]["identities"])
+    } else {
+        element.get("value").unwrap_or(policy).clone()
+    };
+    content.sort_all_objects();
+    content
+}
+
+fn with_identities(rule: &Value, identities: &Value) -> Value {
+    if let Some(index) = rule["signed_by"].as_u64() {
+        return identities[usize::try_from(index).unwrap_or(usize::MAX)].clone();
+    }
+    let gate = &rule["n_out_of"];
+    let rules = gate["rules"].as_array().into_iter().flatten();
+    let rules: Vec<_> = rules
+        .map(|rule| with_identities(rule, identities))
+        .collect();
+    json!({"n_out_of": {"n": gate["n"], "rules": rules}})
+}

@@ -1,0 +1,321 @@
+//! The channels of network.json: who creates them, and which Job may set each part.
+
+use super::chaincodes::{self, ChaincodeEntry, SHARED};
+use super::endorsers::{Endpoint, external_root, with_nodes};
+use super::files::Files;
+use crate::channel::{self, Current, EditablePart, Faults, Part, Start};
+use crate::desired::{self, Digests, joins, plain};
+use crate::pipeline::bundle::BundleContent;
+use fabkube_model::{
+    Channel, CreatedBy, MspSource, Network, Org, OrgKind, OrgRoot, Problems, Rule, Stop, names,
+};
+use serde::Serialize;
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// A channel, for the Job of one namespace. Orgs are named as in the document's `orgs`.
+#[derive(Serialize)]
+pub(super) struct ChannelEntry<'a> {
+    name: &'a str,
+    /// The ConfigMap with the digests that were last carried out.
+    record: String,
+    /// The ConfigMap that `apply` writes before it changes anything.
+    record_of_apply: String,
+    digests: &'a Digests,
+    /// The digests with which a new channel differs.
+    start: Digests,
+    is_bft: bool,
+    is_shared: bool,
+    /// Those whose nodes have its ledger.
+    orgs: Vec<&'a str>,
+    /// Those whose orderers join it with its first block.
+    ordering_orgs: Vec<&'a str>,
+    peer_orgs: Vec<&'a str>,
+    /// The orgs that sign each update.
+    signers: Vec<&'a str>,
+    /// The org that creates it with `CHANNEL.tx`.
+    creator: Option<&'a str>,
+    /// The orgs that send `ORG.NAMESPACE.CHANNEL.anchors.tx`.
+    first_anchors: Vec<&'a str>,
+    /// External ones come last.
+    orderers: Vec<OrdererEntry>,
+    parts: Vec<PartEntry<'a>>,
+    chaincodes: Vec<ChaincodeEntry<'a>>,
+}
+
+#[derive(Serialize)]
+struct OrdererEntry {
+    #[serde(flatten)]
+    endpoint: Endpoint,
+    /// Whether it is a consenter that the Job of another namespace joins.
+    is_awaited: bool,
+}
+
+/// See [`EditablePart`].
+#[derive(Serialize)]
+struct PartEntry<'a> {
+    /// Its name in the digests.
+    subject: String,
+    path: &'a [String],
+    element: &'a Value,
+    is_org: bool,
+    /// Otherwise, the Job waits for that of another namespace.
+    is_set_here: bool,
+    /// Why an edit must not lead to this value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    risk: Option<&'a str>,
+}
+
+/// What all Jobs know about a channel.
+pub(super) struct PreparedChannel<'a> {
+    pub channel: &'a Channel,
+    /// Its first block or transaction, and the transactions for anchor peers.
+    pub files: Files,
+    network: &'a Network,
+    desired: &'a desired::Channel,
+    faults: &'a Faults,
+    digests: Digests,
+    start: Start,
+    /// The project's orgs in its configuration.
+    members: Vec<&'a Org>,
+    /// For each of its parts, the first namespace that has all keys for a change.
+    setters: Vec<Option<&'a str>>,
+}
+
+impl<'a> PreparedChannel<'a> {
+    /// `index` is its position among the network's channels.
+    pub(super) fn new(
+        network: &'a Network,
+        content: &'a BundleContent,
+        faults: &'a BTreeMap<String, Faults>,
+        index: usize,
+    ) -> Result<Self, Stop> {
+        let channel = &network.channels[index];
+        let desired = &content.desired.channels[index];
+        let name = &channel.name;
+        let configs = &content.payload.configs;
+
+        let mut files = Files::new();
+        let start = if channel.created_by == CreatedBy::Transaction {
+            let creation = channel::without_time(&channel::channel_creation(channel)?)?;
+            files.insert(format!("{name}.tx"), creation);
+            let system = network
+                .system_channel()
+                .map(|system| &configs[&system.name]);
+            Start::of_transaction(system, &configs[name])
+        } else {
+            let block = &content.payload.genesis_artifacts[name];
+            if channel.created_by == CreatedBy::Block {
+                files.insert(format!("{name}.block"), block.clone());
+            }
+            let block = Current::from_bytes(block, channel.place.clone(), &mut Problems::new())
+                .map_err(|_| Stop::Internal(format!("the first block of `{name}` is invalid")))?;
+            Start::of_block(&block, &configs[name])
+        };
+
+        let listed: Vec<_> = channel
+            .config
+            .orgs()
+            .filter_map(|(_, org)| org.org())
+            .collect();
+        let members: Vec<_> = network
+            .orgs
+            .iter()
+            .filter(|org| listed.contains(&org.id) || joins(network, org.id, channel))
+            .collect();
+        for org in members.iter().filter(|org| org.has_peers()) {
+            if let Some(transaction) = start.anchors.get(&org.msp_id) {
+                files.insert(anchors_file(org, channel), transaction.clone());
+            }
+        }
+
+        Ok(Self {
+            channel,
+            files,
+            network,
+            desired,
+            faults: &faults[name],
+            digests: Digests::new(desired, &content.desired, &content.payload),
+            setters: setters(network, channel, &members, &start.parts),
+            start,
+            members,
+        })
+    }
+
+    /// `None` if no node in this namespace has the channel.
+    pub(super) fn entry(&self, namespace: &str) -> Option<ChannelEntry<'_>> {
+        let Self {
+            network,
+            channel,
+            desired,
+            ..
+        } = *self;
+        let named = |is_meant: &dyn Fn(&Org) -> bool| -> Vec<&str> {
+            let orgs = self
+                .members
+                .iter()
+                .filter(|org| org.namespace == namespace && is_meant(org));
+            orgs.map(|org| &*org.name).collect()
+        };
+        let has_ledger = |org: &Org| has_ledger(network, org, channel);
+        let orgs = named(&has_ledger);
+        if orgs.is_empty() {
+            return None;
+        }
+
+        let creator = with_nodes(network, &channel.members).next().filter(|org| {
+            org.namespace == namespace && channel.created_by == CreatedBy::Transaction
+        });
+        let parts = self.start.parts.iter().zip(&self.setters);
+        Some(ChannelEntry {
+            name: &channel.name,
+            record: names::digests(&network.name, &channel.name),
+            record_of_apply: names::record(&network.name, &channel.name),
+            digests: &self.digests,
+            start: Digests::of_subjects(&self.start.differences),
+            is_bft: desired.is_bft,
+            is_shared: !desired.others.is_empty(),
+            orgs,
+            ordering_orgs: named(&|org| {
+                has_ledger(org)
+                    && org.kind == OrgKind::Orderer
+                    && channel.created_by == CreatedBy::Block
+            }),
+            peer_orgs: named(&|org| has_ledger(org) && org.kind == OrgKind::Peer),
+            signers: named(&|_| true),
+            creator: creator.map(|org| &*org.name),
+            first_anchors: named(&|org| self.files.contains_key(&anchors_file(org, channel))),
+            orderers: self.orderers(namespace),
+            parts: parts
+                .filter_map(|(part, setter)| self.part(part, *setter, namespace))
+                .collect(),
+            chaincodes: chaincodes::entries(network, channel, desired, namespace),
+        })
+    }
+
+    /// `None` if the Job does not even compare it, because other companies decide on it.
+    fn part<'p>(
+        &'p self,
+        part: &'p EditablePart,
+        setter: Option<&str>,
+        namespace: &str,
+    ) -> Option<PartEntry<'p>> {
+        let risk = if !self.desired.others.is_empty() {
+            let is_own = self.channel.config.application_orgs().iter().any(|member| {
+                member.org().is_some() && part.key.group.last() == Some(&member.name)
+            });
+            if !part.key.is_value("AnchorPeers") || !is_own {
+                return None;
+            }
+            Some(SHARED)
+        } else if self.desired.is_bft {
+            Some("it is a BFT channel")
+        } else if setter.is_none() {
+            Some("no namespace has all the keys that must sign")
+        } else {
+            self.faults.risk(&part.key).map(String::as_str)
+        };
+
+        Some(PartEntry {
+            subject: plain(&part.key.to_string()),
+            path: &part.path,
+            element: &part.element,
+            is_org: part.key.part == Part::Group,
+            // If no Job can set an org's first anchor peers, the orderers' refusal says why.
+            is_set_here: setter.is_none_or(|setter| setter == namespace),
+            risk,
+        })
+    }
+
+    fn orderers(&self, namespace: &str) -> Vec<OrdererEntry> {
+        let mut all = Vec::new();
+        for org in self
+            .members
+            .iter()
+            .filter(|org| org.kind == OrgKind::Orderer)
+        {
+            for node in &org.nodes {
+                let is_consenter = self.desired.consenters.contains(&(&node.workload).into());
+                // Followers deliver no blocks.
+                if is_consenter || self.desired.consenters.is_empty() {
+                    all.push(OrdererEntry {
+                        endpoint: Endpoint::of_node(org, node),
+                        is_awaited: is_consenter && org.namespace != namespace,
+                    });
+                }
+            }
+        }
+
+        // A profile without orderers gets those of a system channel.
+        let mut members: Vec<_> = self.channel.config.orderer_orgs().iter().collect();
+        if members.is_empty() {
+            members.extend(
+                self.network
+                    .channels
+                    .iter()
+                    .flat_map(|other| other.config.orderer_orgs()),
+            );
+        }
+        for member in members {
+            let root = match &member.msp {
+                MspSource::Org(id) => OrgRoot::of(self.network.org(*id)).file,
+                _ => external_root(member),
+            };
+            for external in member
+                .orderer_endpoints
+                .iter()
+                .filter(|endpoint| endpoint.node.is_none())
+            {
+                let endpoint = Endpoint {
+                    address: external.deployed().to_string(),
+                    root: root.clone(),
+                };
+                all.push(OrdererEntry {
+                    endpoint,
+                    is_awaited: false,
+                });
+            }
+        }
+        all
+    }
+}
+
+fn anchors_file(org: &Org, channel: &Channel) -> String {
+    format!("{}.{}.{}.anchors.tx", org.name, org.namespace, channel.name)
+}
+
+fn has_ledger(network: &Network, org: &Org, channel: &Channel) -> bool {
+    let is_joined = org.kind == OrgKind::Orderer || channel.created_by != CreatedBy::SystemBlock;
+    is_joined && !org.nodes.is_empty() && joins(network, org.id, channel)
+}
+
+/// See [`PreparedChannel::setters`]. A Job has one administrator of each org in its namespace.
+fn setters<'a>(
+    network: &Network,
+    channel: &Channel,
+    members: &[&'a Org],
+    parts: &[EditablePart],
+) -> Vec<Option<&'a str>> {
+    let mut admins = BTreeMap::<&str, Vec<&str>>::new();
+    for org in members
+        .iter()
+        .filter(|org| has_ledger(network, org, channel))
+    {
+        admins.entry(&org.namespace).or_default();
+    }
+    for org in members {
+        admins
+            .entry(&org.namespace)
+            .and_modify(|all| all.push(&org.msp_id));
+    }
+
+    parts
+        .iter()
+        .map(|part| {
+            let mut able = admins
+                .iter()
+                .filter(|(_, admins)| Rule::missing_admins([&part.guard], admins).is_none());
+            able.next().map(|(namespace, _)| *namespace)
+        })
+        .collect()
+}

@@ -1,0 +1,200 @@
+//! network.json: everything that the scripts in `templates/job` know about the files.
+
+use super::chaincodes::package_file;
+use super::channels::ChannelEntry;
+use crate::pipeline::Generated;
+use crate::pipeline::bundle::BundleContent;
+use crate::render::Object;
+use fabkube_model::agent::{Agent, admin_folder};
+use fabkube_model::{
+    Labels, Lifecycle, Listener, Network, Org, OrgRoot, Role, ServicePort, Tls, names,
+};
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The document of one namespace's Job.
+#[derive(Serialize)]
+pub(super) struct Document<'a> {
+    /// Why the Job fails at once.
+    obstacle: Option<String>,
+    /// Those with nodes.
+    namespaces: Vec<&'a str>,
+    /// The namespaces whose Leases it takes. That of the first keeps all other Jobs out.
+    leases: BTreeSet<&'a str>,
+    record_labels: Labels,
+    /// The checksum of the certificates in the nodes' Secrets.
+    certificates: String,
+    /// Whether chaincodes have the lifecycle of Fabric 1.4.
+    instantiates: bool,
+    /// URLs that show whether a channel is in use: the metrics of each org's first node.
+    metrics: Vec<String>,
+    /// Of the whole project.
+    msp_ids: Vec<&'a str>,
+    /// Of the whole project, orderers first.
+    nodes: Vec<NodeEntry<'a>>,
+    /// Those of this namespace, by name.
+    orgs: BTreeMap<&'a str, OrgEntry<'a>>,
+    pub channels: Vec<ChannelEntry<'a>>,
+}
+
+#[derive(Serialize)]
+struct NodeEntry<'a> {
+    namespace: &'a str,
+    name: &'a str,
+    role: &'static str,
+    /// Of its StatefulSet, if that is in the Job's namespace.
+    checksum: Option<&'a String>,
+}
+
+#[derive(Serialize)]
+struct OrgEntry<'a> {
+    msp_id: &'a str,
+    /// It has the `msp` and `tls` of the administrator.
+    folder: String,
+    /// The file with the TLS root certificates.
+    root: String,
+    /// `NAME=value`: with these, `peer` acts as the administrator, at the first node.
+    environment: Vec<String>,
+    /// The options that `peer` needs in addition for orderers.
+    tls_options: Vec<String>,
+    /// `host:port` of each.
+    peers: Vec<&'a str>,
+    /// `host:port` of each admin endpoint.
+    orderers: Vec<String>,
+    packages: Vec<PackageEntry<'a>>,
+}
+
+#[derive(Serialize)]
+struct PackageEntry<'a> {
+    id: &'a str,
+    file: String,
+}
+
+impl<'a> Document<'a> {
+    /// Without channels. `objects` have the StatefulSets of the nodes.
+    pub(super) fn new(
+        generated: &'a Generated,
+        content: &'a BundleContent,
+        job: &'a Agent,
+        objects: &'a [Object],
+        certificates: String,
+    ) -> Self {
+        let network = &generated.network;
+        let namespace = &*job.workload.namespace;
+        let namespaces = network.org_namespaces();
+        let orgs = job.admins.iter().map(|org| network.org(*org));
+        Self {
+            obstacle: obstacle(generated, content),
+            leases: [namespaces.first().copied().unwrap_or(namespace), namespace].into(),
+            namespaces,
+            record_labels: names::labels(&network.name, "fabkube", names::RECORD, None),
+            certificates,
+            instantiates: network
+                .installed_chaincodes()
+                .any(|chaincode| chaincode.lifecycle == Lifecycle::Instantiation),
+            metrics: metrics(network),
+            msp_ids: network.orgs.iter().map(|org| &*org.msp_id).collect(),
+            nodes: nodes(network, namespace, objects),
+            orgs: orgs
+                .map(|org| (&*org.name, org_entry(network, org, content)))
+                .collect(),
+            channels: Vec::new(),
+        }
+    }
+}
+
+fn obstacle(generated: &Generated, content: &BundleContent) -> Option<String> {
+    if content.packing_problems.has_errors() {
+        return Some("a chaincode could not be packed: `fabkube check` says why".to_owned());
+    }
+    let org = generated.stores.old_lock.replacing.keys().next()?;
+    Some(format!(
+        "a CA of {org} is being replaced: run `fabkube apply`"
+    ))
+}
+
+fn metrics(network: &Network) -> Vec<String> {
+    let mut urls = Vec::new();
+    for node in network.orgs.iter().filter_map(Org::bootstrap) {
+        if node.operations.is_public()
+            && let Some(port) = ServicePort::to(Listener::Operations, &node.service_ports)
+        {
+            let host = network.service_fqdn(node);
+            urls.push(format!("http://{host}:{port}/metrics"));
+        }
+    }
+    urls
+}
+
+fn nodes<'a>(network: &'a Network, namespace: &str, objects: &'a [Object]) -> Vec<NodeEntry<'a>> {
+    let checksums: BTreeMap<_, _> = objects
+        .iter()
+        .filter(|Object { manifest, .. }| {
+            manifest.kind == "StatefulSet" && manifest.namespace.as_deref() == Some(namespace)
+        })
+        .map(|object| (&object.manifest.name, &object.checksum))
+        .collect();
+
+    let mut nodes: Vec<_> = network.nodes().collect();
+    nodes.sort_by_key(|node| node.role != Role::Orderer);
+    nodes
+        .into_iter()
+        .map(|node| NodeEntry {
+            namespace: &node.namespace,
+            name: &node.name,
+            role: node.role.as_str(),
+            checksum: checksums
+                .get(&node.name)
+                .copied()
+                .filter(|_| node.namespace == namespace),
+        })
+        .collect()
+}
+
+fn org_entry<'a>(network: &Network, org: &'a Org, content: &'a BundleContent) -> OrgEntry<'a> {
+    let folder = admin_folder(org);
+    let has_tls = network.tls == Tls::On;
+    let peers = org.nodes.iter().filter(|node| node.role == Role::Peer);
+    let orderers = org.nodes.iter().filter_map(|node| {
+        let port = ServicePort::to(Listener::Admin, &node.service_ports)?;
+        Some(format!("{}:{port}", node.host))
+    });
+    let packages = content
+        .packages
+        .iter()
+        .filter(|packed| packed.org == org.id);
+
+    OrgEntry {
+        msp_id: &org.msp_id,
+        root: OrgRoot::of(org).file,
+        // Nodes without mutual TLS ignore the client's certificate.
+        environment: vec![
+            format!(
+                "CORE_PEER_ADDRESS={}",
+                org.nodes.first().map_or("none:0", |node| &node.address)
+            ),
+            format!("CORE_PEER_LOCALMSPID={}", org.msp_id),
+            format!("CORE_PEER_MSPCONFIGPATH={folder}/msp"),
+            format!("CORE_PEER_TLS_ENABLED={has_tls}"),
+            format!("CORE_PEER_TLS_CLIENTAUTHREQUIRED={has_tls}"),
+            format!("CORE_PEER_TLS_ROOTCERT_FILE={folder}/tls/ca.crt"),
+            format!("CORE_PEER_TLS_CLIENTCERT_FILE={folder}/tls/tls.crt"),
+            format!("CORE_PEER_TLS_CLIENTKEY_FILE={folder}/tls/tls.key"),
+        ],
+        tls_options: vec![
+            format!("--tls={has_tls}"),
+            format!("--clientauth={has_tls}"),
+            format!("--certfile={folder}/tls/tls.crt"),
+            format!("--keyfile={folder}/tls/tls.key"),
+        ],
+        peers: peers.map(|node| &*node.address).collect(),
+        orderers: orderers.collect(),
+        packages: packages
+            .map(|packed| PackageEntry {
+                id: &packed.package.id,
+                file: package_file(org, packed),
+            })
+            .collect(),
+        folder,
+    }
+}

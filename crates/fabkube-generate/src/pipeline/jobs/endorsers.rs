@@ -1,0 +1,102 @@
+//! Chooses the peers that endorse the transactions of a Job.
+
+use fabkube_model::{
+    ApplicationConfig, MemberOrg, MspSource, Network, Node, Org, OrgId, OrgRoot, Rule, names,
+};
+use serde::Serialize;
+use std::collections::BTreeMap;
+
+/// The most sets of orgs that a Job tries for one transaction.
+const MOST_SETS: usize = 32;
+
+/// A peer or an orderer.
+#[derive(Clone, PartialEq, Eq, Serialize)]
+pub(super) struct Endpoint {
+    /// `host:port`.
+    pub address: String,
+    /// The file with its TLS root certificates.
+    pub root: String,
+}
+
+impl Endpoint {
+    pub(super) fn of_node(org: &Org, node: &Node) -> Self {
+        Self {
+            address: node.address.clone(),
+            root: OrgRoot::of(org).file,
+        }
+    }
+}
+
+/// The file with the TLS root certificates of another company.
+pub(super) fn external_root(member: &MemberOrg) -> String {
+    format!("{}.elsewhere.pem", names::slug(&member.msp_id))
+}
+
+/// The orgs among these that have nodes. The first one takes the steps that must run only once.
+pub(super) fn with_nodes<'n>(
+    network: &'n Network,
+    orgs: &'n [OrgId],
+) -> impl Iterator<Item = &'n Org> {
+    orgs.iter()
+        .map(|id| network.org(*id))
+        .filter(|org| !org.nodes.is_empty())
+}
+
+/// Groups of peers that each satisfy a rule. A Job needs all peers of its project anyway, so there
+/// are alternatives only if other companies have to endorse. Their anchor peers are known.
+pub(super) fn endorsers(
+    rule: &Rule,
+    own: &[&Org],
+    application: &ApplicationConfig,
+) -> Vec<Vec<Endpoint>> {
+    let mut peers = BTreeMap::<&str, Vec<Endpoint>>::new();
+    for org in own {
+        let endpoints = org.nodes.iter().map(|node| Endpoint::of_node(org, node));
+        peers.entry(&org.msp_id).or_default().extend(endpoints);
+    }
+    let one_of_each: Vec<_> = peers.keys().copied().collect();
+    if rule.is_endorsed_by(&one_of_each) {
+        return vec![pick(&peers, &one_of_each, 0)];
+    }
+    if let Some(set) = rule.endorser_sets(&msp_ids(&peers)).first() {
+        return vec![pick(&peers, set, 0)];
+    }
+
+    for member in application
+        .orgs
+        .iter()
+        .filter(|member| matches!(member.msp, MspSource::Folder(_)))
+    {
+        let anchors = member.anchor_peers.iter().map(|anchor| Endpoint {
+            address: anchor.address.deployed().to_string(),
+            root: external_root(member),
+        });
+        peers.entry(&member.msp_id).or_default().extend(anchors);
+    }
+    let mut sets = rule.endorser_sets(&msp_ids(&peers));
+    sets.sort_by_key(|set| set.iter().filter(|id| !one_of_each.contains(id)).count());
+    let mut groups: Vec<_> = sets
+        .iter()
+        .take(MOST_SETS)
+        .flat_map(|set| [pick(&peers, set, 0), pick(&peers, set, 1)])
+        .collect();
+    groups.dedup();
+    groups
+}
+
+/// An MSP ID for each peer.
+fn msp_ids<'a>(peers: &BTreeMap<&'a str, Vec<Endpoint>>) -> Vec<&'a str> {
+    peers
+        .iter()
+        .flat_map(|(msp_id, all)| std::iter::repeat_n(*msp_id, all.len()))
+        .collect()
+}
+
+/// A peer for each entry of a sorted list of MSP IDs, from the peer at `offset` on in each org.
+fn pick(peers: &BTreeMap<&str, Vec<Endpoint>>, msp_ids: &[&str], offset: usize) -> Vec<Endpoint> {
+    msp_ids
+        .chunk_by(PartialEq::eq)
+        .flat_map(|org| peers[org[0]].iter().cycle().skip(offset).take(org.len()))
+        .cloned()
+        .collect()
+}

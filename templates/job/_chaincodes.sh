@@ -1,0 +1,189 @@
+# Installs chaincodes, and approves and commits their definitions. Fabric 1.4 instantiates them.
+
+install_packages() {
+  local address id file
+  get 'org | .peers[] + " " + (.packages[] | "\(.id) \(.file)")' | while read -r address id file; do
+    await "the peer at $address did not install $id" install_package "$address" "$id" "$files/$file"
+  done
+}
+
+# Usage: install_package ADDRESS ID FILE
+install_package() {
+  local installed
+  if holds .instantiates; then
+    installed=$(peer_at "$1" chaincode list --installed)
+    [[ $installed == *"Name: ${2/:/, Version: },"* ]] || peer_at "$1" chaincode install "$3"
+  else
+    installed=$(peer_at "$1" lifecycle chaincode queryinstalled)
+    [[ $installed == *"Package ID: $2,"* ]] || peer_at "$1" lifecycle chaincode install "$3"
+  fi
+}
+
+# Prints the channel's definition as JSON; `{}` if it has none. Usage: query_committed ADDRESS
+query_committed() {
+  local answer
+  if holds .instantiates; then
+    answer=$(peer_at "$1" chaincode list --instantiated --channelID "$channel") || return
+    jq -Rs --arg name "$chaincode" 'capture("Name: \($name), Version: (?<version>[^,]+)") // {}' <<<"$answer"
+  elif answer=$(peer_at "$1" lifecycle chaincode querycommitted --channelID "$channel" \
+    --name "$chaincode" --output json 2>&1); then
+    echo "$answer"
+  elif [[ $answer == *"is not defined"* ]]; then
+    echo '{}'
+  else
+    fail "$answer"
+  fi
+}
+
+# Sets its caller's `committed` to the channel's definition, and stops if the files must not replace it.
+compare_definition() {
+  local org='' address found obstacle
+  for org in $(get 'chaincode.orgs[]'); do
+    for address in $(get 'org.peers[]'); do
+      if committed=$(query_committed "$address"); then break 2; fi
+    done
+  done
+  [[ -n $committed ]] || return
+
+  found=$(get '$committed | definition | select(. != chaincode.definition) // empty' --argjson committed "$committed")
+  [[ -n $found ]] || return 0
+  check_origin "chaincode $chaincode" "$found"
+  obstacle=$(with_record 'chaincode | definition_obstacle($record; $committed)' --argjson committed "$committed")
+  [[ -z $obstacle ]] || stop "$obstacle"
+}
+
+# Peers are asked early only about an edit, because they may need a restart before they answer.
+check_chaincode() {
+  local committed=''
+  holds 'chaincode.orgs != []' || return 0
+  if [[ $(with_record '"chaincode \($chaincode)" as $it | $record[$it] and is_changed($record; $it)') == true ]]; then
+    await "no peer returned the definition" compare_definition
+  fi
+}
+
+set_up_chaincode() {
+  local org=''
+  org=$(get 'chaincode.orgs[0] // empty')
+  [[ -n $org ]] || return 0
+  await "the server did not start" reach_servers
+  await "the definition was not committed" define
+  if holds 'chaincode.definition.init_required'; then await "it was not initialized" initialize; fi
+  say "$channel: $chaincode $(get chaincode.definition.version) is ready"
+}
+
+# After an approval or a commit, peers no longer call the old server.
+reach_servers() {
+  local address
+  for address in $(get 'chaincode.servers[]'); do
+    timeout 5 bash -c ': <"/dev/tcp/$0"' "${address/://}" ||
+      fail "no chaincode server accepts connections at $address yet"
+  done
+}
+
+# Takes the next step towards the definition in the files. Succeeds once none is left.
+define() {
+  local committed='' current sequence options approvals lacking
+  compare_definition
+  current=$(jq '.sequence // 0' <<<"$committed")
+  # Sequences have no gaps, so a new definition with `sequence: 2` takes two commits.
+  sequence=$((current + 1))
+  if holds 'chaincode | .definition == ($committed | definition) and .sequence <= ($committed.sequence // 0)' \
+    --argjson committed "$committed"; then
+    sequence=$current
+  fi
+  mapfile -t options < <(get 'chaincode | .options[], "--collections-config=\($files)/\(.collections // empty)"')
+  if holds .instantiates; then
+    ((sequence == current)) || instantiate
+    return
+  fi
+
+  options+=(--sequence "$sequence")
+  approvals=$committed
+  if ((sequence > current)); then
+    approvals=$(own_peer lifecycle chaincode checkcommitreadiness --channelID "$channel" --output json "${options[@]}")
+  fi
+  lacking=$(for_each_org 'chaincode.orgs[]' print_unless_approved | jq -Rn '[inputs]')
+  if [[ $lacking != '[]' ]]; then
+    exclusively change_chaincode for_each_org "$lacking | .[]" approve
+    fail "the approvals are not confirmed yet"
+  fi
+  ((sequence == current)) || commit
+}
+
+# The functions from here to `instantiate` use the variables of `define`.
+
+# Runs a command after the record has got the new definition, and the version that it replaces.
+# Subjects have `?` for special characters.
+change_chaincode() {
+  write_record 'announced($record; $chaincode)
+    + ({"version \($committed.version // empty | gsub("[+]"; "?")) of \($chaincode)": ["ran"]} // {})' \
+    --argjson committed "$committed"
+  "$@"
+}
+
+print_unless_approved() {
+  local approved
+  if ! holds '$found.approvals[org.msp_id]' --argjson found "$approvals"; then
+    echo "$org"
+  # Fabric 2.0 and 2.1 cannot say which package an org has approved.
+  elif ! holds chaincode.needs_new_version; then
+    if ! approved=$(own_peer lifecycle chaincode queryapproved --channelID "$channel" \
+      --name "$chaincode" --sequence "$sequence" --output json 2>&1); then
+      ((waited < 60)) || [[ $approved != *"public hash"* ]] || refuse "the peers of $org have lost its approval"
+      fail "$approved"
+    fi
+    get 'select($found.source.Type.LocalPackage.package_id != chaincode.packages[$org]) | $org' \
+      --argjson found "$approved"
+  fi
+}
+
+# All peers of the org endorse, so that each has the approval's private data without gossip.
+approve() {
+  local error=''
+  if ! transact 'org | [{address: .peers[], root}]' lifecycle chaincode approveformyorg \
+    --package-id "$(get 'chaincode.packages[$org] // ""')" "${options[@]}"; then
+    [[ $error != *"different parameters"* ]] || refuse "the channel has another definition"
+    return 1
+  fi
+  say "$channel: $org has approved $chaincode as sequence $sequence"
+}
+
+# An org approves when its peers and its server are ready, so the commit waits for the whole project.
+commit() {
+  local lacking
+  holds 'chaincode.committers != []' || refuse "only other companies can commit it"
+  lacking=$(get '[chaincode.approvers[] | select($found.approvals[.] | not)] | join(", ")' --argjson found "$approvals")
+  [[ -z $lacking ]] || fail "$chaincode lacks the approval of $lacking"
+  if holds chaincode.is_sent_here; then
+    exclusively change_chaincode transact 'chaincode.committers[]' lifecycle chaincode commit "${options[@]}"
+  fi
+  fail "$chaincode is not committed yet"
+}
+
+instantiate() {
+  local verb=upgrade
+  [[ $committed != '{}' ]] || verb=instantiate
+  if holds chaincode.is_sent_here; then
+    exclusively change_chaincode at_any_orderer chaincode "$verb" --ctor "$(get chaincode.init)" "${options[@]}"
+    # This command cannot wait for its transaction.
+    sleep 5
+  fi
+  fail "$chaincode is not instantiated yet"
+}
+
+# A chaincode is initialized if a peer passes a query on to it, whatever it then answers.
+initialize() {
+  local org='' call error
+  org=$(get 'chaincode.runner // chaincode.orgs[0]')
+  call=(--name "$chaincode" --ctor "$(get chaincode.init)")
+  if holds 'chaincode.runner == null' || error=$(own_peer chaincode query --channelID "$channel" "${call[@]}" 2>&1) ||
+    [[ $error == *"endorsement failure"* && $error != *@(error in simulation|make sure the chaincode)* ]]; then
+    return
+  fi
+  echo "$error" >&2
+  exclusively send_init "${call[@]}"
+}
+
+send_init() {
+  transact 'chaincode.initializers[]' chaincode invoke --isInit "$@" || [[ $error == *"already initialized"* ]]
+}

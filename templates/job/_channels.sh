@@ -1,0 +1,200 @@
+# Creates and updates channels, and joins nodes to them.
+
+# Stops for whatever a running channel does not allow. It changes nothing.
+check_channel() {
+  for_each_org 'channel.ordering_orgs[]' await "an orderer did not respond" ask_orderers
+  await "the nodes did not say whether they have the channel" check_empty_orderers
+  is_recorded || return 0
+  await "could not read the configuration" compare_configuration
+  for_each_chaincode check_chaincode
+}
+
+# Writes a line `address height` for each orderer of an org. The height is 0 without the channel.
+ask_orderers() {
+  local address
+  for address in $(get 'org.orderers[]'); do
+    ask_orderer "$address" "/$channel" |
+      jq -r --arg address "$address" '"\($address) \(if . then [.height, 1] | max else 0 end)"'
+  done >"$work/$channel@$org.heights"
+}
+
+# An empty orderer would forget its votes, or create other blocks. So it only joins a new channel.
+check_empty_orderers() {
+  local heights empty url
+  heights=$(cat /dev/null "$work/$channel"@*.heights)
+  empty=$(grep --max-count 1 ' 0$' <<<"$heights") || return 0
+  for url in $(get '.metrics[]'); do
+    heights+=$'\n'$(http "$url" | sed -n "/^ledger_blockchain_height{channel=\"$channel\"}/p")
+  done
+  if is_recorded || grep --quiet --invert-match -e ' [01]$' -e '^$' <<<"$heights"; then
+    refuse "the channel is in use, but the orderer at ${empty% *} lacks it"
+  fi
+}
+
+join_orderers() {
+  is_recorded || for_each_org 'channel.ordering_orgs[]' await "an orderer did not join" join_own_orderers
+}
+
+join_own_orderers() {
+  local address height answer
+  ask_orderers
+  while read -r address height; do
+    ((height == 0)) || continue
+    if ! answer=$(ask_orderer "$address" '' --form "config-block=@$files/$channel.block" 2>&1); then
+      [[ $answer != *"HTTP 400"* ]] || refuse "an orderer rejects the genesis block: $answer"
+      fail "$answer"
+    fi
+    say "$channel: the orderer at $address has joined the channel"
+  done <"$work/$channel@$org.heights"
+}
+
+set_up_channel() {
+  await "the channel was not created" create_channel
+  await "the configuration was not updated" update_configuration
+  for_each_org 'channel.first_anchors[]' await "the anchor peers were not set" send_anchor_peers
+  for_each_org 'channel.peer_orgs[]' join_peers
+}
+
+# Writes the first block to $work/CHANNEL.block. The channel must stay unused until all of its
+# consenters have it, which matters if they are in several namespaces.
+create_channel() {
+  local org='' index
+  org=$(get 'channel.creator // channel.orgs[0]')
+  if [[ -e $files/$channel.block ]]; then
+    cat "$files/$channel.block" >"$work/$channel.block"
+    for index in $(get 'channel.orderers | to_entries[] | select(.value.is_awaited).key'); do
+      at_orderer "$index" channel fetch 0 /dev/null || (($(newest_block) > 0))
+    done
+  elif ! fetch_block 0 "$work/$channel.block"; then
+    holds 'channel.creator != null' || return
+    submit create --file "$files/$channel.tx" --outputBlock "$work/$channel.block"
+  fi
+}
+
+# Sends a transaction that creates or updates the channel. Usage: submit create|update OPTION...
+submit() {
+  if at_any_orderer channel "$@"; then return; fi
+  # A wrong version means that another update came first.
+  if [[ $error == *"not satisfied"* || ($1 == update && $error == *BAD_REQUEST* && $error != *version*) ]]; then
+    refuse "the orderers refuse to $1 the channel: $error"
+  fi
+  return 1
+}
+
+# Writes the configuration to $work/config.json, and the parts that it lacks to $work/parts.json.
+compare_configuration() {
+  local subject found
+  : >"$work/parts.json"
+  if holds channel.is_bft; then return; fi
+
+  fetch_block config "$work/config.block"
+  configtxlator proto_decode --type common.Block --input "$work/config.block" |
+    jq '.data.data[0].payload.data.config' >"$work/config.json"
+  with_record 'differing_parts(edited_subjects($record); $config[0])' \
+    --slurpfile config "$work/config.json" >"$work/parts.json"
+  [[ -s $work/parts.json ]] || return 0
+
+  # The Job that sets a part may know a value that this one does not, so it gets some time.
+  jq -rcS "select(.is_set_here or $waited >= 120) | .subject, .found" "$work/parts.json" |
+    while read -r subject && read -r found; do check_origin "$subject" "$found"; done
+  holds 'channel.is_shared or ([$config[0].channel_group.groups[].groups[]?.values.MSP.value.config.name
+    | values] - [.msp_ids[]] == [])' --slurpfile config "$work/config.json" ||
+    refuse "the channel has a member that your files lack"
+}
+
+# Succeeds only once the channel has been read back with all parts, including those that the Jobs
+# of other namespaces set.
+update_configuration() {
+  local own
+  compare_configuration
+  [[ -s $work/parts.json ]] || return 0
+  own=$(jq -rs 'map(select(.is_set_here).subject) | join(", ")' "$work/parts.json")
+  if [[ -n $own ]]; then
+    exclusively send_update
+    say "$channel: sent an update of $own"
+  fi
+  fail "the channel lacks $(jq -rs '.[0].subject' "$work/parts.json")"
+}
+
+# Fabric's procedure from "Updating a channel configuration".
+send_update() {
+  local org='' error=''
+  check_no_other_writer
+  cd "$work"
+  configtxlator proto_encode --type common.Config <config.json >original.pb
+  get 'reduce ($parts[] | select(.is_set_here)) as $part ($config[0]; set_part($part))' \
+    --slurpfile parts parts.json --slurpfile config config.json |
+    configtxlator proto_encode --type common.Config >modified.pb
+  configtxlator compute_update --channel_id "$channel" --original original.pb --updated modified.pb |
+    configtxlator proto_decode --type common.ConfigUpdate |
+    jq '{payload: {header: {channel_header: {channel_id, type: 2}}, data: {config_update: .}}}' |
+    configtxlator proto_encode --type common.Envelope >update.tx
+
+  for org in $(get 'channel.signers[]'); do own_peer channel signconfigtx --file update.tx; done
+  for org in $(get 'channel.signers[]'); do
+    if submit update --file update.tx; then return; fi
+    [[ $error == *FORBIDDEN* ]] || return
+  done
+  refuse "no organization of this namespace may send an update"
+}
+
+# configtxlator cannot read a BFT channel, so `render` has computed this update for its first block.
+# It has taken effect when the orderers reject it as outdated.
+send_anchor_peers() {
+  local error
+  if submit update --file "$files/$org.$NAMESPACE.$channel.anchors.tx"; then
+    fail "the update is not in the channel yet"
+  fi
+  [[ $error == *BAD_REQUEST*version* ]]
+}
+
+join_peers() {
+  local address
+  for address in $(get 'org.peers[]'); do await "the peer at $address did not join" join_peer "$address"; done
+}
+
+join_peer() {
+  local channels error block=$work/block.$BASHPID
+  channels=$(peer_at "$1" channel list)
+  if ! grep --quiet --line-regexp --fixed-strings "$channel" <<<"$channels"; then
+    peer_at "$1" channel join --blockpath "$work/$channel.block"
+    say "$channel: the peer at $1 has joined the channel"
+  elif error=$(peer_at "$1" channel fetch 0 "$block" --channelID "$channel" 2>&1); then
+    # The first bytes of a block contain its hash.
+    cmp --silent --bytes 36 "$block" "$work/$channel.block" ||
+      stop "the peer at $1 has joined another channel with the same name: see \`fabkube explain FK0915\`"
+  else
+    # A peer that joined from a snapshot has no first block.
+    [[ $error == *"can't read the block"* ]] || fail "$error"
+  fi
+}
+
+# `peer` only logs the number, and configtxlator cannot read all blocks.
+newest_block() {
+  local peer_log=$work/newest.$BASHPID
+  fetch_block newest /dev/null
+  sed -n 's/.*Received block: \([0-9]*\)$/\1/p' "$peer_log" | head -n 1
+}
+
+# A new peer is ready before it has all blocks. It may take any time, as long as it gets on.
+await_blocks() {
+  local newest
+  newest=$(await "no orderer returned its newest block" newest_block)
+  for_each_org 'channel.peer_orgs[]' await_own_peers "$newest"
+}
+
+await_own_peers() {
+  local address height
+  for address in $(get 'org.peers[]'); do
+    height=0
+    while ((height <= $1)); do
+      height=$(await "the peer at $address got no block" height_above "$height" "$address")
+    done
+  done
+}
+
+height_above() {
+  local info
+  info=$(peer_at "$2" channel getinfo --channelID "$channel")
+  jq --exit-status ".height | select(. > $1)" <<<"${info#*: }" || fail "the peer at $2 is fetching blocks"
+}

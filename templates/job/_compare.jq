@@ -1,0 +1,48 @@
+# Compares a channel's configuration and its chaincode definitions with network.json.
+# It includes no other file, because jq 1.8 crashes or hangs if one is included twice.
+
+# The content of a value or a policy, without its version. Tools number the identities of a rule
+# differently, so each number is replaced by its identity.
+def content:
+  if .policy.type == 1 then
+    .policy.value | .identities as $identities
+    | .rule | walk(if type == "object" and has("signed_by") then $identities[.signed_by] else . end)
+  else .value // .policy end;
+
+# The parts of a channel that its configuration lacks, each with the content that was `found`.
+def differing_parts($edited; $config):
+  .parts[] | . as $part
+  | ($config | getpath($part.path)) as $found
+  | (.subject | IN($edited[])) as $is_edited
+  | if .is_org then select($found == null and $is_edited)
+    # The org is new, or the channel has it under another name.
+    elif $config | getpath($part.path[:-2]) == null then select($is_edited)
+    else select(($found | content) != (.element | content)) end
+  | .found = ($found | content);
+
+# An element that exists keeps its `mod_policy`, which the files cannot set.
+def set_part($part):
+  if $part.element == null then delpaths([$part.path])
+  else setpath($part.path; $part.element + (getpath($part.path) // $part.element | {mod_policy})) end;
+
+# What `peer` prints about a definition, in the form that network.json has.
+def definition:
+  if .version == null then null
+  else {version, endorsement_plugin, validation_plugin, validation_parameter, init_required}
+    + {collections: [.collections.config[]?.Payload.StaticCollectionConfig] | sort_by(.name)}
+    | with_entries(select(.value and .value != []))
+  end;
+
+# Versions such as `1.10` and `v2` have an order. Others, such as commit hashes, have none.
+def is_older_than($other):
+  [., $other] | all(test("^v*[0-9]+(\\.[0-9]+)*$")) and (map([scan("[0-9]+") | tonumber]) | .[0] < .[1]);
+
+# Why a chaincode must not replace another, committed definition, or nothing.
+def definition_obstacle($record; $committed):
+  if .definition.version != $committed.version
+    and ($record[.history] or (.definition.version | is_older_than($committed.version))) then
+    "your files go back from version \($committed.version) to \(.definition.version): give the old image a new "
+    + "`version`, or run `fabkube apply --allow-destructive`"
+  elif .sequence > 0 and .sequence <= $committed.sequence then
+    "the channel already has sequence \($committed.sequence): remove `sequence` from network.yaml"
+  else empty end;

@@ -1,0 +1,78 @@
+# Calls Fabric's nodes as the administrator of `org`.
+
+# Runs Fabric's `peer`, and prints only its error on stderr. Usage: peer_at ADDRESS ARGUMENT...
+peer_at() {
+  local variables log=${peer_log:-$work/log.$BASHPID}
+  mapfile -t variables < <(get 'org.environment[]')
+  env "${variables[@]}" ${1:+CORE_PEER_ADDRESS="$1"} peer "${@:2}" 2>"$log" </dev/null && return
+  grep '^Error' "$log" >&2 || tail -n 1 "$log" >&2
+  return 1
+}
+
+# The same, with the first peer of `org`.
+own_peer() {
+  peer_at '' "$@"
+}
+
+# The same, with one of the channel's orderers. Usage: at_orderer INDEX ARGUMENT...
+at_orderer() {
+  local options
+  mapfile -t options < <(get 'channel.orderers[$index]
+    | "--orderer=\(.address)", "--cafile=\($files)/\(.root)", org.tls_options[]' --argjson index "$1")
+  own_peer "${@:2}" --channelID "$channel" "${options[@]}"
+}
+
+# The same, with the first orderer that answers. After a failure, `error` has the reason.
+at_any_orderer() {
+  local index
+  error="the files name no orderer"
+  for index in $(get 'channel.orderers | keys[]'); do
+    error=$(at_orderer "$index" "$@" 2>&1) && return
+    [[ $error != *@(BAD_REQUEST|FORBIDDEN|proposal|endorse|invalidated)* ]] || break
+  done
+  echo "$error" >&2
+  return 1
+}
+
+# Sends a chaincode's transaction with the first group of peers that endorses it.
+# Usage: transact FILTER_FOR_GROUPS ARGUMENT...
+transact() {
+  local group
+  while read -r -a group; do
+    if at_any_orderer "${@:2}" --waitForEvent "${group[@]}"; then return; fi
+  done < <(get "$1"' | map("--peerAddresses=\(.address) --tlsRootCertFiles=\($files)/\(.root)") | join(" ")')
+  return 1
+}
+
+# Calls the channel participation API. Usage: ask_orderer ADDRESS PATH [CURL_OPTION...]
+ask_orderer() {
+  local tls
+  tls=$(get org.folder)/tls
+  http "https://$1/participation/v1/channels$2" \
+    --cacert "$tls/ca.crt" --cert "$tls/tls.crt" --key "$tls/tls.key" "${@:3}"
+}
+
+# Fetches a block as any org that may read the channel. Usage: fetch_block WHICH FILE
+fetch_block() {
+  local org='' error
+  for org in $(get 'channel.orgs[]'); do
+    if at_any_orderer channel fetch "$1" "$2"; then return; fi
+    [[ $error == *FORBIDDEN* ]] || return
+  done
+  # The Job of another namespace may be adding the org.
+  ((waited < 30)) || refuse "no organization of this namespace may read the running channel"
+  return 1
+}
+
+# Prints the digest of some JSON, as the record has it.
+digest() {
+  if [[ $1 == null ]]; then echo none; else printf '%s' "$1" | sha256sum | cut -c -20; fi
+}
+
+# Stops unless the channel has a value that fabkube has set. Usage: check_origin SUBJECT JSON
+check_origin() {
+  local recorded
+  recorded=$(with_record 'recorded($record; "value of \($subject)")[]' --arg subject "$1")
+  grep --quiet "$(digest "$2")" <<<"$recorded" ||
+    refuse "${1/#chaincode */the definition} is neither as in your files nor as in the record, so somebody else may have changed it"
+}

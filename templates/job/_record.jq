@@ -1,0 +1,93 @@
+# The record of a channel says what was last carried out. It maps each subject, such as
+# `/Channel/Orderer BatchSize` or `chaincode assets`, to a list of digests: one after a change, and
+# those of both sides during it. `none` stands for a value that does not exist. Further subjects:
+#   value of SUBJECT      the digest of the JSON that these scripts read from the channel
+#   identity of SUBJECT   if this is unchanged, a change of SUBJECT needs no update
+#   version V of NAME     this version of a chaincode has run
+#   retired keys of MSP   a number that grows with each revocation and each new CA
+#   unfinished            `fabkube apply` has begun a change
+#
+# Functions with the parameter $record take a channel of network.json as their input.
+
+def parse_record:
+  [splits("\n") | capture("^(?<value>[^ ]+) (?<key>.+)") | .value /= ","] | from_entries;
+
+def print_record: [to_entries[] | "\(.value | join(",")) \(.key)\n"] | add;
+
+def recorded($record; $subject): $record[$subject] // ["none"];
+
+def is_changed($record; $subject): recorded($record; $subject) != [.digests[$subject] // "none"];
+
+def edited_subjects($record): [.parts[].subject as $subject | select(is_changed($record; $subject)) | $subject];
+
+# Whether the files add a subject, and it has never had another value.
+def is_added($record; $subject):
+  .digests[$subject] and recorded($record; $subject) - [.digests[$subject]] == ["none"];
+
+def chaincode_of: capture("^(value of )?chaincode (?<name>[^ ]+)").name // null;
+
+def is_history: startswith("version ");
+
+# What a new channel starts with.
+def first_record:
+  .start as $start | .digests + $start
+  | delpaths($start | keys | map(["identity of \(.)"]))
+  | with_entries(select(.key | (chaincode_of or is_history) | not) | .value |= [.]);
+
+# Adds the digests of the files for one chaincode, or with null for everything else.
+def announced($record; $chaincode):
+  .digests as $wanted
+  | reduce ($record + $wanted | keys[] | select(chaincode_of == $chaincode and (is_history | not)))
+      as $subject ($record; .[$subject] = (recorded($record; $subject) + [$wanted[$subject] // "none"] | unique));
+
+def finished($record):
+  ($record | with_entries(select(.key | is_history))) + (.digests | map_values([.]));
+
+# The orgs that have revoked or replaced keys since these files were written.
+def newer_keys($record):
+  .digests | to_entries[] | select(.key | startswith("retired keys of "))
+  | select((.value | tonumber) < ([$record[.key][]? | tonumber?] | max))
+  | .key | ltrimstr("retired keys of ");
+
+# Whether a subject gets a new value although its chaincode may keep its version.
+def keeps_version($record; $subject; $chaincode):
+  def is_known($key): .digests[$key] | IN(recorded($record; $key)[]);
+  "value of chaincode \($chaincode.name)" as $value
+  | (is_known($subject) | not)
+    and ($record[$chaincode.history] or is_known($value) or ($record[$subject] and $record[$value] == null));
+
+def chaincode_obstacle($record; $subject):
+  # A chaincode that the files no longer have stays defined.
+  (.chaincodes[] | select(.name == ($subject | chaincode_of))) as $chaincode
+  | if $chaincode.needs_new_version and keeps_version($record; $subject; $chaincode) then
+      "this Fabric needs a new version for that"
+    elif is_added($record; $subject) then empty
+    elif $subject | contains(" collection ") then "a collection can only be added"
+    else $chaincode.risk // empty end;
+
+# Why the Job cannot change a subject (possibly ""), or nothing if it can.
+def obstacle($record; $subject):
+  (first(.parts[] | select(.subject == $subject)) // null) as $part
+  | [.parts[] | select(.is_org).subject as $org | select($subject | startswith($org + " ")) | $org] as [$org]
+  | "identity of \($subject)" as $identity
+  | if $subject | chaincode_of then chaincode_obstacle($record; $subject)
+    # For example, a consenter has a renewed certificate for the same key.
+    elif .digests[$identity] and (is_changed($record; $identity) | not) then empty
+    elif ($subject | startswith("peers of ")) and is_added($record; $subject) then empty
+    elif $org and is_added($record; $org) and is_added($record; $subject) then empty
+    elif $part then $part.risk // empty
+    else "" end;
+
+# The edits that the Job must leave to `fabkube apply`, in words.
+def refused_edits($record):
+  [ ($record + .digests | keys[] | select(test("^(value of|identity of|version|retired keys) ") | not)) as $subject
+    | select(is_changed($record; $subject))
+    | obstacle($record; $subject)
+    | if . == "" then $subject else "\($subject) (\(.))" end ]
+  | (.[:3] | join(", ")) + (if length > 3 then " and \(length - 3) more" else "" end);
+
+# The collections that the files have dropped from their chaincodes.
+def removed_collections($record):
+  ($record | to_entries[] | select(.value | index("none") | not).key) as $subject
+  | select(.digests[$subject] == null and any(.chaincodes[]; .name == ($subject | chaincode_of)))
+  | $subject | capture(" collection (?<name>.+)").name;

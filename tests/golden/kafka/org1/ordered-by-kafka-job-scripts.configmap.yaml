@@ -1,0 +1,1092 @@
+---
+# Source: job/configmap.yaml.j2
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: ordered-by-kafka-job-scripts
+  namespace: org1
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: ordered-by-kafka
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: ordered-by-kafka
+    fabkube/job: ordered-by-kafka
+  annotations:
+    kustomize.toolkit.fluxcd.io/substitute: disabled
+data:
+  _chaincodes.sh: |
+    # Installs chaincodes, and approves and commits their definitions. Fabric 1.4 instantiates them.
+
+    install_packages() {
+      local address id file
+      get 'org | .peers[] + " " + (.packages[] | "\(.id) \(.file)")' | while read -r address id file; do
+        await "the peer at $address did not install $id" install_package "$address" "$id" "$files/$file"
+      done
+    }
+
+    # Usage: install_package ADDRESS ID FILE
+    install_package() {
+      local installed
+      if holds .instantiates; then
+        installed=$(peer_at "$1" chaincode list --installed)
+        [[ $installed == *"Name: ${2/:/, Version: },"* ]] || peer_at "$1" chaincode install "$3"
+      else
+        installed=$(peer_at "$1" lifecycle chaincode queryinstalled)
+        [[ $installed == *"Package ID: $2,"* ]] || peer_at "$1" lifecycle chaincode install "$3"
+      fi
+    }
+
+    # Prints the channel's definition as JSON; `{}` if it has none. Usage: query_committed ADDRESS
+    query_committed() {
+      local answer
+      if holds .instantiates; then
+        answer=$(peer_at "$1" chaincode list --instantiated --channelID "$channel") || return
+        jq -Rs --arg name "$chaincode" 'capture("Name: \($name), Version: (?<version>[^,]+)") // {}' <<<"$answer"
+      elif answer=$(peer_at "$1" lifecycle chaincode querycommitted --channelID "$channel" \
+        --name "$chaincode" --output json 2>&1); then
+        echo "$answer"
+      elif [[ $answer == *"is not defined"* ]]; then
+        echo '{}'
+      else
+        fail "$answer"
+      fi
+    }
+
+    # Sets its caller's `committed` to the channel's definition, and stops if the files must not replace it.
+    compare_definition() {
+      local org='' address found obstacle
+      for org in $(get 'chaincode.orgs[]'); do
+        for address in $(get 'org.peers[]'); do
+          if committed=$(query_committed "$address"); then break 2; fi
+        done
+      done
+      [[ -n $committed ]] || return
+
+      found=$(get '$committed | definition | select(. != chaincode.definition) // empty' --argjson committed "$committed")
+      [[ -n $found ]] || return 0
+      check_origin "chaincode $chaincode" "$found"
+      obstacle=$(with_record 'chaincode | definition_obstacle($record; $committed)' --argjson committed "$committed")
+      [[ -z $obstacle ]] || stop "$obstacle"
+    }
+
+    # Peers are asked early only about an edit, because they may need a restart before they answer.
+    check_chaincode() {
+      local committed=''
+      holds 'chaincode.orgs != []' || return 0
+      if [[ $(with_record '"chaincode \($chaincode)" as $it | $record[$it] and is_changed($record; $it)') == true ]]; then
+        await "no peer returned the definition" compare_definition
+      fi
+    }
+
+    set_up_chaincode() {
+      local org=''
+      org=$(get 'chaincode.orgs[0] // empty')
+      [[ -n $org ]] || return 0
+      await "the server did not start" reach_servers
+      await "the definition was not committed" define
+      if holds 'chaincode.definition.init_required'; then await "it was not initialized" initialize; fi
+      say "$channel: $chaincode $(get chaincode.definition.version) is ready"
+    }
+
+    # After an approval or a commit, peers no longer call the old server.
+    reach_servers() {
+      local address
+      for address in $(get 'chaincode.servers[]'); do
+        timeout 5 bash -c ': <"/dev/tcp/$0"' "${address/://}" ||
+          fail "no chaincode server accepts connections at $address yet"
+      done
+    }
+
+    # Takes the next step towards the definition in the files. Succeeds once none is left.
+    define() {
+      local committed='' current sequence options approvals lacking
+      compare_definition
+      current=$(jq '.sequence // 0' <<<"$committed")
+      # Sequences have no gaps, so a new definition with `sequence: 2` takes two commits.
+      sequence=$((current + 1))
+      if holds 'chaincode | .definition == ($committed | definition) and .sequence <= ($committed.sequence // 0)' \
+        --argjson committed "$committed"; then
+        sequence=$current
+      fi
+      mapfile -t options < <(get 'chaincode | .options[], "--collections-config=\($files)/\(.collections // empty)"')
+      if holds .instantiates; then
+        ((sequence == current)) || instantiate
+        return
+      fi
+
+      options+=(--sequence "$sequence")
+      approvals=$committed
+      if ((sequence > current)); then
+        approvals=$(own_peer lifecycle chaincode checkcommitreadiness --channelID "$channel" --output json "${options[@]}")
+      fi
+      lacking=$(for_each_org 'chaincode.orgs[]' print_unless_approved | jq -Rn '[inputs]')
+      if [[ $lacking != '[]' ]]; then
+        exclusively change_chaincode for_each_org "$lacking | .[]" approve
+        fail "the approvals are not confirmed yet"
+      fi
+      ((sequence == current)) || commit
+    }
+
+    # The functions from here to `instantiate` use the variables of `define`.
+
+    # Runs a command after the record has got the new definition, and the version that it replaces.
+    # Subjects have `?` for special characters.
+    change_chaincode() {
+      write_record 'announced($record; $chaincode)
+        + ({"version \($committed.version // empty | gsub("[+]"; "?")) of \($chaincode)": ["ran"]} // {})' \
+        --argjson committed "$committed"
+      "$@"
+    }
+
+    print_unless_approved() {
+      local approved
+      if ! holds '$found.approvals[org.msp_id]' --argjson found "$approvals"; then
+        echo "$org"
+      # Fabric 2.0 and 2.1 cannot say which package an org has approved.
+      elif ! holds chaincode.needs_new_version; then
+        if ! approved=$(own_peer lifecycle chaincode queryapproved --channelID "$channel" \
+          --name "$chaincode" --sequence "$sequence" --output json 2>&1); then
+          ((waited < 60)) || [[ $approved != *"public hash"* ]] || refuse "the peers of $org have lost its approval"
+          fail "$approved"
+        fi
+        get 'select($found.source.Type.LocalPackage.package_id != chaincode.packages[$org]) | $org' \
+          --argjson found "$approved"
+      fi
+    }
+
+    # All peers of the org endorse, so that each has the approval's private data without gossip.
+    approve() {
+      local error=''
+      if ! transact 'org | [{address: .peers[], root}]' lifecycle chaincode approveformyorg \
+        --package-id "$(get 'chaincode.packages[$org] // ""')" "${options[@]}"; then
+        [[ $error != *"different parameters"* ]] || refuse "the channel has another definition"
+        return 1
+      fi
+      say "$channel: $org has approved $chaincode as sequence $sequence"
+    }
+
+    # An org approves when its peers and its server are ready, so the commit waits for the whole project.
+    commit() {
+      local lacking
+      holds 'chaincode.committers != []' || refuse "only other companies can commit it"
+      lacking=$(get '[chaincode.approvers[] | select($found.approvals[.] | not)] | join(", ")' --argjson found "$approvals")
+      [[ -z $lacking ]] || fail "$chaincode lacks the approval of $lacking"
+      if holds chaincode.is_sent_here; then
+        exclusively change_chaincode transact 'chaincode.committers[]' lifecycle chaincode commit "${options[@]}"
+      fi
+      fail "$chaincode is not committed yet"
+    }
+
+    instantiate() {
+      local verb=upgrade
+      [[ $committed != '{}' ]] || verb=instantiate
+      if holds chaincode.is_sent_here; then
+        exclusively change_chaincode at_any_orderer chaincode "$verb" --ctor "$(get chaincode.init)" "${options[@]}"
+        # This command cannot wait for its transaction.
+        sleep 5
+      fi
+      fail "$chaincode is not instantiated yet"
+    }
+
+    # A chaincode is initialized if a peer passes a query on to it, whatever it then answers.
+    initialize() {
+      local org='' call error
+      org=$(get 'chaincode.runner // chaincode.orgs[0]')
+      call=(--name "$chaincode" --ctor "$(get chaincode.init)")
+      if holds 'chaincode.runner == null' || error=$(own_peer chaincode query --channelID "$channel" "${call[@]}" 2>&1) ||
+        [[ $error == *"endorsement failure"* && $error != *@(error in simulation|make sure the chaincode)* ]]; then
+        return
+      fi
+      echo "$error" >&2
+      exclusively send_init "${call[@]}"
+    }
+
+    send_init() {
+      transact 'chaincode.initializers[]' chaincode invoke --isInit "$@" || [[ $error == *"already initialized"* ]]
+    }
+  _channels.sh: |
+    # Creates and updates channels, and joins nodes to them.
+
+    # Stops for whatever a running channel does not allow. It changes nothing.
+    check_channel() {
+      for_each_org 'channel.ordering_orgs[]' await "an orderer did not respond" ask_orderers
+      await "the nodes did not say whether they have the channel" check_empty_orderers
+      is_recorded || return 0
+      await "could not read the configuration" compare_configuration
+      for_each_chaincode check_chaincode
+    }
+
+    # Writes a line `address height` for each orderer of an org. The height is 0 without the channel.
+    ask_orderers() {
+      local address
+      for address in $(get 'org.orderers[]'); do
+        ask_orderer "$address" "/$channel" |
+          jq -r --arg address "$address" '"\($address) \(if . then [.height, 1] | max else 0 end)"'
+      done >"$work/$channel@$org.heights"
+    }
+
+    # An empty orderer would forget its votes, or create other blocks. So it only joins a new channel.
+    check_empty_orderers() {
+      local heights empty url
+      heights=$(cat /dev/null "$work/$channel"@*.heights)
+      empty=$(grep --max-count 1 ' 0$' <<<"$heights") || return 0
+      for url in $(get '.metrics[]'); do
+        heights+=$'\n'$(http "$url" | sed -n "/^ledger_blockchain_height{channel=\"$channel\"}/p")
+      done
+      if is_recorded || grep --quiet --invert-match -e ' [01]$' -e '^$' <<<"$heights"; then
+        refuse "the channel is in use, but the orderer at ${empty% *} lacks it"
+      fi
+    }
+
+    join_orderers() {
+      is_recorded || for_each_org 'channel.ordering_orgs[]' await "an orderer did not join" join_own_orderers
+    }
+
+    join_own_orderers() {
+      local address height answer
+      ask_orderers
+      while read -r address height; do
+        ((height == 0)) || continue
+        if ! answer=$(ask_orderer "$address" '' --form "config-block=@$files/$channel.block" 2>&1); then
+          [[ $answer != *"HTTP 400"* ]] || refuse "an orderer rejects the genesis block: $answer"
+          fail "$answer"
+        fi
+        say "$channel: the orderer at $address has joined the channel"
+      done <"$work/$channel@$org.heights"
+    }
+
+    set_up_channel() {
+      await "the channel was not created" create_channel
+      await "the configuration was not updated" update_configuration
+      for_each_org 'channel.first_anchors[]' await "the anchor peers were not set" send_anchor_peers
+      for_each_org 'channel.peer_orgs[]' join_peers
+    }
+
+    # Writes the first block to $work/CHANNEL.block. The channel must stay unused until all of its
+    # consenters have it, which matters if they are in several namespaces.
+    create_channel() {
+      local org='' index
+      org=$(get 'channel.creator // channel.orgs[0]')
+      if [[ -e $files/$channel.block ]]; then
+        cat "$files/$channel.block" >"$work/$channel.block"
+        for index in $(get 'channel.orderers | to_entries[] | select(.value.is_awaited).key'); do
+          at_orderer "$index" channel fetch 0 /dev/null || (($(newest_block) > 0))
+        done
+      elif ! fetch_block 0 "$work/$channel.block"; then
+        holds 'channel.creator != null' || return
+        submit create --file "$files/$channel.tx" --outputBlock "$work/$channel.block"
+      fi
+    }
+
+    # Sends a transaction that creates or updates the channel. Usage: submit create|update OPTION...
+    submit() {
+      if at_any_orderer channel "$@"; then return; fi
+      # A wrong version means that another update came first.
+      if [[ $error == *"not satisfied"* || ($1 == update && $error == *BAD_REQUEST* && $error != *version*) ]]; then
+        refuse "the orderers refuse to $1 the channel: $error"
+      fi
+      return 1
+    }
+
+    # Writes the configuration to $work/config.json, and the parts that it lacks to $work/parts.json.
+    compare_configuration() {
+      local subject found
+      : >"$work/parts.json"
+      if holds channel.is_bft; then return; fi
+
+      fetch_block config "$work/config.block"
+      configtxlator proto_decode --type common.Block --input "$work/config.block" |
+        jq '.data.data[0].payload.data.config' >"$work/config.json"
+      with_record 'differing_parts(edited_subjects($record); $config[0])' \
+        --slurpfile config "$work/config.json" >"$work/parts.json"
+      [[ -s $work/parts.json ]] || return 0
+
+      # The Job that sets a part may know a value that this one does not, so it gets some time.
+      jq -rcS "select(.is_set_here or $waited >= 120) | .subject, .found" "$work/parts.json" |
+        while read -r subject && read -r found; do check_origin "$subject" "$found"; done
+      holds 'channel.is_shared or ([$config[0].channel_group.groups[].groups[]?.values.MSP.value.config.name
+        | values] - [.msp_ids[]] == [])' --slurpfile config "$work/config.json" ||
+        refuse "the channel has a member that your files lack"
+    }
+
+    # Succeeds only once the channel has been read back with all parts, including those that the Jobs
+    # of other namespaces set.
+    update_configuration() {
+      local own
+      compare_configuration
+      [[ -s $work/parts.json ]] || return 0
+      own=$(jq -rs 'map(select(.is_set_here).subject) | join(", ")' "$work/parts.json")
+      if [[ -n $own ]]; then
+        exclusively send_update
+        say "$channel: sent an update of $own"
+      fi
+      fail "the channel lacks $(jq -rs '.[0].subject' "$work/parts.json")"
+    }
+
+    # Fabric's procedure from "Updating a channel configuration".
+    send_update() {
+      local org='' error=''
+      check_no_other_writer
+      cd "$work"
+      configtxlator proto_encode --type common.Config <config.json >original.pb
+      get 'reduce ($parts[] | select(.is_set_here)) as $part ($config[0]; set_part($part))' \
+        --slurpfile parts parts.json --slurpfile config config.json |
+        configtxlator proto_encode --type common.Config >modified.pb
+      configtxlator compute_update --channel_id "$channel" --original original.pb --updated modified.pb |
+        configtxlator proto_decode --type common.ConfigUpdate |
+        jq '{payload: {header: {channel_header: {channel_id, type: 2}}, data: {config_update: .}}}' |
+        configtxlator proto_encode --type common.Envelope >update.tx
+
+      for org in $(get 'channel.signers[]'); do own_peer channel signconfigtx --file update.tx; done
+      for org in $(get 'channel.signers[]'); do
+        if submit update --file update.tx; then return; fi
+        [[ $error == *FORBIDDEN* ]] || return
+      done
+      refuse "no organization of this namespace may send an update"
+    }
+
+    # configtxlator cannot read a BFT channel, so `render` has computed this update for its first block.
+    # It has taken effect when the orderers reject it as outdated.
+    send_anchor_peers() {
+      local error
+      if submit update --file "$files/$org.$NAMESPACE.$channel.anchors.tx"; then
+        fail "the update is not in the channel yet"
+      fi
+      [[ $error == *BAD_REQUEST*version* ]]
+    }
+
+    join_peers() {
+      local address
+      for address in $(get 'org.peers[]'); do await "the peer at $address did not join" join_peer "$address"; done
+    }
+
+    join_peer() {
+      local channels error block=$work/block.$BASHPID
+      channels=$(peer_at "$1" channel list)
+      if ! grep --quiet --line-regexp --fixed-strings "$channel" <<<"$channels"; then
+        peer_at "$1" channel join --blockpath "$work/$channel.block"
+        say "$channel: the peer at $1 has joined the channel"
+      elif error=$(peer_at "$1" channel fetch 0 "$block" --channelID "$channel" 2>&1); then
+        # The first bytes of a block contain its hash.
+        cmp --silent --bytes 36 "$block" "$work/$channel.block" ||
+          stop "the peer at $1 has joined another channel with the same name: see \`fabkube explain FK0915\`"
+      else
+        # A peer that joined from a snapshot has no first block.
+        [[ $error == *"can't read the block"* ]] || fail "$error"
+      fi
+    }
+
+    # `peer` only logs the number, and configtxlator cannot read all blocks.
+    newest_block() {
+      local peer_log=$work/newest.$BASHPID
+      fetch_block newest /dev/null
+      sed -n 's/.*Received block: \([0-9]*\)$/\1/p' "$peer_log" | head -n 1
+    }
+
+    # A new peer is ready before it has all blocks. It may take any time, as long as it gets on.
+    await_blocks() {
+      local newest
+      newest=$(await "no orderer returned its newest block" newest_block)
+      for_each_org 'channel.peer_orgs[]' await_own_peers "$newest"
+    }
+
+    await_own_peers() {
+      local address height
+      for address in $(get 'org.peers[]'); do
+        height=0
+        while ((height <= $1)); do
+          height=$(await "the peer at $address got no block" height_above "$height" "$address")
+        done
+      done
+    }
+
+    height_above() {
+      local info
+      info=$(peer_at "$2" channel getinfo --channelID "$channel")
+      jq --exit-status ".height | select(. > $1)" <<<"${info#*: }" || fail "the peer at $2 is fetching blocks"
+    }
+  _common.sh: |
+    # Errors, retries, and access to network.json.
+    #
+    # The variables `channel`, `org` and `chaincode` name what a function works on. The `for_each_…`
+    # functions set them. Upper-case variables come from the Job's manifest.
+    set -euo pipefail
+    shopt -s extglob inherit_errexit nullglob
+    export LC_ALL=C
+    : "${FILES:=/files}" "${CERTIFICATES:=/certificates}" "${TERMINATION_LOG:=/dev/termination-log}"
+    : "${ACCOUNT:=/var/run/secrets/kubernetes.io/serviceaccount}"
+    # In seconds. The timeout of one step leaves enough time to pull images.
+    : "${TIMEOUT:=600}" "${PAUSE:=1}"
+    work=$(mktemp -d)
+    files=$work/files
+    channel='' org='' chaincode=''
+
+    # Functions return values on stdout and reasons on stderr, so the log has its own descriptor.
+    exec 3>&1
+    say() {
+      printf '%(%T)T %s\n' -1 "$*" >&3
+    }
+
+    # Ends one attempt of `await`, which then tries again. Steps also use it after they have sent a
+    # change, so that the next attempt reads the result back.
+    fail() {
+      echo "$*" >&2
+      exit 1
+    }
+
+    # Fails the Job, from any of its processes.
+    stop() {
+      echo "${channel:+$channel: }${chaincode:+$chaincode: }${1//$'\n'/ }" >>"$work/failed"
+      exit 3
+    }
+
+    refuse() {
+      stop "$1: run \`fabkube apply\`"
+    }
+
+    give_up() {
+      stop "$1. See \`fabkube status\`. Correct your files and apply them, or retry with the same \
+    files after \`kubectl -n $NAMESPACE delete job $JOB\`"
+    }
+
+    # Repeats a command until it succeeds. It can read in `waited` for how many seconds it has failed.
+    # Usage: await PROBLEM COMMAND...
+    await() {
+      local problem=$1 errors=$work/errors.$BASHPID since='' waited=0 reported=0
+      while true; do
+        # In a condition, bash would ignore `set -e` for the whole command.
+        "${@:2}" 2>"$errors" &
+        if wait $!; then return; fi
+        [[ ! -e $work/failed ]] || exit 3
+
+        waited=$((SECONDS - ${since:=$SECONDS}))
+        ((waited < TIMEOUT)) || give_up "$problem within $TIMEOUT seconds: $(tail -n 1 "$errors")"
+        if ((waited >= 2 * reported + 10)); then
+          say "waiting: ${channel:+$channel: }$(tail -n 1 "$errors")"
+          reported=$waited
+        fi
+        sleep "$PAUSE"
+      done
+    }
+
+    # Runs a jq filter on network.json. The filter can use `channel`, `org` and `chaincode` for their
+    # entries, and the functions of the jq files. Usage: get FILTER [JQ_OPTION...]
+    get() {
+      jq --raw-output --compact-output --sort-keys -L "$scripts" "${@:2}" --arg files "$files" \
+        --arg channel "$channel" --arg org "$org" --arg chaincode "$chaincode" '
+        include "_nodes"; include "_record"; include "_compare";
+        . as $network
+        | def org: $network.orgs[$org];
+          def channel: $network.channels[] | select(.name == $channel);
+          def chaincode: channel.chaincodes[] | select(.name == $chaincode);
+        '"$1" "$files/network.json"
+    }
+
+    holds() {
+      [[ $(get "$@") == true ]]
+    }
+
+    for_each_channel() {
+      local channel='' names
+      names=$(get '.channels[].name')
+      for channel in $names; do "$@"; done
+    }
+
+    for_each_chaincode() {
+      local chaincode='' names
+      names=$(get 'channel.chaincodes[].name')
+      for chaincode in $names; do "$@"; done
+    }
+
+    # Runs a command for some orgs at the same time. Usage: for_each_org FILTER COMMAND...
+    for_each_org() {
+      local org='' names worker workers=() status=0
+      names=$(get "$1")
+      for org in $names; do
+        "${@:2}" &
+        workers+=($!)
+      done
+      for worker in "${workers[@]}"; do wait "$worker" || status=$?; done
+      return "$status"
+    }
+
+    checksum() {
+      (cd "$1" && for file in *; do sha256sum -- "$file"; done) | sort | sha256sum | cut -c -64
+    }
+  _compare.jq: |
+    # Compares a channel's configuration and its chaincode definitions with network.json.
+    # It includes no other file, because jq 1.8 crashes or hangs if one is included twice.
+
+    # The content of a value or a policy, without its version. Tools number the identities of a rule
+    # differently, so each number is replaced by its identity.
+    def content:
+      if .policy.type == 1 then
+        .policy.value | .identities as $identities
+        | .rule | walk(if type == "object" and has("signed_by") then $identities[.signed_by] else . end)
+      else .value // .policy end;
+
+    # The parts of a channel that its configuration lacks, each with the content that was `found`.
+    def differing_parts($edited; $config):
+      .parts[] | . as $part
+      | ($config | getpath($part.path)) as $found
+      | (.subject | IN($edited[])) as $is_edited
+      | if .is_org then select($found == null and $is_edited)
+        # The org is new, or the channel has it under another name.
+        elif $config | getpath($part.path[:-2]) == null then select($is_edited)
+        else select(($found | content) != (.element | content)) end
+      | .found = ($found | content);
+
+    # An element that exists keeps its `mod_policy`, which the files cannot set.
+    def set_part($part):
+      if $part.element == null then delpaths([$part.path])
+      else setpath($part.path; $part.element + (getpath($part.path) // $part.element | {mod_policy})) end;
+
+    # What `peer` prints about a definition, in the form that network.json has.
+    def definition:
+      if .version == null then null
+      else {version, endorsement_plugin, validation_plugin, validation_parameter, init_required}
+        + {collections: [.collections.config[]?.Payload.StaticCollectionConfig] | sort_by(.name)}
+        | with_entries(select(.value and .value != []))
+      end;
+
+    # Versions such as `1.10` and `v2` have an order. Others, such as commit hashes, have none.
+    def is_older_than($other):
+      [., $other] | all(test("^v*[0-9]+(\\.[0-9]+)*$")) and (map([scan("[0-9]+") | tonumber]) | .[0] < .[1]);
+
+    # Why a chaincode must not replace another, committed definition, or nothing.
+    def definition_obstacle($record; $committed):
+      if .definition.version != $committed.version
+        and ($record[.history] or (.definition.version | is_older_than($committed.version))) then
+        "your files go back from version \($committed.version) to \(.definition.version): give the old image a new "
+        + "`version`, or run `fabkube apply --allow-destructive`"
+      elif .sequence > 0 and .sequence <= $committed.sequence then
+        "the channel already has sequence \($committed.sequence): remove `sequence` from network.yaml"
+      else empty end;
+  _fabric.sh: |
+    # Calls Fabric's nodes as the administrator of `org`.
+
+    # Runs Fabric's `peer`, and prints only its error on stderr. Usage: peer_at ADDRESS ARGUMENT...
+    peer_at() {
+      local variables log=${peer_log:-$work/log.$BASHPID}
+      mapfile -t variables < <(get 'org.environment[]')
+      env "${variables[@]}" ${1:+CORE_PEER_ADDRESS="$1"} peer "${@:2}" 2>"$log" </dev/null && return
+      grep '^Error' "$log" >&2 || tail -n 1 "$log" >&2
+      return 1
+    }
+
+    # The same, with the first peer of `org`.
+    own_peer() {
+      peer_at '' "$@"
+    }
+
+    # The same, with one of the channel's orderers. Usage: at_orderer INDEX ARGUMENT...
+    at_orderer() {
+      local options
+      mapfile -t options < <(get 'channel.orderers[$index]
+        | "--orderer=\(.address)", "--cafile=\($files)/\(.root)", org.tls_options[]' --argjson index "$1")
+      own_peer "${@:2}" --channelID "$channel" "${options[@]}"
+    }
+
+    # The same, with the first orderer that answers. After a failure, `error` has the reason.
+    at_any_orderer() {
+      local index
+      error="the files name no orderer"
+      for index in $(get 'channel.orderers | keys[]'); do
+        error=$(at_orderer "$index" "$@" 2>&1) && return
+        [[ $error != *@(BAD_REQUEST|FORBIDDEN|proposal|endorse|invalidated)* ]] || break
+      done
+      echo "$error" >&2
+      return 1
+    }
+
+    # Sends a chaincode's transaction with the first group of peers that endorses it.
+    # Usage: transact FILTER_FOR_GROUPS ARGUMENT...
+    transact() {
+      local group
+      while read -r -a group; do
+        if at_any_orderer "${@:2}" --waitForEvent "${group[@]}"; then return; fi
+      done < <(get "$1"' | map("--peerAddresses=\(.address) --tlsRootCertFiles=\($files)/\(.root)") | join(" ")')
+      return 1
+    }
+
+    # Calls the channel participation API. Usage: ask_orderer ADDRESS PATH [CURL_OPTION...]
+    ask_orderer() {
+      local tls
+      tls=$(get org.folder)/tls
+      http "https://$1/participation/v1/channels$2" \
+        --cacert "$tls/ca.crt" --cert "$tls/tls.crt" --key "$tls/tls.key" "${@:3}"
+    }
+
+    # Fetches a block as any org that may read the channel. Usage: fetch_block WHICH FILE
+    fetch_block() {
+      local org='' error
+      for org in $(get 'channel.orgs[]'); do
+        if at_any_orderer channel fetch "$1" "$2"; then return; fi
+        [[ $error == *FORBIDDEN* ]] || return
+      done
+      # The Job of another namespace may be adding the org.
+      ((waited < 30)) || refuse "no organization of this namespace may read the running channel"
+      return 1
+    }
+
+    # Prints the digest of some JSON, as the record has it.
+    digest() {
+      if [[ $1 == null ]]; then echo none; else printf '%s' "$1" | sha256sum | cut -c -20; fi
+    }
+
+    # Stops unless the channel has a value that fabkube has set. Usage: check_origin SUBJECT JSON
+    check_origin() {
+      local recorded
+      recorded=$(with_record 'recorded($record; "value of \($subject)")[]' --arg subject "$1")
+      grep --quiet "$(digest "$2")" <<<"$recorded" ||
+        refuse "${1/#chaincode */the definition} is neither as in your files nor as in the record, so somebody else may have changed it"
+    }
+  _kubernetes.sh: |
+    # Calls Kubernetes, and keeps other writers out.
+    config_maps=/api/v1/namespaces/$NAMESPACE/configmaps
+    jobs=/apis/batch/v1/namespaces/$NAMESPACE/jobs
+
+    # Prints the answer, or `null` if the object does not exist. Usage: http URL [CURL_OPTION...]
+    http() {
+      local answer
+      answer=$(curl --silent --show-error --noproxy '*' --connect-timeout 3 --max-time 60 \
+        --write-out '%{http_code}' "$@") || return
+      case ${answer: -3} in
+        2*) echo "${answer%???}" ;;
+        404) echo null ;;
+        *) fail "$1 responded with HTTP ${answer: -3}: $(tr -s '\n ' ' ' <<<"${answer%???}")" ;;
+      esac
+    }
+
+    # Usage: api METHOD PATH [CURL_OPTION...]
+    api() {
+      local host=$KUBERNETES_SERVICE_HOST type=application/json
+      [[ $host != *:* ]] || host="[$host]"
+      [[ $1 != PATCH ]] || type=application/apply-patch+yaml
+      http "https://$host:$KUBERNETES_SERVICE_PORT$2" --request "$1" --cacert "$ACCOUNT/ca.crt" \
+        --user-agent fabkube-job --header "Content-Type: $type" \
+        --header @<(echo "Authorization: Bearer $(<"$ACCOUNT/token")") "${@:3}"
+    }
+
+    # Usage: delete PATH [PRECONDITION]
+    delete() {
+      api DELETE "$1" --data '{"propagationPolicy": "Background", "preconditions": {'"${2:-}"'}}' >/dev/null
+    }
+
+    # kubectl never runs a Job twice. So each Job deletes the others, which then run again after an undo.
+    # The list comes first: a newer Job is created only after the ConfigMap has its name.
+    replace_jobs() {
+      local all current job
+      all=$(api GET "$jobs?labelSelector=fabkube/job%3D$NETWORK" | jq -r '.items[].metadata.name')
+      current=$(api GET "$config_maps/$NETWORK-job" | jq -r .data.current)
+      if [[ $current != "$JOB" ]]; then
+        ((waited < 15)) || delete "$jobs/$JOB"
+        fail "other manifests were applied after those of this Job"
+      fi
+      for job in $all; do
+        [[ $job == "$JOB" ]] || delete "$jobs/$job"
+      done
+
+      # kubectl leaves an operator behind, which would hold the network to its old files.
+      delete "/apis/apps/v1/namespaces/$NAMESPACE/deployments/$NETWORK-operator"
+      delete "$config_maps/$NETWORK-operator-files-0"
+    }
+
+    # Runs a command while no `apply`, backup, restore or other Job is at work.
+    exclusively() (
+      local -A versions=()
+      local lease leases restore worker renewed=$SECONDS
+      trap release_leases EXIT
+      leases=$(get '.leases[] | "/apis/coordination.k8s.io/v1/namespaces/\(.)/leases"')
+      for lease in $leases; do take_lease "$lease"; done
+
+      restore=$(api GET "$config_maps/$NETWORK-restore")
+      [[ $restore == null ]] || stop "a restore is unfinished: complete it with \`fabkube backup restore\`"
+
+      # The command gets a process group, so that all of it can be stopped if a Lease is lost.
+      set -m
+      "$@" &
+      worker=$!
+      set +m
+      while kill -0 "$worker" 2>/dev/null; do
+        if ((SECONDS - renewed >= 3)); then
+          for lease in $leases; do write_lease "$lease" || kill -- "-$worker"; done
+          renewed=$SECONDS
+        fi
+        sleep 0.1
+      done
+      wait "$worker"
+    )
+
+    # A Lease is free if it has no holder, or has not changed for 15 seconds.
+    take_lease() {
+      local found version holder seen='' since
+      while true; do
+        found=$(api GET "$1/fabkube" | jq -r '[.metadata.resourceVersion, .spec.holderIdentity] | join(" ")')
+        read -r version holder <<<"$found"
+        [[ $version == "$seen" ]] || since=$SECONDS
+        if [[ -z $holder ]] || ((SECONDS - since > 15)); then break; fi
+        [[ -n $seen ]] || say "waiting: $holder is changing the network"
+        seen=$version
+        sleep "$PAUSE"
+      done
+      versions[$1]=$version
+      write_lease "$1"
+    }
+
+    # Kubernetes refuses this if the Lease no longer has the version that this process saw last.
+    write_lease() {
+      local request=(PUT "$1/fabkube")
+      [[ -n ${versions[$1]} ]] || request=(POST "$1")
+      versions[$1]=$(api "${request[@]}" --max-time 4 --data @- <<END | jq -r .metadata.resourceVersion
+    {"metadata": {"name": "fabkube", "resourceVersion": "${versions[$1]}"},
+     "spec": {"holderIdentity": "the pod $NAMESPACE/$HOSTNAME", "leaseDurationSeconds": 15,
+              "renewTime": "$(date -u +%FT%T.000000Z)"}}
+    END
+      )
+    }
+
+    # After a failure, the Lease expires.
+    release_leases() {
+      local lease
+      for lease in "${!versions[@]}"; do
+        (delete "$lease/fabkube" "\"resourceVersion\": \"${versions[$lease]:-1}\"") 2>/dev/null || true
+      done
+    }
+  _main.sh: |
+    # Carries out the manifests of one namespace: sets up its channels and chaincodes, makes everyday
+    # edits, and restarts changed nodes. `fabkube render` has made all decisions, and has written them
+    # to network.json. Every step first looks at the network, so a Job that was killed can start again.
+    # shellcheck source-path=SCRIPTDIR
+    scripts=$(dirname "${BASH_SOURCE[0]}")
+    source "$scripts/_common.sh"
+    source "$scripts/_kubernetes.sh"
+    source "$scripts/_nodes.sh"
+    source "$scripts/_record.sh"
+    source "$scripts/_fabric.sh"
+    source "$scripts/_channels.sh"
+    source "$scripts/_chaincodes.sh"
+
+    main() {
+      trap finish EXIT
+      trap 'exit 143' TERM
+      await "the earlier Jobs were not replaced" replace_jobs
+      await "the ConfigMaps did not get the right files" copy_files
+      await "the records could not be read" exclusively for_each_channel check_record
+      await "the manifests were not applied" has_manifests
+
+      # These run at the same time: a new peer needs its channel before it becomes ready, and a broken
+      # node needs a restart before it answers.
+      set_up &
+      roll_out $!
+      await "the records could not be written" exclusively for_each_channel record_end
+      say "done"
+    }
+
+    set_up() {
+      for_each_channel check_channel
+      for_each_channel join_orderers
+      await "the records could not be written" exclusively for_each_channel announce_configuration
+      touch "$work/may-restart"
+
+      for_each_channel set_up_channel
+      for_each_org '.orgs | keys[]' install_packages
+      for_each_channel await_blocks
+      for_each_channel for_each_chaincode set_up_chaincode
+    }
+
+    # Others may be able to edit the ConfigMaps, so the Job uses only checked copies of their files.
+    copy_files() {
+      rm -rf "$files"
+      mkdir "$files"
+      cp "$FILES"/* "$files"
+      [[ $(checksum "$files") == "$CHECKSUM" ]] || fail "they differ from those of this Job"
+      cat "$files"/network.json.* >"$files/network.json"
+    }
+
+    # `fabkube status` shows the last line.
+    finish() {
+      [[ ! -e $work/failed ]] || say "stopped: $(head -n 1 "$work/failed" | tee "$TERMINATION_LOG")"
+    }
+  _nodes.jq: |
+    # The states of nodes, and the order of their restarts.
+
+    # For the status of a container. Restarts count only while it is down, because they may be old.
+    def is_failing:
+      (.restartCount >= 2 and .state.running == null and .state.terminated.exitCode != 0)
+      or (.state.waiting | "\(.reason) \(.message)"
+        | test("InvalidImageName|NeverPull|pull.*(not found|manifest unknown|denied|nauthorized|no match)"));
+
+    # The state of a node, from its StatefulSet and its pod:
+    #   unapplied  its StatefulSet is not that of these manifests
+    #   current    ready, with the newest settings       outdated  ready, with old settings
+    #   starting   not ready yet                         stuck     not ready, with old settings
+    #   failing    it crashes with the newest settings, or its image does not exist
+    def state($set; $pod):
+      ($pod.metadata.labels["controller-revision-hash"] != $set.status.updateRevision) as $is_old
+      | if .checksum and .checksum != $set.metadata.annotations["checksum/manifest"] then "unapplied"
+        elif $set.metadata.generation != $set.status.observedGeneration then "starting"
+        elif $pod == null or $pod.metadata.deletionTimestamp then "starting"
+        elif any($pod.status.conditions[]?; .type == "Ready" and .status == "True") then
+          if $is_old then "outdated" else "current" end
+        elif $is_old then "stuck"
+        elif any($pod.status | .containerStatuses[]?, .initContainerStatuses[]?; is_failing) then "failing"
+        else "starting" end;
+
+    def with_states($lists):
+      ([$lists[] | .kind as $kind | .items[] | {"\($kind) \(.metadata.namespace) \(.metadata.name)": .}]
+        | add) as $objects
+      | map($objects["PodList \(.namespace) \(.name)-0"] as $pod
+        | .state = state($objects["StatefulSetList \(.namespace) \(.name)"]; $pod)
+        | .uid = $pod.metadata.uid);
+
+    # Whether a node must be ready before $next restarts. Orderers restart before peers.
+    def holds_up($next):
+      if .state == "outdated" then .role == "orderer" and $next.role == "peer"
+      else .state != "current" and (.role == "orderer" or $next.role == "peer") end;
+
+    # The node that the Job of a namespace has to restart or wait for; null if all are current.
+    def next_node($namespace):
+      . as $all
+      | def own($state): first($all[] | select(.namespace == $namespace and .state == $state));
+      own("unapplied") // own("stuck")
+      // (own("outdated") as $next | map(select(holds_up($next))) | min_by(.state != "failing") // $next)
+      // own("failing") // own("starting") // null;
+  _nodes.sh: |
+    # Restarts the nodes of this namespace whose pods have old settings.
+
+    # Prints `state namespace name pod-UID` of the node that is next (see _nodes.jq), or nothing.
+    next_node() {
+      local namespace selector='labelSelector=app.kubernetes.io/component+in+(peer,orderer)'
+      for namespace in $(get '.namespaces[]'); do
+        api GET "/apis/apps/v1/namespaces/$namespace/statefulsets?$selector"
+        api GET "/api/v1/namespaces/$namespace/pods?$selector"
+      done >"$work/lists"
+      get '.nodes | with_states($lists) | next_node(env.NAMESPACE) // empty
+        | "\(.state) \(.namespace) \(.name) \(.uid)"' --slurpfile lists "$work/lists"
+    }
+
+    # kubectl applies objects one by one, and the Secrets may come from elsewhere.
+    has_manifests() {
+      local next state name
+      next=$(next_node)
+      read -r state _ name _ <<<"$next"
+      [[ $state != unapplied ]] || fail "the StatefulSet $name differs from the manifests of this Job"
+      [[ $(checksum "$CERTIFICATES") == "$(get .certificates)" ]] ||
+        fail "the Secrets of the nodes have other certificates than your files"
+    }
+
+    # Returns when all nodes are current, and the set-up has succeeded. Usage: roll_out PID_OF_SET_UP
+    roll_out() {
+      local next last='' state namespace name uid since=$SECONDS progress=$SECONDS failures=0
+      while true; do
+        if kill -0 "$1" 2>/dev/null; then progress=$SECONDS; else wait "$1"; fi
+        next=$(await "the pods could not be listed" next_node)
+        [[ -n $next ]] || break
+        read -r state namespace name uid <<<"$next"
+        [[ $next == "$last" ]] || since=$SECONDS
+        [[ $uid == "${last##* }" ]] || progress=$SECONDS
+        last=$next
+
+        if may_restart "$state" "$namespace" $((SECONDS - since)); then
+          await "$name was not restarted" exclusively restart_node "$next"
+          failures=0
+        elif [[ $state == failing ]] && ((++failures > 25)); then
+          give_up "$name does not start (\`kubectl -n $namespace describe pod $name-0\`, \`fabkube logs $name\`)"
+        elif ((SECONDS - progress > TIMEOUT)); then
+          give_up "the network did not become ready within $TIMEOUT seconds: $name is $state"
+        fi
+        # Unlike a plain `sleep`, this lets a deleted Job end at once.
+        sleep 2 &
+        wait $!
+      done
+      wait "$1"
+    }
+
+    # A working node waits until the set-up has checked the orderers, because one that has lost its
+    # volume is ready but has no vote. It also waits until the previous node has found the others.
+    # Usage: may_restart STATE NAMESPACE SECONDS_IN_THIS_STATE
+    may_restart() {
+      [[ $2 == "$NAMESPACE" ]] || return
+      [[ $1 == stuck ]] || [[ $1 == outdated && -e $work/may-restart && $3 -ge 6 ]]
+    }
+
+    # Looks again, because another Job may have restarted a node before this one got the Lease.
+    restart_node() {
+      local next name uid
+      has_manifests
+      next=$(next_node)
+      [[ $next == "$1" ]] || return 0
+      read -r _ _ name uid <<<"$next"
+      say "restarting $name, which has old settings or certificates"
+      delete "/api/v1/namespaces/$NAMESPACE/pods/$name-0" "\"uid\": \"$uid\""
+    }
+  _record.jq: |
+    # The record of a channel says what was last carried out. It maps each subject, such as
+    # `/Channel/Orderer BatchSize` or `chaincode assets`, to a list of digests: one after a change, and
+    # those of both sides during it. `none` stands for a value that does not exist. Further subjects:
+    #   value of SUBJECT      the digest of the JSON that these scripts read from the channel
+    #   identity of SUBJECT   if this is unchanged, a change of SUBJECT needs no update
+    #   version V of NAME     this version of a chaincode has run
+    #   retired keys of MSP   a number that grows with each revocation and each new CA
+    #   unfinished            `fabkube apply` has begun a change
+    #
+    # Functions with the parameter $record take a channel of network.json as their input.
+
+    def parse_record:
+      [splits("\n") | capture("^(?<value>[^ ]+) (?<key>.+)") | .value /= ","] | from_entries;
+
+    def print_record: [to_entries[] | "\(.value | join(",")) \(.key)\n"] | add;
+
+    def recorded($record; $subject): $record[$subject] // ["none"];
+
+    def is_changed($record; $subject): recorded($record; $subject) != [.digests[$subject] // "none"];
+
+    def edited_subjects($record): [.parts[].subject as $subject | select(is_changed($record; $subject)) | $subject];
+
+    # Whether the files add a subject, and it has never had another value.
+    def is_added($record; $subject):
+      .digests[$subject] and recorded($record; $subject) - [.digests[$subject]] == ["none"];
+
+    def chaincode_of: capture("^(value of )?chaincode (?<name>[^ ]+)").name // null;
+
+    def is_history: startswith("version ");
+
+    # What a new channel starts with.
+    def first_record:
+      .start as $start | .digests + $start
+      | delpaths($start | keys | map(["identity of \(.)"]))
+      | with_entries(select(.key | (chaincode_of or is_history) | not) | .value |= [.]);
+
+    # Adds the digests of the files for one chaincode, or with null for everything else.
+    def announced($record; $chaincode):
+      .digests as $wanted
+      | reduce ($record + $wanted | keys[] | select(chaincode_of == $chaincode and (is_history | not)))
+          as $subject ($record; .[$subject] = (recorded($record; $subject) + [$wanted[$subject] // "none"] | unique));
+
+    def finished($record):
+      ($record | with_entries(select(.key | is_history))) + (.digests | map_values([.]));
+
+    # The orgs that have revoked or replaced keys since these files were written.
+    def newer_keys($record):
+      .digests | to_entries[] | select(.key | startswith("retired keys of "))
+      | select((.value | tonumber) < ([$record[.key][]? | tonumber?] | max))
+      | .key | ltrimstr("retired keys of ");
+
+    # Whether a subject gets a new value although its chaincode may keep its version.
+    def keeps_version($record; $subject; $chaincode):
+      def is_known($key): .digests[$key] | IN(recorded($record; $key)[]);
+      "value of chaincode \($chaincode.name)" as $value
+      | (is_known($subject) | not)
+        and ($record[$chaincode.history] or is_known($value) or ($record[$subject] and $record[$value] == null));
+
+    def chaincode_obstacle($record; $subject):
+      # A chaincode that the files no longer have stays defined.
+      (.chaincodes[] | select(.name == ($subject | chaincode_of))) as $chaincode
+      | if $chaincode.needs_new_version and keeps_version($record; $subject; $chaincode) then
+          "this Fabric needs a new version for that"
+        elif is_added($record; $subject) then empty
+        elif $subject | contains(" collection ") then "a collection can only be added"
+        else $chaincode.risk // empty end;
+
+    # Why the Job cannot change a subject (possibly ""), or nothing if it can.
+    def obstacle($record; $subject):
+      (first(.parts[] | select(.subject == $subject)) // null) as $part
+      | [.parts[] | select(.is_org).subject as $org | select($subject | startswith($org + " ")) | $org] as [$org]
+      | "identity of \($subject)" as $identity
+      | if $subject | chaincode_of then chaincode_obstacle($record; $subject)
+        # For example, a consenter has a renewed certificate for the same key.
+        elif .digests[$identity] and (is_changed($record; $identity) | not) then empty
+        elif ($subject | startswith("peers of ")) and is_added($record; $subject) then empty
+        elif $org and is_added($record; $org) and is_added($record; $subject) then empty
+        elif $part then $part.risk // empty
+        else "" end;
+
+    # The edits that the Job must leave to `fabkube apply`, in words.
+    def refused_edits($record):
+      [ ($record + .digests | keys[] | select(test("^(value of|identity of|version|retired keys) ") | not)) as $subject
+        | select(is_changed($record; $subject))
+        | obstacle($record; $subject)
+        | if . == "" then $subject else "\($subject) (\(.))" end ]
+      | (.[:3] | join(", ")) + (if length > 3 then " and \(length - 3) more" else "" end);
+
+    # The collections that the files have dropped from their chaincodes.
+    def removed_collections($record):
+      ($record | to_entries[] | select(.value | index("none") | not).key) as $subject
+      | select(.digests[$subject] == null and any(.chaincodes[]; .name == ($subject | chaincode_of)))
+      | $subject | capture(" collection (?<name>.+)").name;
+  _record.sh: |
+    # Reads and writes the record of a channel (see _record.jq), which `fabkube apply` shares.
+    # $work/CHANNEL.record is this Job's copy. It is `null` for a new channel.
+
+    fetch_record() {
+      api GET "$config_maps/$(get channel.record)" |
+        get '$map[0].data.digests | if . then parse_record else null end' --slurpfile map /dev/stdin
+    }
+
+    # Like `get`, with the channel as input, and with $record.
+    with_record() {
+      get 'channel | ($copy[0] // first_record) as $record | '"$1" --slurpfile copy "$work/$channel.record" "${@:2}"
+    }
+
+    is_recorded() {
+      [[ $(<"$work/$channel.record") != null ]]
+    }
+
+    # Stops if the files differ from the record in anything but everyday edits.
+    check_record() {
+      local newer obstacle of_apply removed edits
+      fetch_record >"$work/$channel.record"
+
+      # Files that lack a revocation or a new CA must not be carried out, not even by `apply`.
+      newer=$(with_record 'first(newer_keys($record))')
+      [[ -z $newer ]] || stop "these files are older than the network, which has revoked or replaced keys \
+    of $newer since: get the newest files, or undo the \`git revert\`, and run \`fabkube apply\` with those"
+
+      obstacle=$(with_record '$network.obstacle // (select($record.unfinished)
+        | "an earlier change is unfinished: run `fabkube apply` with the newest files")')
+      [[ -z $obstacle ]] || stop "$obstacle"
+      if ! is_recorded; then
+        of_apply=$(api GET "$config_maps/$(get channel.record_of_apply)")
+        [[ $of_apply == null ]] || refuse "no record says that your files were carried out"
+      fi
+
+      removed=$(with_record 'first(removed_collections($record))')
+      [[ -z $removed ]] || stop "Fabric cannot remove the collection $removed: put it back into network.yaml"
+      edits=$(with_record 'refused_edits($record)')
+      [[ -z $edits ]] || refuse "your files change $edits, which this Job cannot do"
+    }
+
+    # Others can take the Lease between two steps. They may have carried out the same files.
+    check_no_other_writer() {
+      local found
+      found=$(fetch_record)
+      [[ $found != "$(<"$work/$channel.record")" ]] || return 0
+      echo "$found" >"$work/$channel.record"
+      # The answer to this Job's last write may have been lost.
+      if cmp --silent "$work/$channel.record" "$work/$channel.sent"; then return; fi
+      [[ $(with_record '$record == finished($record)') == true ]] ||
+        refuse "other files were deployed while this Job was running; get the newest ones"
+    }
+
+    # Usage: write_record FILTER [JQ_OPTION...]
+    write_record() {
+      check_no_other_writer
+      with_record "$@" >"$work/$channel.sent"
+      if cmp --silent "$work/$channel.record" "$work/$channel.sent"; then return; fi
+      get '{apiVersion: "v1", kind: "ConfigMap", metadata: {name: channel.record, labels: .record_labels},
+        data: {format: "1", digests: ($new[0] | print_record)}}' --slurpfile new "$work/$channel.sent" |
+        api PATCH "$config_maps/$(get channel.record)?fieldManager=fabkube&force=true" --data @- >/dev/null
+      cp "$work/$channel.sent" "$work/$channel.record"
+    }
+
+    # The record gets both sides of a change before the change is made. So if this Job is killed, the
+    # next one knows the value that it finds, even with other files.
+    announce_configuration() {
+      write_record 'announced($record; null)'
+    }
+
+    record_end() {
+      write_record 'finished($record)'
+    }
