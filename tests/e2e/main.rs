@@ -1,0 +1,22 @@
+//! Tests on the cluster of `KUBECONFIG`. They judge by exit codes, problem codes, JSON and Fabric's
+//! own programs. CONTRIBUTING.md says what they need.
+
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::print_stderr,
+    reason = "tests may panic"
+)]
+#![allow(
+    clippy::disallowed_methods,
+    reason = "tests inspect fabkube's output files directly"
+)]
+#![allow(unreachable_pub, reason = "a test binary exports nothing")]
+
+mod files;
+mod network;
+
+mod edits;
+mod faults;
+mod sequences;
