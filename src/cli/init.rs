@@ -1,6 +1,6 @@
 //! `fabkube init`: the files of a new network.
 
-use super::project_args::ProjectArgs;
+use super::project_args::{ProjectArgs, dir_option};
 use super::report;
 use clap::ValueEnum;
 use fabkube_model::choices::DatabaseKind;
@@ -40,7 +40,7 @@ pub(super) struct Args {
     /// The consensus protocol; BFT needs Fabric 3
     #[arg(long, value_enum, default_value_t = ConsensusArg::Raft)]
     consensus: ConsensusArg,
-    /// The state database of the peers, which cannot be changed later
+    /// The state database of the peers
     #[arg(long, value_enum, default_value_t = DatabaseArg::Couchdb)]
     database: DatabaseArg,
     /// A channel with all organizations, or only with those after `=`; repeatable (default:
@@ -137,6 +137,13 @@ impl Args {
             "`init` writes the files that all environments share: remove `-e`, and then read \
              `fabkube explain environments`"
         );
+        let unsaved = project.file_flags();
+        anyhow::ensure!(
+            unsaved.is_empty(),
+            "`init` cannot save `{}`: remove this, and then edit the files that `init` writes; \
+             settings belong in values.yaml",
+            unsaved.trim_start()
+        );
         let dir = match (&self.folder, project.dir()) {
             (Some(dir), at) if at == Path::new(".") => dir.clone(),
             (Some(dir), at) => at.join(dir),
@@ -147,9 +154,7 @@ impl Args {
         for file in &files {
             report::line(format!("wrote {}", file.display()));
         }
-        // values.yaml has the namespace.
-        let saved = format!(" -n {}", project.namespace.as_deref().unwrap_or_default());
-        let again = project.same_flags_in(&dir).replace(&saved, "");
+        let again = dir_option(&dir);
         if self.join {
             project.reporter.next(&[
                 "expose your peers in values.yaml (`fabkube explain exposure`)".to_owned(),
@@ -234,6 +239,7 @@ impl Args {
             }),
             domain: self.domain.clone(),
             namespace: project.namespace.clone(),
+            fabric_version: project.fabric_version.clone(),
             registry: self.registry.clone(),
             // Only `init` may read this: manifests must not depend on how fabkube was built.
             image: option_env!("FABKUBE_RELEASE_IMAGE"),

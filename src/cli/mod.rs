@@ -66,7 +66,7 @@ struct Cli {
 enum Command {
     /// Write the files of a new network
     ///
-    /// Existing files are never overwritten.
+    /// Saves `-n` and `--fabric-version` in values.yaml. Existing files are never overwritten.
     #[command(after_help = "Examples:\n  \
                             fabkube init my-network --sample node\n  \
                             fabkube init --org Acme --org Bolt --channel trade\n  \

@@ -1,7 +1,7 @@
 //! The global options that select a project and override its files.
 
 use super::message_args::MessageArgs;
-use super::report::{self, Reporter};
+use super::report::Reporter;
 use fabkube_model::fs::NamedPath;
 use fabkube_model::yaml::SetKind;
 use fabkube_model::{
@@ -61,6 +61,12 @@ pub(super) struct ProjectArgs {
 /// An option with its value for a shell, after a space.
 pub(super) fn option(name: &str, value: &str) -> String {
     format!(" {name} {}", quoted(value))
+}
+
+/// `-C` for a project in another folder than the current one.
+pub(super) fn dir_option(dir: &Path) -> String {
+    let dir = (dir != Path::new(".")).then(|| dir.to_owned());
+    paths("-C", dir.as_slice())
 }
 
 /// A text as one word of a shell.
@@ -151,17 +157,19 @@ impl ProjectArgs {
 
     /// The options with which another command works on the same network.
     pub(super) fn same_flags(&self) -> String {
-        self.same_flags_in(self.dir())
-    }
-
-    /// The same for a project in another folder.
-    pub(super) fn same_flags_in(&self, dir: &Path) -> String {
-        let dir = (dir != Path::new(".")).then(|| dir.to_owned());
         let options = [
-            paths("-C", dir.as_slice()),
+            dir_option(self.dir()),
             texts("-e", self.environment.as_slice()),
             texts("-n", self.namespace.as_slice()),
             texts("--fabric-version", self.fabric_version.as_slice()),
+            self.file_flags(),
+        ];
+        options.concat()
+    }
+
+    /// Those of them that replace or override the project's files and folders.
+    pub(super) fn file_flags(&self) -> String {
+        let options = [
             paths("--crypto-config", &self.crypto_config),
             paths("--configtx", self.configtx.as_slice()),
             paths("--network", self.network.as_slice()),
@@ -182,22 +190,10 @@ impl ProjectArgs {
 
     /// The project that the options select.
     pub(super) fn project(&self, channel: Option<ChannelChoice>) -> Project {
-        let project = Project {
+        Project {
             channel,
-            ..self.running_project()
-        };
-        if let (None, Some(tree)) = (&self.crypto_dir, &project.crypto_dir) {
-            report::line(format!(
-                "note: using the keys in `{}`, because `MSPDir` in configtx.yaml names this folder",
-                tree.display()
-            ));
+            ..self.project_for(self.environment.clone())
         }
-        project
-    }
-
-    /// The same without a note, for commands that only use a running network.
-    pub(super) fn running_project(&self) -> Project {
-        self.project_for(self.environment.clone())
     }
 
     fn project_for(&self, environment: Option<String>) -> Project {
@@ -223,7 +219,10 @@ impl ProjectArgs {
             fabric_version: self.fabric_version.clone(),
             ..Project::default()
         };
-        project.crypto_dir = find::crypto_dir(&project).or(project.crypto_dir);
+        if let Some(dir) = find::crypto_dir(&project) {
+            project.crypto_dir = Some(dir);
+            project.is_crypto_dir_guessed = true;
+        }
         project
     }
 }

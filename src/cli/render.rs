@@ -1,5 +1,6 @@
 //! `fabkube render`: prints the manifests, writes them to a folder or compares them with a folder.
 
+use super::crypto::report_new_network;
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
@@ -9,7 +10,7 @@ use fabkube_generate::pipeline::{self, Generated, Mode, Options, Saved, Stores};
 use fabkube_generate::{Manifest, PrivateKeys, SecretsMode, output};
 use fabkube_model::fs::Dir;
 use fabkube_model::lock::LockPolicy;
-use fabkube_model::{Code, Network, Problem, Problems, Project, Stop, Workload};
+use fabkube_model::{Code, Network, Problem, Problems, Project, Severity, Stop, Workload};
 use glob::Pattern;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -33,13 +34,10 @@ pub(super) struct Args {
     /// Generate nothing, and fail if a key, a block or a node port is missing
     #[arg(long)]
     frozen: bool,
-    /// Start a new network with a new fabkube.lock, and generate missing keys and blocks
-    #[arg(long, conflicts_with = "frozen")]
+    /// Start again, with new genesis blocks and only the keys that still fit; the replaced files
+    /// are kept
+    #[arg(long, conflicts_with_all = ["frozen", "check"])]
     new_network: bool,
-    /// Accept changes that kubectl cannot make, such as other volumes: the network has never run,
-    /// or you have changed it by hand
-    #[arg(long)]
-    accept_immutable: bool,
     #[command(flatten)]
     templates: TemplateArgs,
 }
@@ -100,7 +98,7 @@ impl Args {
                 Ok(())
             }
             Some((dir, folder)) => {
-                let next = self.write(&rendered, dir, folder)?;
+                let next = self.write(&selected, &rendered, dir, folder)?;
                 project.reporter.next(&next);
                 Ok(())
             }
@@ -137,7 +135,13 @@ impl Args {
     }
 
     /// Returns the next steps.
-    fn write(&self, rendered: &Rendered, dir: &Path, folder: &Dir) -> anyhow::Result<Vec<String>> {
+    fn write(
+        &self,
+        project: &Project,
+        rendered: &Rendered,
+        dir: &Path,
+        folder: &Dir,
+    ) -> anyhow::Result<Vec<String>> {
         let written = output::write(&rendered.objects, folder, self.secrets.into())?;
         report::line(format!(
             "wrote {} manifests to `{}`",
@@ -151,13 +155,21 @@ impl Args {
             ));
         }
         let mut next = rendered.next.clone();
-        next.push(match self.secrets {
-            SecretsArg::Redact => "commit the folder for reviews; a folder to deploy from needs \
-                                   `--secrets omit`"
-                .to_owned(),
-            SecretsArg::Only => format!("`kubectl apply -R -f {}`", dir.display()),
-            _ => format!("`kubectl apply -k {}`", dir.display()),
-        });
+        if written.has_changed {
+            if project.has_overrides() && !self.frozen {
+                next.push(format!(
+                    "to keep the settings of this preview, move them to `{}`",
+                    project.env_path("values.yaml").display()
+                ));
+            }
+            next.push(match self.secrets {
+                SecretsArg::Redact => "commit the folder for reviews; a folder to deploy from \
+                                       needs `--secrets omit`"
+                    .to_owned(),
+                SecretsArg::Only => format!("`kubectl apply -R -f {}`", dir.display()),
+                _ => format!("`kubectl apply -k {}`", dir.display()),
+            });
+        }
         if !written.left.is_empty() {
             next.push(
                 "when their objects are no longer in use, delete these files, and render again"
@@ -218,31 +230,6 @@ impl Args {
         }
     }
 
-    /// Refuses or accepts changes that kubectl would apply by half.
-    fn check_immutable(
-        &self,
-        project: &Project,
-        generated: &mut Generated,
-        problems: &mut Problems,
-    ) {
-        let Generated {
-            network, stores, ..
-        } = generated;
-        if self.accept_immutable {
-            for change in network.immutable_changes(&stores.old_lock) {
-                change.accept(&mut stores.new_lock);
-            }
-        } else if !self.is_preview(project) {
-            network.check_immutable(&stores.old_lock, problems);
-        } else if self.secrets != SecretsArg::Redact {
-            let mut found = Problems::new();
-            network.check_immutable(&stores.old_lock, &mut found);
-            let help = "to only read the manifests, add `--secrets redact`; to deploy this change, \
-                        move it to values.yaml, and see `fabkube explain FK0905`";
-            problems.extend(found.iter().map(|problem| problem.clone().help(help)));
-        }
-    }
-
     /// Saves and reports what is new.
     fn save(
         &self,
@@ -278,8 +265,7 @@ impl Args {
         let options = self.options(project, &progress);
         let network = options.network(problems)?;
         args.reporter.set_context(network.kube_context.as_deref());
-        let mut build = pipeline::build(options, network, &templates, problems)?;
-        self.check_immutable(project, &mut build.generated, problems);
+        let build = pipeline::build(options, network, &templates, problems)?;
 
         let secrets = SecretsMode::from(self.secrets);
         let (
@@ -304,7 +290,23 @@ impl Args {
             .into_iter()
             .collect();
         let saved = self.save(project, stores, problems)?;
-        next.extend(self.next_steps(project, &network, &saved, &args.same_flags()));
+        report_new_network(project, &saved, args);
+        let again = args.same_flags();
+        // Guesses and advice are printed only by a render that changes the project.
+        if saved.has_new_lock || !saved.additions.is_empty() {
+            pipeline::warn_of_ignored(project, &network, &templates, problems)?;
+            next.extend(self.next_steps(project, &network, &saved, &again));
+        } else {
+            problems.retain(needs_action);
+            next.clear();
+        }
+        problems.stop_on_errors()?;
+        if self.is_for_pipe() && !network.agents.has_jobs && network.operators().is_empty() {
+            next.push(format!(
+                "the manifests have no Jobs, so channels, chaincodes and restarts need `fabkube \
+                 apply{again}`"
+            ));
+        }
         // Pipelines have their own next steps.
         if self.frozen {
             next.clear();
@@ -345,48 +347,46 @@ impl Args {
                 project.lock_file().display()
             ));
         }
-        if project.has_overrides() && self.output_dir.is_some() {
-            next.push(format!(
-                "to keep the settings of this preview, move them to `{}`",
-                project.env_path("values.yaml").display()
-            ));
-        }
         if network.built_servers().next().is_some() {
             next.push(format!(
                 "build the chaincodes' images, unless they are up to date: `fabkube chaincode build{again}`"
             ));
         }
-        if self.secrets == SecretsArg::Include
-            && self.output_dir.is_none()
-            && self.show_only.is_empty()
-        {
-            next.extend(step_after_deploying(network, again));
+        if self.is_for_pipe() {
+            next.extend(wait_for_operator(network));
         }
         next
     }
+
+    /// Whether stdout gets everything that a deployment needs.
+    fn is_for_pipe(&self) -> bool {
+        self.secrets == SecretsArg::Include
+            && self.output_dir.is_none()
+            && self.show_only.is_empty()
+    }
 }
 
-fn step_after_deploying(network: &Network, again: &str) -> Option<String> {
-    if let [first, others @ ..] = &network.operators()[..] {
-        let Workload {
-            namespace, name, ..
-        } = &first.workload;
-        let others = if others.is_empty() {
-            ""
-        } else {
-            ", also in the other namespaces"
-        };
-        return Some(format!(
-            "after `kubectl apply`, wait for the network: `kubectl -n {namespace} rollout status \
-             deployment/{name}`{others}"
-        ));
-    }
-    (!network.agents.has_jobs).then(|| {
-        format!(
-            "the manifests have no Jobs, so channels, chaincodes and restarts need `fabkube \
-             apply{again}`"
-        )
-    })
+/// Whether every render repeats a problem. `check` also prints the others.
+fn needs_action(problem: &Problem) -> bool {
+    problem.severity != Severity::Note
+        || matches!(problem.code, Code::OrphanedKeys | Code::LargeObject)
+}
+
+fn wait_for_operator(network: &Network) -> Option<String> {
+    let operators = network.operators();
+    let (first, others) = operators.split_first()?;
+    let Workload {
+        namespace, name, ..
+    } = &first.workload;
+    let others = if others.is_empty() {
+        ""
+    } else {
+        ", also in the other namespaces"
+    };
+    Some(format!(
+        "after `kubectl apply`, wait for the network: `kubectl -n {namespace} rollout status \
+         deployment/{name}`{others}"
+    ))
 }
 
 struct Rendered {

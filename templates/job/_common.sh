@@ -66,7 +66,7 @@ await() {
 get() {
   jq --raw-output --compact-output --sort-keys -L "$scripts" "${@:2}" --arg files "$files" \
     --arg channel "$channel" --arg org "$org" --arg chaincode "$chaincode" '
-    include "_nodes"; include "_record"; include "_compare";
+    include "_nodes"; include "_record"; include "_compare"; include "_volumes";
     . as $network
     | def org: $network.orgs[$org];
       def channel: $network.channels[] | select(.name == $channel);

@@ -5,6 +5,7 @@
 scripts=$(dirname "${BASH_SOURCE[0]}")
 source "$scripts/_common.sh"
 source "$scripts/_kubernetes.sh"
+source "$scripts/_volumes.sh"
 source "$scripts/_nodes.sh"
 source "$scripts/_record.sh"
 source "$scripts/_fabric.sh"
@@ -16,8 +17,11 @@ main() {
   trap 'exit 143' TERM
   await "the earlier Jobs were not replaced" replace_jobs
   await "the ConfigMaps did not get the right files" copy_files
+  await "the volumes could not be listed" check_owner
   await "the records could not be read" exclusively for_each_channel check_record
   await "the manifests were not applied" has_manifests
+  await "the StatefulSets could not be listed" check_sizes
+  await "the nodes with other keys were not restarted" restart_foreign_nodes
 
   # These run at the same time: a new peer needs its channel before it becomes ready, and a broken
   # node needs a restart before it answers.
@@ -29,6 +33,7 @@ main() {
 
 set_up() {
   for_each_channel check_channel
+  await "the volumes were not marked" mark_volumes
   for_each_channel join_orderers
   await "the records could not be written" exclusively for_each_channel announce_configuration
   touch "$work/may-restart"

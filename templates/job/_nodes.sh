@@ -16,6 +16,8 @@ has_manifests() {
   local next state name
   next=$(next_node)
   read -r state _ name _ <<<"$next"
+  [[ $state != unapplied ]] || ((waited < 20)) ||
+    stop_for_other_volumes "Kubernetes has not accepted the StatefulSet $name, probably because its volumes differ"
   [[ $state != unapplied ]] || fail "the StatefulSet $name differs from the manifests of this Job"
   [[ $(checksum "$CERTIFICATES") == "$(get .certificates)" ]] ||
     fail "the Secrets of the nodes have other certificates than your files"

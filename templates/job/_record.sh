@@ -2,7 +2,7 @@
 # $work/CHANNEL.record is this Job's copy. It is `null` for a new channel.
 
 fetch_record() {
-  api GET "$config_maps/$(get channel.record)" |
+  fetch_note "$(get channel.record)" |
     get '$map[0].data.digests | if . then parse_record else null end' --slurpfile map /dev/stdin
 }
 
@@ -29,14 +29,17 @@ of $newer since: get the newest files, or undo the \`git revert\`, and run \`fab
     | "an earlier change is unfinished: run `fabkube apply` with the newest files")')
   [[ -z $obstacle ]] || stop "$obstacle"
   if ! is_recorded; then
-    of_apply=$(api GET "$config_maps/$(get channel.record_of_apply)")
+    of_apply=$(fetch_note "$(get channel.record_of_apply)")
     [[ $of_apply == null ]] || refuse "no record says that your files were carried out"
   fi
 
   removed=$(with_record 'first(removed_collections($record))')
   [[ -z $removed ]] || stop "Fabric cannot remove the collection $removed: put it back into network.yaml"
   edits=$(with_record 'refused_edits($record)')
-  [[ -z $edits ]] || refuse "your files change $edits, which this Job cannot do"
+  [[ -n $edits ]] || return 0
+  is_recorded || stop "your files change $edits since the first block, which this Job cannot do: run \
+\`fabkube apply\`; or, if the network has never run, deploy \`fabkube render --new-network\`"
+  refuse "your files change $edits, which this Job cannot do"
 }
 
 # Others can take the Lease between two steps. They may have carried out the same files.
@@ -57,7 +60,8 @@ write_record() {
   with_record "$@" >"$work/$channel.sent"
   if cmp --silent "$work/$channel.record" "$work/$channel.sent"; then return; fi
   get '{apiVersion: "v1", kind: "ConfigMap", metadata: {name: channel.record, labels: .record_labels},
-    data: {format: "1", digests: ($new[0] | print_record)}}' --slurpfile new "$work/$channel.sent" |
+    data: {format: "1", "first-blocks": (.first_blocks | join(" ")), digests: ($new[0] | print_record)}}' \
+    --slurpfile new "$work/$channel.sent" |
     api PATCH "$config_maps/$(get channel.record)?fieldManager=fabkube&force=true" --data @- >/dev/null
   cp "$work/$channel.sent" "$work/$channel.record"
 }

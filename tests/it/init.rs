@@ -59,6 +59,10 @@ fn invalid_names_are_rejected_before_writing() {
         &["--chaincode", "basic="],
         &["--chaincode", "basic=."],
         &["--domain", "a b"],
+        &["-n", "A_b"],
+        &["--fabric-version", "9.9"],
+        &["--fabric-version", "2.2"],
+        &["--fabric-version", "2.5", "--consensus", "bft"],
     ] {
         folder.run(&[&["init"], args].concat()).wrong();
     }
@@ -83,4 +87,15 @@ fn next_step_names_the_folder() {
         said,
         "next: build the chaincode: `fabkube chaincode build -C net`\nnext: deploy"
     );
+}
+
+#[test]
+fn global_options_are_saved_or_refused() {
+    let folder = Project::empty();
+    for option in ["--set mutualTls=true", "--values a", "--crypto-dir a"] {
+        assert_contains!(folder.fabkube(&format!("init {option}")).stderr, option);
+        assert!(folder.tree(".").is_empty());
+    }
+    assert_lacks!(folder.stderr("init --fabric-version 3.1"), "3.1");
+    assert_contains!(folder.stdout("images"), "fabric-peer:3.1");
 }

@@ -28,6 +28,8 @@ pub struct Project {
     pub assignments: Vec<Assignment>,
     /// `--crypto-dir`.
     pub crypto_dir: Option<PathBuf>,
+    /// Whether `crypto_dir` comes from [`crate::input::find::crypto_dir`] instead.
+    pub is_crypto_dir_guessed: bool,
     /// `--artifacts-dir`.
     pub artifacts_dir: Option<PathBuf>,
     /// `-n`.

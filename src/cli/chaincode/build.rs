@@ -17,7 +17,7 @@ pub(crate) struct Args {
 impl Args {
     pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let network =
-            project.quietly(|problems| pipeline::network(&project.running_project(), problems))?;
+            project.quietly(|problems| pipeline::network(&project.project(None), problems))?;
         let selected = self.cluster.select(&network);
         project.reporter.set_context(selected.as_deref());
         let are_pushed = network

@@ -21,7 +21,8 @@ pub(crate) struct Genesis {
     /// only one company may do this
     #[arg(long)]
     found: bool,
-    /// Replace the block of a channel that no node has joined; the old block is kept
+    /// In a running network, replace the block of a channel that no node has joined; the old block
+    /// is kept
     #[arg(long, conflicts_with = "output")]
     replace: bool,
     /// Write the block to this new file (default: a file in `channel-artifacts`)
@@ -36,9 +37,10 @@ impl Genesis {
         let saved = project.reported(|problems| self.generate(&selected, problems))?;
         report::additions(&selected, &saved.additions);
         if saved.additions.blocks.is_empty() {
-            report::line(
-                "all channels have their genesis blocks already; if no node has joined a channel, \
-                 `--replace` generates a new one",
+            project.reporter.line(
+                "all channels have their genesis blocks already; if the network has never run, \
+                 `fabkube render --new-network` replaces them; for one channel of a running \
+                 network that no node has joined, `--replace` generates a new one",
             );
         } else if self.found {
             let again = project.same_flags();

@@ -2,9 +2,12 @@
 
 mod list;
 mod renew;
+mod restore;
 mod revoke;
 mod seal;
 mod verify;
+
+pub(super) use restore::report_new_network;
 
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
@@ -57,11 +60,15 @@ pub(super) enum Command {
     /// Restore missing private keys from their sealed copies
     #[command(after_help = "Examples:\n  fabkube crypto unseal -i ~/.ssh/id_ed25519")]
     Unseal(seal::UnsealArgs),
+    /// Go back to the keys, blocks and lock file that `--new-network` has replaced
+    #[command(after_help = "Examples:\n  fabkube crypto restore replaced-2026-11-20")]
+    Restore(restore::Args),
 }
 
 #[derive(Debug, clap::Args)]
 pub(super) struct GenerateArgs {
-    /// Start a new network with a new fabkube.lock, and generate missing keys
+    /// Like `render --new-network`, but leave no genesis block, not even of channels that you share
+    /// with other companies
     #[arg(long)]
     new_network: bool,
 }
@@ -76,6 +83,7 @@ impl Command {
             Self::Revoke(args) => args.run(project),
             Self::Seal(args) => args.run(project),
             Self::Unseal(args) => args.run(project),
+            Self::Restore(args) => args.run(project),
         }
     }
 }
@@ -88,7 +96,12 @@ impl GenerateArgs {
         if self.new_network {
             options.mode = Mode::Generate(LockPolicy::Replace);
         }
-        let (orgs, saved) = args.reported(|problems| pipeline::generate_keys(options, problems))?;
+        let (orgs, saved) = args.reported(|problems| {
+            let (orgs, saved) = pipeline::generate_keys(options, problems)?;
+            report_new_network(&project, &saved, args);
+            problems.stop_on_errors()?;
+            Ok((orgs, saved))
+        })?;
         let dir = project.crypto_store();
         report::made(&dir, &saved.additions.keys);
         // Each organization has two CAs.

@@ -31,7 +31,20 @@ pub(super) struct CallerArgs {
 
 /// Reads the project. Its warnings are left to `check`: they would bury the command's result.
 pub(super) fn load(project: &ProjectArgs) -> anyhow::Result<(Network, Vec<Wallet>)> {
-    project.quietly(|problems| pipeline::wallets(&project.running_project(), problems))
+    project.quietly(|problems| pipeline::wallets(&project.project(None), problems))
+}
+
+/// The desired network, with the first blocks that tell it from another one in the cluster.
+pub(super) fn desired(
+    project: &ProjectArgs,
+    network: &Network,
+    wallets: &[Wallet],
+) -> anyhow::Result<Desired> {
+    let files = project.project(None);
+    Ok(Desired {
+        first_blocks: project.quietly(|problems| pipeline::locked_blocks(&files, problems))?,
+        ..Desired::new(network, wallets)
+    })
 }
 
 /// Ends at Ctrl-C or SIGTERM. From its first poll on, these no longer end the program.

@@ -6,7 +6,6 @@ use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use anyhow::Context;
-use fabkube_generate::desired::Desired;
 use fabkube_generate::pipeline::WantedCaller;
 use fabkube_generate::{Graph, Wallet};
 use fabkube_live::cluster::{self, Cluster};
@@ -95,7 +94,7 @@ impl Args {
         wallets: Vec<Wallet>,
         cluster: &Cluster,
     ) -> anyhow::Result<Session<'a>> {
-        let desired = Desired::new(network, &wallets);
+        let desired = live_args::desired(args, network, &wallets)?;
         let live = Rc::new(Live::new(desired, wallets, cluster.clone()));
         let callers = live.desired.channels.iter().filter_map(|channel| {
             let wanted = WantedCaller {

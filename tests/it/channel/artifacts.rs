@@ -186,7 +186,7 @@ fn block_with_other_brokers_can_be_replaced() {
     let project = Project::other_sample_with_stores("kafka");
     project.replace("configtx.yaml", ":9092", ":9093");
     assert_contains!(project.refusal("render"), "FK0414");
-    project.ok("channel genesis --replace --channel testchainid");
+    project.ok("render --new-network");
     project.ok("render");
 }
 

@@ -22,7 +22,10 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::ImportConflict, "needs two files from other parties"),
     (Code::UnsealedKeys, "needs keys that were sealed"),
     (Code::RecipientsDiffer, "needs keys that were sealed"),
-    (Code::NotGenerated, "needs keys that were sealed"),
+    (
+        Code::MissingInClone,
+        "needs sealed keys or a git repository",
+    ),
     (Code::FabricCaSealed, "needs keys that were sealed"),
     (Code::MissingBackupProof, "needs keys that were sealed"),
     (Code::NoBackupKey, "needs a key for backups"),
@@ -128,8 +131,8 @@ const EXCEPTIONS: &[(&str, &[Code])] = &[
     ),
     // It checks all environments.
     ("check", &[Code::NeedsEnvironment]),
-    // It compares with the cluster instead of the lock file, and needs the sources of chaincodes.
-    ("plan", &[Code::ImmutableChange, Code::UnbuildableSources]),
+    // It needs the sources of chaincodes.
+    ("plan", &[Code::UnbuildableSources]),
 ];
 
 #[test]
@@ -181,9 +184,12 @@ fn disagreement(text: &str) -> Option<String> {
     None
 }
 
-/// The first line of each problem.
+/// The first line of each problem, except for notes, which `render` does not repeat.
 fn verdict(report: &str) -> Vec<&str> {
-    let mut lines: Vec<_> = report.lines().filter(|line| line.contains("[FK")).collect();
+    let mut lines: Vec<_> = report
+        .lines()
+        .filter(|line| line.contains("[FK") && !line.starts_with("note"))
+        .collect();
     lines.sort_unstable();
     lines
 }

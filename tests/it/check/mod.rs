@@ -2,3 +2,5 @@
 
 mod diagnostics;
 mod formats;
+mod no_effect;
+mod quiet;

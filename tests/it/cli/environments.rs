@@ -122,6 +122,9 @@ fn a_copy_is_found_without_private_keys() {
         &project.join("environments/prod"),
     );
     add(&project, "prod");
+    let restarted = Project::copy_of(project.path());
+    restarted.ok("render -e prod --new-network");
+    restarted.ok("check");
     for name in ["fabkube.lock", "channel-artifacts", "crypto-config"] {
         assert_count!(project.fabkube("check").wrong().stdout, "error[FK1015]", 1);
         project.remove(&format!("environments/prod/{name}"));

@@ -96,8 +96,8 @@ fn the_option_overrides_the_context_of_the_project() {
         let ran = run(&format!("{command} --values prod.yaml"));
         assert!(ran.contains("unknown context `prod`"), "{command}: {ran}");
     }
-    let rendered = run("render -f prod.yaml");
-    assert!(rendered.contains("`kubectl --context prod apply -f -`"));
+    let rendered = run("render -f prod.yaml --output-dir out");
+    assert_contains!(rendered, "`kubectl --context prod apply -k out`");
     let ran = run("status -f prod.yaml --context c");
     assert_contains!(ran, "not deployed");
 }

@@ -459,14 +459,8 @@ fn keys_are_found_through_paths_in_configtx_yaml() {
     project.remove("configtx.yaml");
     let at = |name: &str| project.join(name);
     std::fs::rename(at("crypto-config"), at("organizations")).unwrap();
-    let ran = project.fabkube("render --frozen --secrets redact -s Secret/*");
-    assert!(
-        ran.stderr
-            .starts_with("note: using the keys in `organizations`")
-            && !at("crypto-config").exists(),
-        "{}",
-        ran.stderr
-    );
+    let ran = project.fabkube("check");
+    assert_contains!(ran.stdout, "using the keys in `organizations`");
 }
 
 #[test]

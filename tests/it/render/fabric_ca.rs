@@ -85,7 +85,7 @@ fn settings_cascade_from_global_to_an_orgs_ca() {
     };
     let shown = changes(
         &of_cas(before),
-        &of_cas(render(&project, &["--secrets=omit", "--accept-immutable"])),
+        &of_cas(render(&project, &["--secrets=omit"])),
     );
     let expected = "
         ServiceAccount/org1-ca ServiceAccount/org2-ca

@@ -3,36 +3,14 @@
 use crate::support::Project;
 
 #[test]
-fn other_volumes_are_an_error_until_they_are_confirmed() {
+fn other_volumes_render_although_an_earlier_lock_file_has_the_old_ones() {
     let project = Project::sample_with_stores();
+    let old = "immutable:\n  fabric/StatefulSet/org1-peer0: data 10Gi, couchdb 10Gi\n# The end.";
+    project.replace("fabkube.lock", "# The end.", old);
     project.append("values.yaml", "peer: {storage: {size: 90Gi}}\n");
-    let before = project.state();
-    let said = project.refusal("render --output-dir deploy --secrets redact");
-    assert_contains!(said, "error[FK0905]");
-    assert_contains!(said, "to `data 90Gi, couchdb 10Gi`");
-    assert_eq!(project.state(), before);
-
-    project.ok("crypto generate");
-    project.ok("render --frozen --accept-immutable");
-    let checked = project.fabkube("check --deny-warnings").wrong();
-    assert_contains!(checked.stdout, "FK0905");
-
-    project.ok("render --accept-immutable");
-    assert_lacks!(project.stderr("render"), "FK0905");
-}
-
-#[test]
-fn an_undone_change_needs_no_confirmation() {
-    let project = Project::other_sample_with_stores("kafka");
-    project.ok("render");
-    for (setting, what) in [
-        ("peer.stateDatabase=leveldb", "state database"),
-        ("kafka.storage.size=77Gi", "volumes"),
-    ] {
-        let said = project.refusal(&format!("render --set {setting}"));
-        assert_contains!(said, &format!("kubectl cannot change the {what}"));
-    }
-    assert_lacks!(project.stderr("render"), "FK0905");
+    let run = project.fabkube("render").ok();
+    assert_contains!(run.stdout, "storage: 90Gi");
+    assert_lacks!(run.stderr, "immutable");
 }
 
 #[test]

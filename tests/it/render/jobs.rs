@@ -112,6 +112,7 @@ fn scripts_read_no_secrets_and_change_only_named_objects() {
             "create leases",
             "delete jobs",
             "list jobs",
+            "list persistentvolumeclaims",
             "list pods",
             "list statefulsets"
         ]

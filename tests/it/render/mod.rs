@@ -21,6 +21,7 @@ mod jobs;
 mod monitoring;
 mod namespaces;
 pub mod network_policies;
+mod new_network;
 mod node_ports;
 mod nulls;
 mod openshift;

@@ -438,7 +438,7 @@ fn shared_docker_is_reachable_only_from_its_peers() {
             "network:\n",
             "chaincode: {runtime: dind, dind: {servers: org}}\nnetwork:\n",
         );
-        project.ok("render --accept-immutable");
+        project.ok("render");
         let rendered = rendered(&project, switched);
         let docker = rendered
             .of("docker")

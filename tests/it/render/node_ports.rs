@@ -205,8 +205,7 @@ fn ports_are_not_silently_reallocated_when_the_lock_is_lost() {
             .collect::<BTreeSet<_>>()
     };
     assert_eq!(node_ports(&project), all(gateways));
-    let lock = project.read("fabkube.lock");
-    let keys = project.tree("crypto-config");
+    let keys = project.tree("crypto-config/ordererOrganizations");
     project.remove("fabkube.lock");
     for command in [
         &["render"][..],
@@ -251,10 +250,8 @@ fn ports_are_not_silently_reallocated_when_the_lock_is_lost() {
          nodePort}}}",
     );
     project.ok("render --new-network --secrets omit -f own.yaml");
-    assert_eq!(
-        (project.read("fabkube.lock"), project.tree("crypto-config")),
-        (lock, keys)
-    );
+    assert_eq!(node_ports(&project), all(gateways));
+    assert!(project.tree("crypto-config/ordererOrganizations") == keys);
 }
 
 #[test]

@@ -12,7 +12,7 @@ fn a_preview_writes_nothing() {
     let before = project.state();
     for options in [
         "--set peer.stateDatabase=leveldb --secrets redact",
-        "-f own.yaml --accept-immutable",
+        "-f own.yaml",
         "--set addressing=domain",
         "--fabric-version 2.5.15",
         "-n fabric",
@@ -21,10 +21,6 @@ fn a_preview_writes_nothing() {
         assert_lacks!(project.stderr(&format!("render {options}")), "commit `");
         assert_eq!(project.state(), before, "{options}");
     }
-    assert_contains!(
-        project.refusal("render -f own.yaml"),
-        "to only read the manifests"
-    );
     assert_contains!(project.stderr("render"), "commit `");
 }
 
@@ -56,12 +52,8 @@ fn a_tried_namespace_can_be_left() {
     let said = project.refusal("render -n real");
     assert_lacks!(said, "deployed");
     project.append("values.yaml", "namespaces: {name: real}\n");
-    for command in said
-        .split('`')
-        .filter_map(|text| text.strip_prefix("fabkube "))
-    {
-        project.ok(command);
-    }
+    assert_contains!(said, "`fabkube render --new-network`");
+    project.ok("render --new-network");
     assert_lacks!(project.stderr("render --deny-warnings"), "FK");
 }
 

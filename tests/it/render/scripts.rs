@@ -72,29 +72,51 @@ fn run(folder: &Project, stubs: &str, name: &str, arguments: &[&str]) -> String 
     String::from_utf8(output.stdout).unwrap()
 }
 
+/// Returns the commands that a peer runs, or why it does not start.
+fn start_peer(volume: &Project, steps: &str) -> String {
+    let mut arguments = vec![".", "rebuild", "unjoin"];
+    arguments.extend(steps.split(' '));
+    let stubs = "peer() { shift; echo $*; }; trap 'exit 0' EXIT";
+    run(volume, stubs, "peer/_start.sh", &arguments)
+}
+
 #[test]
 fn a_peer_rebuilds_and_leaves_channels_only_when_it_must() {
     let volume = Project::empty();
-    let start = |step: &str| {
-        let arguments = [".", "rebuild", "unjoin", step];
-        run(
-            &volume,
-            "peer() { shift; echo $*; }",
-            "peer/_start.sh",
-            &arguments,
-        )
-    };
-    assert_eq!(start("rebuild-if-empty"), "rebuild-dbs\nstart\n");
+    let start = |steps| start_peer(&volume, steps);
+    assert_eq!(start("couchdb rebuild"), "rebuild-dbs\nstart\n");
     volume.write("ledgersData/chains/chains/trade/block", "");
-    assert_eq!(start("rebuild-if-empty"), "start\n");
+    assert_eq!(start("couchdb rebuild"), "start\n");
 
+    for steps in ["leveldb", "external rebuild"] {
+        let said = start(steps);
+        assert_contains!(said, "has changed from couchdb");
+        assert_eq!(said.lines().count(), 1);
+    }
     volume.write("rebuild", "");
-    assert_eq!(start("rebuild-on-request"), "rebuild-dbs\nstart\n");
-    assert_eq!(start("rebuild-on-request"), "start\n");
+    for steps in ["external rebuild", "leveldb rebuild", "couchdb rebuild"] {
+        assert_eq!(start(steps), "rebuild-dbs\nstart\n");
+        assert_eq!(start(steps), "start\n");
+    }
 
     volume.write("unjoin/trade", "");
-    assert_eq!(start("unjoin"), "unjoin -c trade\nstart\n");
-    assert_eq!(start("unjoin"), "start\n");
+    assert_eq!(start("couchdb unjoin"), "unjoin -c trade\nstart\n");
+    assert_eq!(start("couchdb unjoin"), "start\n");
+}
+
+#[test]
+fn the_folders_of_an_older_volume_show_its_database() {
+    for (folder, steps, expected) in [
+        ("stateLeveldb", "leveldb rebuild", "start\n"),
+        ("stateLeveldb", "couchdb rebuild", "rebuild-dbs\nstart\n"),
+        ("couchdbRedoLogs", "external rebuild", "start\n"),
+        ("couchdbRedoLogs", "leveldb rebuild", "rebuild-dbs\nstart\n"),
+    ] {
+        let volume = Project::empty();
+        volume.write("ledgersData/chains/chains/trade/block", "");
+        volume.write(&format!("ledgersData/{folder}/LOG"), "");
+        assert_eq!(start_peer(&volume, steps), expected, "{folder}: {steps}");
+    }
 }
 
 #[test]

@@ -11,7 +11,7 @@ fn without_removals(changes: &str) -> String {
 /// One node's objects, as text.
 fn of_node(node: &str, values: &str) -> String {
     let project = Project::sample_with_stores().with_values(values);
-    let stream = project.stdout("render --frozen --accept-immutable -f own.yaml");
+    let stream = project.stdout("render --frozen -f own.yaml");
     let of_node = |(name, _): &(String, String)| name.contains(&format!("/{node}"));
     parsed(&stream)
         .into_iter()
@@ -20,24 +20,24 @@ fn of_node(node: &str, values: &str) -> String {
         .collect()
 }
 
+/// Its ConfigMap stays the same, because Kubernetes may keep the old StatefulSet.
 #[test]
 fn a_peer_with_leveldb_has_no_couchdb() {
     let values = "orgs: {org2.example.com: {nodes: {peer1: {stateDatabase: leveldb}}}}";
     expect(
         &without_removals(&with_values(values)),
         "
-        ConfigMap/org2-peer1
         StatefulSet/org2-peer1
         + checksum/config
         + checksum/material
+        + - leveldb
         + value: goleveldb
         ",
     );
-    let text = of_node("org2-peer1", values)
-        .to_lowercase()
-        .replace("couchdbconfig:", "");
+    let text = of_node("org2-peer1", values).to_lowercase();
     assert_contains!(text, "kind: secret");
-    assert_lacks!(text, "couchdb");
+    assert_lacks!(text, "name: couchdb");
+    assert_lacks!(text, "org2-peer1-couchdb");
 }
 
 const EXTERNAL: &str = "
@@ -56,18 +56,17 @@ fn external_couchdb_uses_an_existing_secret() {
     expect(
         &without_removals(&with_values(EXTERNAL)),
         "
-        ConfigMap/org2-peer0 ConfigMap/org2-peer1
         StatefulSet/org2-peer0
         + checksum/config
         + checksum/material
-        + - rebuild-on-request
+        + - external
         + value: couchdb0.example.com:5984
         + name: couchdb-admin
         + name: couchdb-admin
         StatefulSet/org2-peer1
         + checksum/config
         + checksum/material
-        + - rebuild-on-request
+        + - external
         + value: couchdb1.example.com:5984
         + name: other
         + name: other
@@ -86,13 +85,4 @@ fn node_can_override_the_state_database() {
     );
     assert_contains!(all, "org1-peer1");
     assert_lacks!(all, "org1-peer0");
-}
-
-#[test]
-fn a_peer_empties_an_external_couchdb_only_on_request() {
-    let external =
-        "{stateDatabase: external, couchdb: {external: {address: 'db:5984', existingSecret: db}}}";
-    let values = format!("orgs: {{org2.example.com: {{nodes: {{peer1: {external}}}}}}}");
-    assert!(of_node("org2-peer0", &values).contains("- rebuild-if-empty\n"));
-    assert!(of_node("org2-peer1", &values).contains("- rebuild-on-request\n"));
 }

@@ -56,7 +56,7 @@ pub fn sample() -> &'static Objects {
 }
 
 pub fn render(project: &Project, more: &[&str]) -> Objects {
-    let command = ["render", "--frozen", "--accept-immutable", "--secrets=omit"];
+    let command = ["render", "--frozen", "--secrets=omit"];
     parsed(&project.run(&[&command, more].concat()).ok().stdout)
 }
 

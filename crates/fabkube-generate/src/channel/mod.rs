@@ -34,7 +34,7 @@ pub(crate) use encode::organization::organization;
 pub(crate) use encode::preflight::preflight;
 pub use inspect::inspection::Inspection;
 pub(crate) use stored::artifacts::{Artifacts, ChannelBlock, blocks, encode};
-pub(crate) use stored::founding::{check_founder, check_founders};
+pub(crate) use stored::founding::{check_founder, check_founders, shared_with};
 pub use stored::genesis::first_block;
 pub(crate) use stored::genesis::{FirstBlock, as_created, sha256};
 pub(crate) use stored::history::{History, history, stored_system_channel};

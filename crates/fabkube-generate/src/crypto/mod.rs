@@ -36,6 +36,7 @@ pub(crate) use store::provision::provision;
 pub(crate) use store::public_keys::public_keys;
 pub(crate) use store::reader::retired::RetiredCa;
 pub use store::reader::retired::{RetiredKeys, former_keys};
+pub(crate) use store::replaced::{Replaced, artifacts};
 pub(crate) use store::request::{ConsenterKeyKind, KeyInBlock, OrgInBlock};
 pub use store::request::{PrivateKeys, Request};
 pub use store::sealed::backup_key::{BackupKey, backup_recipient};
@@ -48,6 +49,7 @@ pub(crate) use store::sealed::{seal, unseal, warn_of_undeployable};
 pub use store::signing_identity::{
     SigningIdentity, administrators, former_administrators, removed_administrators,
 };
+pub(crate) use store::unfit::{hide_unfit, is_for_other_namespace};
 pub(crate) use store::verify::verify;
 pub use store::wallet::{Credentials, Wallet, wallets};
 pub(crate) use x509::certificate::KeyKind;

@@ -51,6 +51,7 @@ impl Desired {
                 .collect(),
             channels: channels(network),
             other_namespaces: &other_namespaces(network) | &partner_namespaces(network),
+            first_blocks: BTreeSet::new(),
             former_system_channel: None,
             backup_key: None,
             allowed: network.agents.allowed.clone(),

@@ -4,6 +4,7 @@ mod build;
 mod bundle;
 mod digests;
 mod key;
+mod mark;
 mod settings;
 
 pub use bundle::{Bundle, Payload};
@@ -13,6 +14,7 @@ pub use settings::WorkloadSettings;
 
 pub use build::joins;
 pub use key::{Key, ObjectKey};
+pub use mark::Mark;
 
 use crate::channel::Comparison;
 use crate::crypto::EntryRole;
@@ -39,6 +41,9 @@ pub struct Desired {
     pub workloads: Vec<Workload>,
     pub nodes: Vec<Node>,
     pub channels: Vec<Channel>,
+    /// The hashes of the first blocks of its present and former channels, as in the lock file.
+    #[serde(default)]
+    pub first_blocks: BTreeSet<String>,
     /// Those that the files name besides the namespaces of workloads: for applications, for the
     /// Jobs of chaincodes, and for redirections to partners.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]

@@ -20,6 +20,8 @@ const HEADER: &str =
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Written {
     pub files: usize,
+    /// Whether any of them is new or differs from before.
+    pub has_changed: bool,
     /// Manifests in the folder that are no longer rendered. They are not deleted.
     pub left: Vec<PathBuf>,
 }
@@ -79,23 +81,27 @@ pub fn check_purpose(objects: &[Manifest], dir: &Dir, secrets: SecretsMode) -> R
         .into())
 }
 
-/// Writes the files of these objects, and leaves the rest of the folder as it is.
-pub fn write_only(objects: &[Manifest], dir: &Dir) -> Result<(), fs::Error> {
+/// Writes the files of these objects, and leaves the rest of the folder as it is. Returns whether
+/// a file has changed.
+pub fn write_only(objects: &[Manifest], dir: &Dir) -> Result<bool, fs::Error> {
+    let mut has_changed = false;
     for (path, object) in &files(objects) {
         let mode = if object.is_secret() {
             Mode::Secret
         } else {
             Mode::Public
         };
-        dir.write(path, document(object).as_bytes(), mode)?;
+        let text = document(object);
+        has_changed = has_changed || !read_text(dir, path).is_ok_and(|old| old == text);
+        dir.write(path, text.as_bytes(), mode)?;
     }
-    Ok(())
+    Ok(has_changed)
 }
 
 /// Writes the folder: whole files, and only those that differ.
 pub fn write(objects: &[Manifest], dir: &Dir, secrets: SecretsMode) -> Result<Written, fs::Error> {
     let files = files(objects);
-    write_only(objects, dir)?;
+    let has_changed = write_only(objects, dir)?;
     let mut left = Vec::new();
     for (path, text) in stale(dir, &files, secrets)? {
         if is_obsolete(&text, secrets) {
@@ -118,6 +124,7 @@ pub fn write(objects: &[Manifest], dir: &Dir, secrets: SecretsMode) -> Result<Wr
     }
     Ok(Written {
         files: files.len(),
+        has_changed,
         left,
     })
 }

@@ -1,7 +1,7 @@
 //! Builds everything that a network deploys, in one pass and in memory.
 
 use super::bundle::{self, BundleContent};
-use super::{Generated, Options, generate, jobs, lock_file};
+use super::{Generated, Options, generate, ignored, jobs, lock_file};
 use crate::channel::Faults;
 use crate::crypto::{self, Wallet};
 use crate::desired::{Bundle, digest};
@@ -46,6 +46,7 @@ pub fn build(
             ..problem.clone()
         });
     }
+    ignored::warn_of_ignored(options.project, network, templates, problems)?;
     crypto::note_orphans(network, &stores.keys, problems)?;
     problems.stop_on_errors()?;
     Ok(build)

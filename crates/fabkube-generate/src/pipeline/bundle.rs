@@ -128,6 +128,7 @@ fn pack(generated: &Generated, problems: &mut Problems) -> Result<Vec<Packed>, S
 fn desired(generated: &Generated, wallets: &[Wallet], packages: &[Packed]) -> Desired {
     let network = &generated.network;
     let mut desired = Desired::new(network, wallets);
+    desired.first_blocks = generated.stores.new_lock.first_blocks();
     add_keys(generated, &mut desired);
     add_packages(network, packages, &mut desired);
     desired.backup_key = generated

@@ -4,7 +4,7 @@
 use super::lock_file;
 use crate::crypto;
 use fabkube_model::fs::{self, Dir};
-use fabkube_model::lock::Lock;
+use fabkube_model::lock::{Lock, LockPolicy};
 use fabkube_model::{
     Code, HostPort, Network, Place, Problem, Problems, Project, Stage, StateDatabase, Stop,
     addresses, backup, environments,
@@ -12,11 +12,13 @@ use fabkube_model::{
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-/// Fails if the selected environment has something that belongs to another one.
+/// Fails if the selected environment has something that belongs to another one. A new network
+/// may have its keys, because it replaces them.
 pub(super) fn check_isolation(
     project: &Project,
     network: &Network,
     lock: &Lock,
+    policy: LockPolicy,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let Some(name) = &project.environment else {
@@ -39,6 +41,7 @@ pub(super) fn check_isolation(
         // Each of these causes the next.
         problems.extend(
             own.shared_key(&other)
+                .filter(|_| policy != LockPolicy::Replace)
                 .or_else(|| own.shared_namespace(&other))
                 .or_else(|| own.foreign_address(network, &other)),
         );
@@ -111,10 +114,13 @@ impl Footprint {
 
     fn shared_key(&self, other: &Self) -> Option<Problem> {
         self.keys.intersection(&other.keys).next()?;
-        Some(self.clash(other, Code::SharedEnvironmentKey, "keys", "crypto-config").help(
-            "if one is a copy that has never run, delete its `crypto-config`, `channel-artifacts` \
-             and `fabkube.lock`; if both run, keep them in separate projects",
-        ))
+        Some(
+            self.clash(other, Code::SharedEnvironmentKey, "keys", "crypto-config")
+                .help(
+                    "if one is a copy that has never run, start it again: `fabkube -e NAME render \
+                     --new-network`; if both run, keep them in separate projects",
+                ),
+        )
     }
 
     fn shared_namespace(&self, other: &Self) -> Option<Problem> {

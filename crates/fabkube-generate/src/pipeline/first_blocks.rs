@@ -4,9 +4,8 @@ use super::{Options, Saved, Stores, bundle, generate, load, lock_file};
 use crate::channel::{self, Encoding};
 use fabkube_model::fs::Mode;
 use fabkube_model::lock::ChannelLock;
-use fabkube_model::{Channel, Code, Network, Problem, Problems, Stage, Stop, Store, dated};
+use fabkube_model::{Channel, Code, Network, Problem, Problems, Stage, Stop, Store};
 use std::path::PathBuf;
-use time::OffsetDateTime;
 
 /// Generates and saves the missing blocks of all channels, or of the one that the project selects.
 pub fn generate_blocks(options: Options<'_>, problems: &mut Problems) -> Result<Saved, Stop> {
@@ -138,7 +137,7 @@ pub fn replace_block(options: Options<'_>, problems: &mut Problems) -> Result<Sa
     let file = PathBuf::from(channel.file());
     let mut kept = None;
     if let Some(old) = store.read(&file)? {
-        let path = free_folder(store)?.join(&file);
+        let path = store.free_folder("replaced")?.join(&file);
         store.add(&path, &old, Mode::Public)?;
         kept = Some(store.path(&path));
     }
@@ -160,17 +159,4 @@ pub fn replace_block(options: Options<'_>, problems: &mut Problems) -> Result<Sa
             .note(&format!("moved the old block to {}", kept.display()));
     }
     Ok(saved)
-}
-
-/// The first folder name for replaced blocks that is not in use.
-fn free_folder(store: &Store) -> Result<PathBuf, Stop> {
-    let today = OffsetDateTime::now_utc().date();
-    let mut number = 1;
-    loop {
-        let folder = PathBuf::from(dated("replaced", today, number));
-        if !store.has(&folder)? {
-            return Ok(folder);
-        }
-        number += 1;
-    }
 }

@@ -1,6 +1,6 @@
 //! Reads the keys and blocks of a network, and generates the missing ones in memory.
 
-use super::{Mode, Options, Stores, lock_file, namespace};
+use super::{Mode, Options, Stores, lock_file, namespace, new_network};
 use crate::chaincode::{self, PackageIds};
 use crate::channel::{self, AddressForm, Artifacts, History};
 use crate::crypto::{self, Material, TlsChains};
@@ -24,13 +24,17 @@ pub fn generate(
 ) -> Result<Generated, Stop> {
     let mut stores = Stores::open(options, problems)?;
     chaincode::preflight(&network, problems)?;
-    namespace::check_blocks(options.project, &network, &stores.blocks)?;
-    let (material, artifacts) = keys_and_blocks(options, &network, &mut stores, problems)?;
+    new_network::prepare(options, &network, Stage::Deployment, &mut stores)?;
+    let generated = namespace::check_blocks(options.project, &network, &stores.blocks)
+        .and_then(|()| keys_and_blocks(options, &network, &mut stores, problems));
+    let (material, artifacts) =
+        generated.map_err(|stop| new_network::advise(options, stop, problems))?;
 
     let tls_chains = material.public().tls_chains(&network);
     let package_ids = chaincode::ids(&network, &tls_chains, problems)?;
     network.check_renamed(&stores.old_lock, problems);
     network.remember_nodes(&mut stores.new_lock);
+    lock_file::remember_guesses(&network, &mut stores.new_lock);
     package_ids.remember(&network, &mut stores.new_lock);
     Ok(Generated {
         network,
@@ -89,6 +93,7 @@ pub(super) fn keys(
     problems: &mut Problems,
 ) -> Result<(Material, Stores), Stop> {
     let mut stores = Stores::open(options, problems)?;
+    new_network::prepare(options, network, stage, &mut stores)?;
     // Keys can be generated before the other members of a channel have sent their certificates.
     if stage > Stage::Keys {
         channel::preflight(network, &stores.keys, options.project.hosts, problems)?;

@@ -60,7 +60,7 @@ pub(super) fn read(
     if revise_servers(project, &network, stage, &mut lock)? {
         network = resolve(project, &inputs, &mut lock, stage, problems)?;
     }
-    check_isolation(project, &network, &lock, problems)?;
+    check_isolation(project, &network, &lock, policy, problems)?;
     match &project.channel {
         Some(choice) => only(network, choice, problems),
         None => Ok(network),

@@ -6,8 +6,9 @@ use crate::channel::AddressForm;
 use crate::crypto;
 use fabkube_model::lock::{Lock, LockPolicy, Replacements};
 use fabkube_model::{
-    Addressing, Code, Immutable, Network, Place, Problem, Problems, Project, Stop,
+    Addressing, Code, CreatedBy, Network, Place, Problem, Problems, Project, Stop, start_again_or,
 };
+use std::collections::BTreeSet;
 
 /// The lock file of a project; empty if it has none.
 pub(super) fn load(project: &Project, problems: &mut Problems) -> Result<Lock, Stop> {
@@ -26,22 +27,9 @@ pub fn save_stages(
     lock.save(&project.lock_file())
 }
 
-/// The changes that kubectl cannot make.
-pub fn immutable_changes(project: &Project, network: &Network) -> Result<Vec<Immutable>, Stop> {
-    Ok(network.immutable_changes(&load(project, &mut Problems::new())?))
-}
-
-/// Records that these changes are carried out.
-pub fn accept_immutable(
-    project: &Project,
-    changes: &[Immutable],
-    problems: &mut Problems,
-) -> Result<(), Stop> {
-    let mut lock = load(project, problems)?;
-    for change in changes {
-        change.accept(&mut lock);
-    }
-    lock.save(&project.lock_file())
+/// [`crate::desired::Desired::first_blocks`], for commands that do not read the blocks.
+pub fn locked_blocks(project: &Project, problems: &mut Problems) -> Result<BTreeSet<String>, Stop> {
+    Ok(load(project, problems)?.first_blocks())
 }
 
 /// Only `plan` and `apply` can see whether the cluster is in the same stage.
@@ -65,6 +53,18 @@ pub(super) fn remember_choices(network: &Network, lock: &mut Lock) {
     if let Some(system) = network.system_channel() {
         lock.system_channel.clone_from(&system.name);
     }
+}
+
+/// Records [`Lock::guessed_channels`].
+pub(super) fn remember_guesses(network: &Network, lock: &mut Lock) {
+    lock.guessed_channels = network
+        .channels
+        .iter()
+        .filter(|channel| {
+            channel.created_by == CreatedBy::Transaction && channel.has_guessed_name()
+        })
+        .map(|channel| (channel.name.clone(), channel.profile.clone()))
+        .collect();
 }
 
 /// Reports node ports that are not allotted yet. Others use these ports, so they must not change,
@@ -91,8 +91,7 @@ pub(super) fn lost_ports(
         return Ok(None);
     }
     let message = "`fabkube.lock` is missing, so the node ports of this network are unknown";
-    let help = "restore `fabkube.lock` from git; if nobody uses the node ports yet, run \
-                `fabkube render --new-network`, which assigns new ones";
+    let help = start_again_or("restore `fabkube.lock` from git");
     let problem =
         Problem::new(Code::PortsLost, message).at(&Place::file(&options.project.lock_file()));
     let certificate = crypto::issued(network, &stores.keys)?;

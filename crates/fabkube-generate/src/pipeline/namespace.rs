@@ -3,6 +3,7 @@
 use crate::channel::first_block;
 use fabkube_model::{
     Channel, Code, HostPort, Network, Node, Place, Problem, Project, Role, Stop, Store, addresses,
+    start_again_or,
 };
 use std::path::PathBuf;
 
@@ -21,7 +22,6 @@ pub(super) fn check_blocks(
 ) -> Result<(), Stop> {
     let mut first = None;
     let mut places = Vec::new();
-    let mut commands = vec!["`fabkube crypto renew --missing-sans`".to_owned()];
     for channel in network.channels_with_block() {
         let file = PathBuf::from(channel.file());
         // A later step reports blocks that cannot be read.
@@ -31,10 +31,6 @@ pub(super) fn check_blocks(
         {
             first.get_or_insert(moved);
             places.push(Place::file(&blocks.path(&file)));
-            commands.push(format!(
-                "`fabkube channel genesis --replace --channel {}`",
-                channel.name
-            ));
         }
     }
     let Some(Moved { node, from }) = first else {
@@ -44,13 +40,11 @@ pub(super) fn check_blocks(
     let message = format!(
         "the first blocks were generated for orderers in the namespace `{from}`, not in `{to}`"
     );
-    let help = format!(
-        "if the network runs in `{from}`, keep its orderers there: set `namespaces` in {}, and omit `-n`\n\
-         if it has never run, set `{to}` there instead, and run {}\n\
-         for a second network, add an environment: `fabkube explain environments`",
-        project.env_path("values.yaml").display(),
-        commands.join(", then ")
-    );
+    let help = start_again_or(format!(
+        "leave its orderers in `{from}`: set `namespaces` in {}, and omit `-n`; a second network \
+         needs an environment (`fabkube explain environments`)",
+        project.env_path("values.yaml").display()
+    ));
     Err(Problem::new(Code::BlockForOtherNamespace, message)
         .at_all(places)
         .help(help)

@@ -4,7 +4,7 @@
 use super::{Options, generate, load, lock_file};
 use crate::channel;
 use crate::party::{self, Export, ExportOptions, Import, LocalState, PartyFile};
-use fabkube_model::lock::Lock;
+use fabkube_model::lock::{Lock, LockPolicy};
 use fabkube_model::{Place, Problems, Progress, Project, Silent, Stage, Stop, Store, fs};
 use std::collections::BTreeMap;
 
@@ -82,7 +82,7 @@ pub fn import(
         }
         problem
     }));
-    super::environments::check_isolation(project, &resolved?, &known, problems)?;
+    super::environments::check_isolation(project, &resolved?, &known, LockPolicy::Use, problems)?;
     problems.stop_on_errors()?;
     fs::named::check_writable(&project.lock_file())?;
     let generated = import.store(&keys, &blocks)?;

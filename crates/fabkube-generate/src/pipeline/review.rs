@@ -21,7 +21,6 @@ pub fn check(
         },
         manifests,
     ) = build.into_manifests(SecretsMode::Redact, problems)?;
-    network.check_immutable(&stores.old_lock, problems);
 
     // `--frozen` does not even add the copies of certificates in MSP folders.
     let mut copies = stores.keys.staged_paths();

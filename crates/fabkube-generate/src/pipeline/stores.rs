@@ -1,11 +1,11 @@
 //! A project's keys, blocks and lock file, with the changes that a build has made in memory.
 
 use super::{Mode, Options};
-use crate::crypto::{self, PrivateKeys};
+use crate::crypto::{self, PrivateKeys, Replaced};
 use fabkube_model::fs::{self, DirLock, NamedPath};
-use fabkube_model::lock::Lock;
+use fabkube_model::lock::{Lock, LockPolicy};
 use fabkube_model::{Code, Place, Problem, Problems, Silent, Stop, Store};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Dropping it discards the changes, and [`Stores::save`] writes them.
 pub struct Stores {
@@ -34,6 +34,10 @@ pub struct Additions {
     pub blocks: Vec<String>,
     /// Node ports, each with its owner.
     pub ports: Vec<String>,
+    /// For a new network, the domains of the orgs that had other CAs.
+    pub replaced_cas: Vec<String>,
+    /// For a new network, the shared channels whose genesis blocks stay.
+    pub kept_blocks: Vec<String>,
 }
 
 impl Additions {
@@ -47,6 +51,8 @@ impl Additions {
 pub struct Saved {
     pub additions: Additions,
     pub has_new_lock: bool,
+    /// The folder in `crypto-config` that keeps what a new network has replaced.
+    pub replaced: Option<PathBuf>,
 }
 
 impl Stores {
@@ -126,8 +132,10 @@ impl Stores {
             return Err(conflict(&path));
         }
 
+        // A replaced network keeps its lock file to the end, so that the run can be repeated.
+        let replaced = self.keep_replaced_network()?;
         let interim = self.interim_lock();
-        if interim != self.old_lock {
+        if replaced.is_none() && interim != self.old_lock {
             interim.save(&self.lock_file)?;
         }
         crypto::exclude_keys(&self.keys);
@@ -136,6 +144,9 @@ impl Stores {
         self.blocks.commit()?;
         if has_new_lock {
             self.new_lock.save(&self.lock_file)?;
+        }
+        if let Some(replaced) = &replaced {
+            replaced.finish()?;
         }
 
         if !self.additions.keys.is_empty() {
@@ -146,11 +157,29 @@ impl Stores {
             crypto::warn_of_committable_keys(&self.keys, problems);
             crypto::warn_of_unsealed(&self.keys, problems)?;
         }
-        problems.stop_on_errors()?;
+        // The caller must first tell the way back, even if these warnings count as errors.
+        if replaced.is_none() {
+            problems.stop_on_errors()?;
+        }
         Ok(Saved {
             additions: self.additions,
             has_new_lock,
+            replaced: replaced.map(|replaced| replaced.name),
         })
+    }
+
+    /// Makes room for a new network; `None` if there is none, or if it is the first.
+    fn keep_replaced_network(&self) -> Result<Option<Replaced>, Stop> {
+        if self.mode != Mode::Generate(LockPolicy::Replace) {
+            return Ok(None);
+        }
+        let is_first = self.lock_bytes.is_none()
+            && self.keys.hidden().is_empty()
+            && crypto::artifacts(self.blocks.dir())?.is_empty();
+        if is_first {
+            return Ok(None);
+        }
+        Replaced::create(&self.keys, &self.blocks, self.lock_bytes.as_deref()).map(Some)
     }
 
     /// The lock file that a killed run leaves. It accepts both versions of a replaced block. It has

@@ -23,6 +23,9 @@ pub(super) fn protect(object: &mut Value, template: &str) {
         // A consenter must leave its channels first, so `fabkube apply` deletes it.
         annotate(object, ARGO_CD, "Prune=false");
         annotate(object, FLUX_PRUNE, "disabled");
+    } else if template == "peer/secret-couchdb.yaml.j2" {
+        // If Kubernetes refuses a change of the database, the old pods still need it.
+        annotate(object, ARGO_CD, "PruneLast=true");
     }
 }
 

@@ -3,7 +3,7 @@
 
 use super::ScopeKind;
 use fabkube_model::fs::{self, NamedPath};
-use fabkube_model::{Code, Place, Problem, Problems, Project, Stop};
+use fabkube_model::{Code, Place, Problem, Problems, Project, Stop, is_almost};
 use include_dir::{Dir, include_dir};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -114,6 +114,7 @@ impl Templates {
 
     /// The same for the project's `templates/`, which may be missing, or belong to another tool.
     pub fn of_project(project: &Project, problems: &mut Problems) -> Result<Self, Stop> {
+        warn_of_misnamed_folders(project, problems);
         let opened = fs::Dir::named(&project.templates())?;
         let root = Path::new("");
         if !opened.is_dir(root)? {
@@ -131,7 +132,11 @@ impl Templates {
 
     fn read(opened: &fs::Dir, folder: Folder, problems: &mut Problems) -> Result<Self, Stop> {
         let mut templates = Self::built_in();
-        for below in opened.walk(Path::new(""))? {
+        let files = opened.walk(Path::new(""))?;
+        if !opened.real().with_file_name("Chart.yaml").exists() {
+            templates.warn_of_misnamed(opened, &files, problems);
+        }
+        for below in files {
             let name = below.to_string_lossy().replace('\\', "/");
             if !name.ends_with(EXTENSION) && !is_script(&name) {
                 continue;
@@ -171,6 +176,29 @@ impl Templates {
         Ok(templates)
     }
 
+    /// Warns of files that are not read as templates, and of partials that replace none of these
+    /// because of a typo.
+    fn warn_of_misnamed(&self, dir: &fs::Dir, files: &[PathBuf], problems: &mut Problems) {
+        for file in files {
+            let name = fs::slashed(file);
+            let right = match name.rsplit_once('.') {
+                Some((stem, "yaml" | "yml" | "jinja" | "jinja2")) => Some(format!(
+                    "{}.yaml{EXTENSION}",
+                    stem.trim_end_matches(".yaml")
+                )),
+                Some((_, "j2" | "sh" | "jq")) if self.get(&name).is_none() => self
+                    .files
+                    .keys()
+                    .find(|known| is_partial(known) && is_almost(&name, known))
+                    .cloned(),
+                _ => None,
+            };
+            if let Some(right) = right {
+                problems.push(misnamed(&dir.path(file), &dir.path(right.as_ref())));
+            }
+        }
+    }
+
     /// Every template, by name.
     pub fn iter(&self) -> impl Iterator<Item = &Template> {
         self.files.values()
@@ -196,6 +224,30 @@ impl Templates {
             .take_while(move |template| template.name.starts_with(&folder))
             .filter(|template| !template.is_partial())
     }
+}
+
+/// Warns of folders with templates that are almost called `templates`.
+fn warn_of_misnamed_folders(project: &Project, problems: &mut Problems) {
+    let Ok(dir) = fs::Dir::named(&project.named(&project.dir)) else {
+        return;
+    };
+    let is_template = |file: &PathBuf| fs::slashed(file).ends_with(EXTENSION);
+    for name in dir.list(Path::new("")).unwrap_or_default() {
+        if name != "templates"
+            && is_almost(&name, "templates")
+            && dir
+                .walk(name.as_ref())
+                .is_ok_and(|files| files.iter().any(is_template))
+        {
+            problems.push(misnamed(&project.at(name), &project.templates()));
+        }
+    }
+}
+
+fn misnamed(path: &Path, right: &Path) -> Problem {
+    let message = format!("fabkube does not read `{}`", path.display());
+    let right = fs::slashed(right);
+    Problem::new(Code::UnreadFile, message).help(format!("rename it to `{}`", right.escape_debug()))
 }
 
 fn never_rendered(name: &str) -> Problem {

@@ -1,16 +1,31 @@
-//! Reads volume claims.
+//! Reads and marks volume claims.
 
-use super::labels::FORMER_OWNER;
+use super::labels::CLAIM_OWNER;
 use super::manifests::collection;
 use super::write::Mode;
-use super::{Cluster, Error, objects};
+use super::{Cluster, Error, objects, unexpected};
 use crate::reconcile::observed::Claim;
-use fabkube_generate::desired::{Key, Volume};
+use fabkube_generate::desired::{Key, Mark, Volume};
 use fabkube_model::quantity;
-use kube::api::ListParams;
+use kube::api::{ListParams, Patch, PatchParams};
+use serde::de::IgnoredAny;
+use serde_json::json;
 use std::collections::BTreeMap;
 
+/// The annotation with a [`Mark`], as JSON.
+const MARK: &str = "fabkube/ledgers";
+
 impl Cluster {
+    /// Notes on a claim whose ledgers it has.
+    pub async fn mark_claim(&self, network: &str, claim: &Key, mark: &Mark) -> Result<(), Error> {
+        let mark = serde_json::to_string(mark).map_err(unexpected)?;
+        let metadata = json!({"labels": {CLAIM_OWNER: network}, "annotations": {MARK: mark}});
+        let patch = Patch::Merge(json!({"metadata": metadata}));
+        let claims = collection("v1", "PersistentVolumeClaim", &claim.namespace);
+        let request = claims.patch(&claim.name, &PatchParams::default(), &patch);
+        self.send::<IgnoredAny>(request).await.map(drop)
+    }
+
     /// The volume claims of a namespace. Those that are smaller than in `volumes` get a dry run.
     pub async fn claims(
         &self,
@@ -31,7 +46,11 @@ impl Cluster {
                 size: size.cloned().unwrap_or_default(),
                 class: spec.storage_class_name,
                 app: metadata.label("app").to_owned(),
-                network: metadata.label(FORMER_OWNER).to_owned(),
+                network: metadata.label(CLAIM_OWNER).to_owned(),
+                mark: metadata
+                    .annotations
+                    .get(MARK)
+                    .and_then(|text| serde_json::from_str(text).ok()),
                 refusal: None,
             };
             if let Some(wanted) = sizes.get(&key)

@@ -118,20 +118,6 @@ impl Cluster {
         Ok(objects)
     }
 
-    /// Whether an object has a manifest, and equals it.
-    pub async fn is_applied(
-        &self,
-        network: &str,
-        manifests: &Manifests,
-        object: &ObjectKey,
-    ) -> Result<bool, Error> {
-        if !manifests.all.contains_key(object) {
-            return Ok(false);
-        }
-        let state = self.compare(network, manifests, object, None).await?;
-        Ok(matches!(state, Object::Same | Object::Unadopted))
-    }
-
     /// The state of one object, with a dry run of its pods. `listed` is the object if a list has
     /// returned it, and `namespace` is the state of its namespace.
     async fn check(

@@ -12,9 +12,9 @@ pub(super) const NETWORK: &str = "app.kubernetes.io/instance";
 /// This has the same value as [`NETWORK`], until a tool replaces one of them.
 pub(super) const PART_OF: &str = "app.kubernetes.io/part-of";
 
-/// The label of claims whose StatefulSet fabkube has deleted: the name of the network. Claim
-/// templates cannot change, so they have no such label from the start.
-pub(super) const FORMER_OWNER: &str = "fabkube/network";
+/// The label of claims that fabkube has marked, or whose StatefulSet it has deleted: the name of the
+/// network. Claim templates cannot change, so they have no such label from the start.
+pub(super) const CLAIM_OWNER: &str = "fabkube/network";
 
 /// The component of records and other notes. They are never rendered or pruned.
 pub(super) const NOTE: &str = fabkube_model::names::RECORD;

@@ -4,14 +4,14 @@
 use super::labels::{MANAGED_BY, MANAGER, NETWORK, NOTE};
 use super::manifests::collection;
 use super::{Cluster, Error, objects, unexpected};
-use crate::reconcile::observed::Revision;
+use crate::reconcile::observed::{Claim, Revision};
 use crate::reconcile::record::{Record, Signature};
-use fabkube_generate::desired::{Digests, Key};
+use fabkube_generate::desired::{Desired, Digests, Key};
 use fabkube_model::{check_channel_name, names};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams};
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
-use serde_json::json;
+use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Raise it when an older fabkube would misread a note, or lose a part of it.
@@ -20,6 +20,8 @@ const FORMAT: &str = "1";
 const RECORD: &str = "record.json";
 const SIGNATURES: &str = "signatures.json";
 const DIGESTS: &str = "digests";
+/// Beside a record or digests: the [`Desired::first_blocks`] of their writer, separated by spaces.
+const FIRST_BLOCKS: &str = "first-blocks";
 const STOPPED: &str = "stopped.json";
 const RESTORE: &str = "restore";
 
@@ -42,6 +44,37 @@ pub struct Notes {
     pub digests: BTreeMap<Key, Digests>,
     /// See [`crate::reconcile::observed::Inventory::stopped`].
     pub stopped: BTreeMap<Key, Revision>,
+    /// See [`FIRST_BLOCKS`], by the name of the ConfigMap.
+    first_blocks: BTreeMap<String, String>,
+}
+
+impl Notes {
+    /// Leaves out the records and digests of other networks whose volumes are all gone. Those of the
+    /// files' network stay, because they show that ledgers were lost.
+    pub fn without_abandoned(mut self, desired: &Desired, claims: &BTreeMap<Key, Claim>) -> Self {
+        if desired.first_blocks.is_empty() {
+            return self;
+        }
+        let marks = claims.values().filter_map(|claim| claim.mark.as_ref());
+        let known: BTreeSet<_> = marks
+            .flat_map(|mark| &mark.blocks)
+            .chain(&desired.first_blocks)
+            .map(String::as_str)
+            .collect();
+        let counts = |name: &str| {
+            let blocks = self.first_blocks.get(name).map_or("", String::as_str);
+            blocks.is_empty() || blocks.split(' ').any(|block| known.contains(block))
+        };
+        self.records
+            .retain(|(network, record)| counts(&names::record(network, &record.channel)));
+        self.digests.retain(|key, _| counts(&key.name));
+        self
+    }
+}
+
+fn first_blocks(desired: &Desired) -> String {
+    let all: Vec<_> = desired.first_blocks.iter().map(String::as_str).collect();
+    all.join(" ")
 }
 
 /// The content of a ConfigMap's file; `None` if it is damaged, or from a newer fabkube.
@@ -64,6 +97,11 @@ impl Cluster {
         for found in self.list::<objects::Data>(path, &selection).await? {
             let network = found.metadata.label(NETWORK).to_owned();
             notes.networks.insert(network.clone());
+            if let Some(blocks) = found.data.get(FIRST_BLOCKS) {
+                notes
+                    .first_blocks
+                    .insert(found.metadata.name.clone(), blocks.clone());
+            }
             if found.data.contains_key(SIGNATURES) {
                 // If they cannot be read, their agent signs again.
                 let signatures = parse(&found, SIGNATURES).unwrap_or_default();
@@ -92,12 +130,14 @@ impl Cluster {
     /// Creates or replaces a record.
     pub async fn write_record(
         &self,
-        network: &str,
+        desired: &Desired,
         namespace: &str,
         record: &Record,
     ) -> Result<(), Error> {
-        let key = Key::new(namespace, &names::record(network, &record.channel));
-        self.write_note(network, &key, RECORD, record).await
+        let key = Key::new(namespace, &names::record(&desired.name, &record.channel));
+        let text = serde_json::to_string(record).map_err(unexpected)?;
+        let data = json!({RECORD: text, FIRST_BLOCKS: first_blocks(desired)});
+        self.write_data(&desired.name, &key, data).await
     }
 
     /// Replaces the signatures that the agent of a namespace has for a channel.
@@ -116,12 +156,12 @@ impl Cluster {
     /// Creates or replaces the digests of a channel, in the ConfigMap `key`.
     pub async fn write_digests(
         &self,
-        network: &str,
+        desired: &Desired,
         key: &Key,
         digests: &Digests,
     ) -> Result<(), Error> {
-        self.write_text(network, key, DIGESTS, &digests.to_string())
-            .await
+        let data = json!({DIGESTS: digests.to_string(), FIRST_BLOCKS: first_blocks(desired)});
+        self.write_data(&desired.name, key, data).await
     }
 
     pub(super) async fn write_note(
@@ -132,21 +172,16 @@ impl Cluster {
         content: &impl Serialize,
     ) -> Result<(), Error> {
         let text = serde_json::to_string(content).map_err(unexpected)?;
-        self.write_text(network, key, file, &text).await
+        self.write_data(network, key, json!({file: text})).await
     }
 
-    async fn write_text(
-        &self,
-        network: &str,
-        key: &Key,
-        file: &str,
-        text: &str,
-    ) -> Result<(), Error> {
+    async fn write_data(&self, network: &str, key: &Key, mut data: Value) -> Result<(), Error> {
+        data["format"] = FORMAT.into();
         let manifest = json!({
             "apiVersion": "v1",
             "kind": "ConfigMap",
             "metadata": {"name": key.name, "labels": names::labels(network, "fabkube", NOTE, None)},
-            "data": {"format": FORMAT, file: text},
+            "data": data,
         });
         let options = PatchParams::apply(MANAGER).force();
         let maps = collection("v1", "ConfigMap", &key.namespace);
@@ -189,16 +224,21 @@ impl Cluster {
         self.write_note(network, &key, STOPPED, &all).await
     }
 
-    /// Deletes what a namespace has besides records: the history, the digests and the markers.
+    /// Deletes a network's history, digests, markers and records in a namespace.
     pub async fn delete_notes(&self, network: &str, namespace: &str) -> Result<(), Error> {
         let own = format!("{network}-record-");
-        for key in self.notes(namespace).await?.digests.keys() {
+        let notes = self.notes(namespace).await?;
+        for key in notes.digests.keys() {
             if key.name.starts_with(&own) {
                 self.delete_map(namespace, &key.name).await?;
             }
         }
         for name in [names::history, names::stop_marker, names::restore_marker] {
             self.delete_map(namespace, &name(network)).await?;
+        }
+        for (_, record) in notes.records.iter().filter(|(of, _)| of == network) {
+            self.delete_record(network, namespace, &record.channel)
+                .await?;
         }
         Ok(())
     }

@@ -1,6 +1,6 @@
 //! Changes and deletes objects.
 
-use super::labels::{FORMER_OWNER, MANAGER, NETWORK, is_kubectl, label, selector};
+use super::labels::{CLAIM_OWNER, MANAGER, NETWORK, is_kubectl, label, selector};
 use super::manifests::{Manifests, annotated, collection};
 use super::tools::autoscaled;
 use super::{Backoff, Cluster, Error, REQUEST_DEADLINE, objects};
@@ -133,12 +133,12 @@ impl Cluster {
             .await
     }
 
-    /// Gives the claims of a StatefulSet the label [`FORMER_OWNER`], because they outlive it.
+    /// Gives the claims of a StatefulSet the label [`CLAIM_OWNER`], because they outlive it.
     async fn label_claims(&self, set: &ObjectKey) -> Result<(), Error> {
         let Some(live) = self.get(&Manifests::default(), set).await? else {
             return Ok(());
         };
-        let patch = json!({"metadata": {"labels": {FORMER_OWNER: label(&live, NETWORK)}}});
+        let patch = json!({"metadata": {"labels": {CLAIM_OWNER: label(&live, NETWORK)}}});
         let claims = collection("v1", "PersistentVolumeClaim", &set.key.namespace);
         let selection = ListParams::default().labels(&format!("app={}", set.key));
         let listed: Vec<objects::PersistentVolumeClaim> =

@@ -10,7 +10,6 @@ use crate::reconcile::Plan;
 use crate::reconcile::action::Action;
 use crate::reconcile::history::{Command, Outcome};
 use crate::reconcile::progress::{Consent, Ending};
-use fabkube_generate::desired::ObjectKey;
 use fabkube_generate::{Signable, pipeline};
 
 /// Shows the proposals of other companies, and returns the first plan that `apply` would carry
@@ -49,45 +48,8 @@ pub async fn apply(
         waiting: Vec::new(),
         user,
     };
-    let work = async {
-        let result = apply.run(given).await;
-        // A run that fails or waits for others may still have changed volumes.
-        if result.is_ok() || apply.state.journal.count() > 0 {
-            return result.and(record_immutable(&apply.target, user).await);
-        }
-        result
-    };
-    let ended = until(stop, Box::pin(work)).await;
+    let ended = until(stop, Box::pin(apply.run(given))).await;
     apply.state.end(&apply.target, ended).await
-}
-
-/// Records the changes of volumes and other immutable fields that the cluster really has.
-async fn record_immutable(target: &Target, user: &impl User) -> Result<(), Error> {
-    if target.options.is_frozen {
-        return Ok(());
-    }
-    let project = &target.options.project;
-    let manifests = &target.deployment.manifests;
-    let cluster = &target.live.cluster;
-    let mut done = Vec::new();
-    for change in pipeline::immutable_changes(project, &target.network)? {
-        let object = ObjectKey::new(change.kind, &change.namespace, &change.name);
-        if cluster
-            .is_applied(&target.network.name, manifests, &object)
-            .await?
-        {
-            done.push(change);
-        }
-    }
-    if !done.is_empty() {
-        quietly(|problems| pipeline::accept_immutable(project, &done, problems))?;
-        let file = project.lock_file();
-        user.note(&format!(
-            "note: `{}` has changed: commit it",
-            file.display()
-        ));
-    }
-    Ok(())
 }
 
 struct Apply<'a, U> {

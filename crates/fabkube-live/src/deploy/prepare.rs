@@ -91,13 +91,6 @@ pub struct Prepared {
 pub fn prepare(options: Options, problems: &mut Problems) -> Result<Prepared, Stop> {
     let network = pipeline::network(&options.project, problems)?;
     let build = pipeline::build(options.for_build(), network, &options.templates, problems)?;
-    // Without the manifests, a plan would not show that the other tool cannot apply them.
-    if matches!(options.applied_by, AppliedBy::Others) {
-        let Generated {
-            network, stores, ..
-        } = &build.generated;
-        network.check_immutable(&stores.old_lock, problems);
-    }
     assemble(build, options, problems)
 }
 

@@ -3,7 +3,8 @@
 use super::Live;
 use crate::cluster::{Error, Found, Searched, concurrently};
 use crate::reconcile::observed::Inventory;
-use fabkube_generate::desired::{Key, ObjectKey};
+use crate::reconcile::{self, Observed};
+use fabkube_generate::desired::{Desired, Key, ObjectKey};
 use fabkube_model::{Code, Problem};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -29,9 +30,9 @@ pub struct Teardown {
     pub former_namespaces: Vec<String>,
     /// The kinds that could not be searched for.
     pub hidden_kinds: BTreeSet<&'static str>,
+    /// Why it is not the network of the files.
+    pub other_network: Option<Problem>,
     namespaces: BTreeSet<String>,
-    /// The channels that have a record.
-    records: Vec<String>,
 }
 
 impl Teardown {
@@ -44,14 +45,32 @@ impl Teardown {
     }
 }
 
+/// Users confirm the name of the network that they delete, so nodes with another one must stay.
+fn other_name(desired: &Desired, observed: &Observed) -> Option<Problem> {
+    let (key, name) = desired
+        .nodes
+        .iter()
+        .filter_map(|node| Some((&node.key, &observed.workloads.get(&node.key)?.network)))
+        .find(|(_, name)| **name != desired.name)?;
+    let message = format!("`{}` belongs to the network `{name}`", key.qualified());
+    let help = format!("to delete that network, add `--set network.name={name}`");
+    Some(Problem::new(Code::OtherNetwork, message).help(help))
+}
+
 impl Live {
-    /// Finds the objects of a network, or why they must stay.
-    pub async fn teardown(&self) -> Result<Result<Teardown, Problem>, Error> {
+    /// Finds the objects of a network, or why they must stay. The files of a new network can delete
+    /// an earlier one with the same name, but only together with its volumes.
+    pub async fn teardown(&self, volumes: Volumes) -> Result<Result<Teardown, Problem>, Error> {
         let desired = &self.desired;
-        let observed = match self.own_objects().await? {
-            Ok(observed) => observed,
-            Err(refusal) => return Ok(Err(refusal)),
+        let observed = self.without_nodes().await?;
+        let other_network = reconcile::other_network(desired, &observed);
+        let refusal = match volumes {
+            Volumes::Keep => other_network.clone(),
+            Volumes::Delete => other_name(desired, &observed),
         };
+        if let Some(refusal) = refusal {
+            return Ok(Err(refusal));
+        }
         let of_helm = observed
             .workloads
             .iter()
@@ -73,7 +92,7 @@ impl Live {
             former_namespaces: former.into_iter().map(str::to_owned).collect(),
             hidden_kinds: found.hidden_kinds,
             namespaces: BTreeSet::new(),
-            records: inventory.records.keys().cloned().collect(),
+            other_network,
         };
         // The namespaces of partners only get redirections.
         let mut namespaces = desired.named_namespaces();
@@ -173,9 +192,6 @@ impl Live {
                 self.delete_all(teardown.claims.iter()).await?;
                 for namespace in &namespaces {
                     cluster.delete_notes(network, namespace).await?;
-                    for channel in &teardown.records {
-                        cluster.delete_record(network, namespace, channel).await?;
-                    }
                 }
             }
             Ok(())

@@ -189,7 +189,7 @@ impl Live {
         namespaces.insert(desired.home());
         for namespace in namespaces {
             self.cluster
-                .write_record(&desired.name, namespace, record)
+                .write_record(desired, namespace, record)
                 .await?;
         }
         Ok(())

@@ -3,7 +3,7 @@
 use super::hazard::Hazard;
 use super::record::Record;
 use fabkube_generate::Edit;
-use fabkube_generate::desired::{Digests, Key, ObjectKey};
+use fabkube_generate::desired::{Digests, Key, Mark, ObjectKey};
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::Serialize;
 use std::time::Duration;
@@ -72,6 +72,11 @@ pub enum Action {
         key: Key,
         digests: Digests,
     },
+    /// Notes on a volume claim whose ledgers it has.
+    Mark {
+        claim: Key,
+        mark: Mark,
+    },
     /// Happens on this machine before the run: new keys, genesis blocks and images.
     Prepare,
     /// Changes nothing: something is not as it should be yet, or cannot be seen.
@@ -116,7 +121,11 @@ impl Action {
             Self::Chaincode { .. } => Kind::Definition,
             Self::Leave { .. } => Kind::Departure,
             Self::Delete(_) => Kind::Deletion,
-            Self::Record(_) | Self::Digests { .. } | Self::Prepare | Self::Wait => Kind::Note,
+            Self::Record(_)
+            | Self::Digests { .. }
+            | Self::Mark { .. }
+            | Self::Prepare
+            | Self::Wait => Kind::Note,
         }
     }
 
@@ -142,6 +151,7 @@ impl Action {
             | Self::Create { .. }
             | Self::Record(_)
             | Self::Digests { .. }
+            | Self::Mark { .. }
             | Self::Prepare
             | Self::Wait => Vec::new(),
         }
@@ -275,6 +285,7 @@ pub enum StepId {
     Start(Key),
     Restart(Key),
     Digests(Key),
+    Mark(Key),
     Join {
         node: Key,
         channel: String,
@@ -514,6 +525,7 @@ impl Step {
                 channel: record.channel,
             },
             Action::Digests { key, .. } => StepId::Digests(key),
+            Action::Mark { claim, .. } => StepId::Mark(claim),
             Action::Prepare | Action::Wait => StepId::None,
         }
     }

@@ -8,6 +8,7 @@ pub(crate) mod hazard;
 pub(crate) mod history;
 pub mod observed;
 pub mod older;
+mod owner;
 pub mod plan;
 pub(crate) mod progress;
 mod quorum;

@@ -4,7 +4,7 @@ use super::history;
 use super::record::{Record, Signature};
 use fabkube_generate::desired::{self, Key, ObjectKey};
 use fabkube_generate::{Certificate, Comparison, Current, Membership};
-use fabkube_model::{FabricVersion, Problem, names};
+use fabkube_model::{FabricVersion, Problem, names, quantity};
 use fabric_client::Approvals;
 use fabric_proto::BlockHashes;
 use fabric_proto::rpc::lifecycle;
@@ -30,8 +30,7 @@ pub struct Observed {
     pub channels: BTreeMap<String, Channel>,
     /// The nodes that may restart, and whose Secrets have other certificates than the files.
     pub other_secrets: BTreeSet<Key>,
-    /// For the status, it has only [`Inventory::stopped`], the records, and the claims in
-    /// namespaces without workloads.
+    /// For the status, it has only [`Inventory::stopped`], the records and the claims.
     pub inventory: Inventory,
     /// Empty for a plan.
     pub activity: Activity,
@@ -177,8 +176,9 @@ pub struct Claim {
     pub class: Option<String>,
     /// The label `app`: the name of its workload.
     pub app: String,
-    /// The name of its network, if fabkube has deleted its workload.
+    /// The name of its network, if fabkube has marked it or has deleted its workload.
     pub network: String,
+    pub mark: Option<desired::Mark>,
     /// Why a dry run could not enlarge it to the desired size.
     pub refusal: Option<String>,
 }
@@ -234,6 +234,24 @@ impl Observed {
             .map(|(key, _)| key)
     }
 
+    /// The volumes to which the files give another size or class than their claims have.
+    pub fn changed_volumes<'a>(
+        &'a self,
+        desired: &'a desired::Desired,
+    ) -> impl Iterator<Item = &'a desired::Volume> {
+        desired.local.volumes.iter().filter(|volume| {
+            let wanted = &volume.storage;
+            let claim = self
+                .inventory
+                .claims
+                .get(&volume.workload.claim(volume.name));
+            claim.is_some_and(|claim| {
+                quantity(&claim.size) != quantity(&wanted.size)
+                    || wanted.class.is_some() && claim.class != wanted.class
+            })
+        })
+    }
+
     /// Whether a backup has stopped a StatefulSet, and nobody has changed it since.
     pub fn is_stopped_by_backup(&self, key: &Key) -> bool {
         self.workloads.get(key).is_some_and(|found| {
@@ -241,7 +259,7 @@ impl Observed {
         })
     }
 
-    /// Whether the cluster has this org with CAs that the project has never had.
+    /// Whether the Secret of an org has only CAs that the project has never had.
     pub fn is_foreign(&self, org: &desired::Org) -> bool {
         let found = self.authorities.get(&org.secret);
         let mut own = org.authorities.iter().chain(org.former.keys());

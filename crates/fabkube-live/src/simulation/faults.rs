@@ -268,7 +268,7 @@ fn destroy_survives_each_fault() {
     survives_each_fault("destroy", &api, async |fake| {
         let (live, _) = fake.process(Some(Mode::WithoutManifests));
         let destroy = async {
-            let teardown = live.teardown().await?.unwrap();
+            let teardown = live.teardown(Volumes::Delete).await?.unwrap();
             assert!(!teardown.is_empty(Volumes::Delete));
             live.destroy(&teardown, Volumes::Delete, TIMEOUT, |_| {})
                 .await

@@ -294,6 +294,7 @@ impl Files {
                 .map(|name| self.channel(name, &blocks[name]))
                 .collect(),
             other_namespaces: BTreeSet::new(),
+            first_blocks: BTreeSet::new(),
             former_system_channel: None,
             backup_key: None,
             cluster_domain: String::new(),

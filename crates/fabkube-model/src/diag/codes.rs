@@ -46,7 +46,7 @@ codes! {
     FK0112 Warning PivtSetting
     FK0113 Error InvalidLockFile
     FK0114 Note FilesInSubfolder
-    FK0115 Warning AmbiguousConfigtx
+    FK0115 Warning UnreadFile
     FK0117 Note NoChannel
     FK0118 Error UnsafePath
 
@@ -305,7 +305,6 @@ codes! {
 
     // Several companies, and running networks.
     FK0903 Warning RenamedVolumes
-    FK0905 Error ImmutableChange
     FK0906 Error BlockForOtherNamespace
     FK0910 Error MissingSharedBlock
     FK0911 Warning UnreachableForPartners
@@ -348,12 +347,12 @@ codes! {
     FK1024 Error OtherManifests
     FK1025 Warning AddressNotAConsenter
     FK1026 Warning UnknownConsortium
-    FK1027 Warning NotASystemConsenter
+    FK1027 Warning IdleNodes
     FK1030 Error SharedKey
     FK1031 Error UnconfirmedBackupKey
     FK1045 Error OutdatedFiles
     FK1050 Warning RecipientsDiffer
-    FK1051 Warning NotGenerated
+    FK1051 Warning MissingInClone
     FK1052 Warning FabricCaSealed
     FK1053 Warning MissingBackupProof
     FK1055 Error MergeConflict

@@ -11,7 +11,7 @@ mod refusal;
 pub use alike::alike_msp_ids;
 pub use codes::Code;
 pub(crate) use near::distance;
-pub use near::near;
+pub use near::{is_almost, near};
 pub use numbers::{count, first, minute, more, names_or, timestamp};
 pub use place::Place;
 
@@ -108,6 +108,15 @@ impl fmt::Display for Problem {
         }
         Ok(())
     }
+}
+
+/// The help for a conflict with something that keys, genesis blocks or the lock file have fixed.
+/// Only the user knows whether the network has run; `remedy` is for the case that it has.
+pub fn start_again_or(remedy: impl fmt::Display) -> String {
+    format!(
+        "if the network has never run, start again: `fabkube render --new-network`, with your \
+         usual options\nto keep the network, {remedy}"
+    )
 }
 
 /// How the user wants warnings to be treated.
@@ -217,6 +226,11 @@ impl Problems {
 
     pub fn iter(&self) -> impl Iterator<Item = &Problem> {
         self.list.iter()
+    }
+
+    /// For a caller that knows a better remedy.
+    pub fn iter_mut(&mut self) -> impl Iterator<Item = &mut Problem> {
+        self.list.iter_mut()
     }
 
     pub fn is_empty(&self) -> bool {

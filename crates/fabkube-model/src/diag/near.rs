@@ -12,6 +12,19 @@ pub fn near<'k>(word: &str, known: &[&'k str]) -> Option<&'k str> {
         .map(|(_, k)| k)
 }
 
+/// Whether a name is another one, except for case, for `-` and `_`, or for one typo. This is
+/// stricter than [`near`], because the name may have a purpose of its own.
+pub fn is_almost(name: &str, right: &str) -> bool {
+    let name = name.to_lowercase();
+    let bare = |text: &str| text.replace(['-', '_'], "");
+    let is_swapped = (1..name.len()).any(|index| {
+        let mut bytes = name.clone().into_bytes();
+        bytes.swap(index - 1, index);
+        bytes == right.as_bytes()
+    });
+    is_swapped || bare(&name) == bare(right) || distance(&name, right) == 1
+}
+
 /// The Levenshtein distance.
 pub(crate) fn distance(a: &str, b: &str) -> usize {
     let b: Vec<char> = b.chars().collect();

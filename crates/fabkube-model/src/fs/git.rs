@@ -3,7 +3,7 @@
 
 use super::error::Result;
 use super::{Dir, Mode, slashed};
-use std::ffi::OsStr;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
@@ -23,18 +23,41 @@ impl Dir {
         self.listed("--ignored --others")
     }
 
+    /// The files at or below these paths that git ignores, as absolute paths. The paths are not
+    /// relative to it, and those outside of its work tree are skipped.
+    pub fn ignored_among(&self, paths: &BTreeSet<PathBuf>) -> Vec<PathBuf> {
+        let Some(tree) = self.work_tree() else {
+            return Vec::new();
+        };
+        let mut real: Vec<_> = paths
+            .iter()
+            .filter_map(|path| path.canonicalize().ok())
+            .collect();
+        real.retain(|path| path.starts_with(tree));
+        if real.is_empty() {
+            return Vec::new();
+        }
+        let files = self.ls_files("--ignored --others", &real);
+        files.iter().map(|file| tree.join(file)).collect()
+    }
+
     fn listed(&self, options: &str) -> Vec<PathBuf> {
         let Some(prefix) = self.below_work_tree() else {
             return Vec::new();
         };
+        self.ls_files(options, &[self.real().to_owned()])
+            .iter()
+            .filter_map(|file| Some(file.strip_prefix(prefix).ok()?.to_owned()))
+            .collect()
+    }
+
+    /// The result is relative to the work tree.
+    fn ls_files(&self, options: &str, paths: &[PathBuf]) -> Vec<PathBuf> {
         let arguments = &format!("--literal-pathspecs ls-files -z {options} --exclude-standard");
-        let listed = self.git(arguments, self.real().as_os_str());
+        let listed = self.git(arguments, paths);
         let names = listed.map(|ended| ended.stdout).unwrap_or_default();
         let names = String::from_utf8_lossy(&names);
-        let mut files: Vec<PathBuf> = names
-            .split_terminator('\0')
-            .filter_map(|name| Some(Path::new(name).strip_prefix(prefix).ok()?.to_owned()))
-            .collect();
+        let mut files: Vec<_> = names.split_terminator('\0').map(PathBuf::from).collect();
         files.sort();
         files.dedup();
         files
@@ -42,7 +65,7 @@ impl Dir {
 
     /// The short ID of the commit that is checked out; `None` without git.
     pub fn commit(&self) -> Option<String> {
-        let ended = self.git("rev-parse --short HEAD", OsStr::new("."))?;
+        let ended = self.git("rev-parse --short HEAD", &[PathBuf::from(".")])?;
         if !ended.status.success() {
             return None;
         }
@@ -101,12 +124,12 @@ impl Dir {
     /// git runs at the root of the work tree. Anywhere below, a pull request could have added a
     /// bare repository, whose configuration starts programs. An archive can even contain a `.git`,
     /// so git may neither start a monitor nor fetch missing objects.
-    fn git(&self, arguments: &str, path: &OsStr) -> Option<Output> {
+    fn git(&self, arguments: &str, paths: &[PathBuf]) -> Option<Output> {
         let mut command = Command::new("git");
         command.arg("-C").arg(self.work_tree()?);
         command.args(["-c", "core.fsmonitor="]);
         command.env("GIT_ALLOW_PROTOCOL", "");
-        command.args(arguments.split(' ')).arg("--").arg(path);
+        command.args(arguments.split(' ')).arg("--").args(paths);
         command.stdin(Stdio::null()).output().ok()
     }
 }

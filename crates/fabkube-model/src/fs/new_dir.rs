@@ -1,4 +1,4 @@
-//! Creates folders atomically with all their files.
+//! Creates and moves folders atomically with all their files.
 
 use super::error::{Result, failed};
 use super::write::{make_dir, scratch};
@@ -31,6 +31,14 @@ impl Dir {
             let _ = fs::remove_dir_all(&new);
         }
         written
+    }
+
+    /// Moves a file or a folder to a path that does not exist yet, atomically.
+    pub fn rename(&self, from: &Path, to: &Path) -> Result<()> {
+        let from = &self.writable(from)?;
+        let to = &self.writable(to)?;
+        make_dir(parent(to))?;
+        rename(from, to).map_err(failed("move", from))
     }
 }
 

@@ -42,7 +42,7 @@ pub fn configtx(project: &Project, problems: &mut Problems) -> Option<PathBuf> {
                  no channels"
             );
             let help = format!("choose one, for example `--configtx {}`", first.display());
-            problems.push(Problem::new(Code::AmbiguousConfigtx, message).help(help));
+            problems.push(Problem::new(Code::UnreadFile, message).help(help));
             None
         }
     }
@@ -67,8 +67,16 @@ pub fn crypto_dir(project: &Project) -> Option<PathBuf> {
     named_crypto_dir(project).filter(|tree| is_below(project, tree))
 }
 
-/// Reports such a folder outside of the project: only the command line can choose that one.
+/// Reports such a folder. Only the command line can choose one outside of the project.
 pub fn check_crypto_dir(project: &Project, problems: &mut Problems) {
+    if project.is_crypto_dir_guessed {
+        let message = format!(
+            "using the keys in `{}`, because `MSPDir` in configtx.yaml names this folder",
+            project.crypto_store().display()
+        );
+        let help = "to use another folder, add `--crypto-dir DIR`";
+        problems.push(Problem::new(Code::FilesInSubfolder, message).help(help));
+    }
     if let Some(tree) = named_crypto_dir(project).filter(|tree| !is_below(project, tree)) {
         let message = format!(
             "`MSPDir` in configtx.yaml names keys in `{}`, outside of the project",

@@ -4,7 +4,7 @@ use super::configtx::ConfigTx;
 use super::crypto_config::CryptoConfig;
 use super::network_file::{ChannelEntry, NetworkFile};
 use super::values::{self, Values};
-use super::{ConfigTxFile, Inputs, NetworkInput, collections, find, org_names, pivt};
+use super::{ConfigTxFile, Inputs, NetworkInput, collections, find, org_names, pivt, unread};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs;
 use crate::project::{Assignment, Project};
@@ -41,6 +41,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
 
     find::check_crypto_dir(project, problems);
     let crypto_config_files = find::crypto_config(project, problems)?;
+    unread::warn(project, &crypto_config_files, problems);
     let first_file = crypto_config_files.first();
     let crypto_config_place = first_file.map_or_else(Place::default, |file| Place::file(file));
     let crypto_config = load_crypto_config(project, &crypto_config_files, dialect, problems)?;
@@ -78,6 +79,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
 /// `V3_0` indicates Fabric 3.
 fn dialect(version: &str, configtx: Option<&Node>) -> Dialect {
     let major = version
+        .trim_start_matches('v')
         .split('.')
         .next()
         .and_then(|major| major.parse::<u32>().ok());

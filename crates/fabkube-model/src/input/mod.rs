@@ -14,6 +14,7 @@ mod org_names;
 mod pivt;
 pub mod schema;
 pub mod sources;
+mod unread;
 pub mod values;
 pub mod watch;
 

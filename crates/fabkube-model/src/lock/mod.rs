@@ -3,7 +3,7 @@
 
 mod merge;
 
-use crate::diag::{Code, Place, Problem, Problems, Stop};
+use crate::diag::{Code, Place, Problem, Problems, Stop, start_again_or};
 use crate::fs::{self, Dir, Mode, NamedPath};
 use crate::yaml::{self, Dialect, Rules};
 use merge::Merge;
@@ -42,9 +42,8 @@ pub struct Lock {
     /// Orgs with rendered nodes, by namespace and short name: `fabric/org1`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub deployed: DeployedOrgs,
-    /// What Kubernetes cannot change in objects that may be deployed:
-    /// `fabric/StatefulSet/org1-peer0: data 10Gi, couchdb 10Gi`.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    /// Ignored: lock files of existing projects have it.
+    #[serde(skip_serializing)]
     pub immutable: BTreeMap<String, String>,
     /// Chaincode servers, by namespace and name: `fabric/org1-cc-basic-1-0`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -56,6 +55,10 @@ pub struct Lock {
     /// The name of the current or former system channel, which no file contains.
     #[serde(rename = "systemChannel", skip_serializing_if = "String::is_empty")]
     pub system_channel: String,
+    /// The profiles of channels that fabkube has named, and that have no genesis block. A new guess
+    /// thus changes this file, and so `render` reports it.
+    #[serde(rename = "guessedChannels", skip_serializing_if = "BTreeMap::is_empty")]
+    pub guessed_channels: BTreeMap<String, String>,
     #[serde(rename = "nodePorts", skip_serializing_if = "BTreeMap::is_empty")]
     pub node_ports: NodePorts,
     /// Nodes of other companies (`fabkube import`), by the org's folder in `crypto-config`, then
@@ -241,6 +244,12 @@ impl Lock {
         })
     }
 
+    /// See [`ChannelLock::block`]. Channels stay in the lock file when they leave the other files.
+    pub fn first_blocks(&self) -> BTreeSet<String> {
+        let channels = self.channels.values();
+        channels.map(|channel| channel.block.clone()).collect()
+    }
+
     /// The namespace of each org with rendered nodes.
     pub fn namespaces(&self) -> impl Iterator<Item = &str> {
         self.deployed.keys().filter_map(|key| key.split('/').next())
@@ -319,8 +328,7 @@ impl Lock {
             problems.push(incomplete(&what));
         }
         if problems.has_errors() {
-            let help = "restore the file from git, or start a new network with `--new-network`";
-            problems.advise(&place, help);
+            problems.advise(&place, &start_again_or("restore the file from git"));
         }
         problems.stop_on_errors()?;
         Ok(Some(lock))

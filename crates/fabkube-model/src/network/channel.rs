@@ -36,6 +36,12 @@ impl Channel {
             .any(|(_, org)| matches!(&org.msp, MspSource::Folder(msp) if msp.ends_with(&msp_dir)))
     }
 
+    /// Whether fabkube has chosen its name, because only configtx.yaml defines the channel.
+    pub fn has_guessed_name(&self) -> bool {
+        let mut orgs = self.config.orgs();
+        self.name != self.profile && orgs.any(|(_, org)| org.place.name() == self.place.name())
+    }
+
     /// Whether peers accept chaincode definitions for it.
     pub fn takes_definitions(&self) -> bool {
         let application = self.config.application.as_ref();

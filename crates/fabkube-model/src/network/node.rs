@@ -109,6 +109,9 @@ pub struct Node {
     pub operations: Operations,
     /// Only peers have one.
     pub state_database: Option<StateDatabase>,
+    /// CouchDB's settings over those of its image. Peers with other databases have them too: if
+    /// Kubernetes refuses their StatefulSet, the old one still mounts this file.
+    pub couchdb_ini: Option<String>,
     /// Only peers have one.
     pub chaincode_runtime: Option<ChaincodeRuntime>,
     /// The Secret with the system channel's genesis block, for an orderer that starts with it.

@@ -1,7 +1,7 @@
 //! Compares the network with the lock file: new nodes and renamed nodes.
 
 use super::{Network, Node, Org, names};
-use crate::diag::{Code, Problem, Problems};
+use crate::diag::{Code, Problem, Problems, start_again_or};
 use crate::lock::{self, DeployedOrg, Lock};
 use std::collections::BTreeMap;
 
@@ -63,7 +63,6 @@ impl Network {
 
     /// Replaces the nodes in the lock file.
     pub fn remember_nodes(&self, lock: &mut Lock) {
-        self.remember_immutable(lock);
         lock.deployed.clear();
         for org in self.orgs.iter().filter(|org| !org.nodes.is_empty()) {
             let ca = Some(&org.ca.common_name)
@@ -155,21 +154,21 @@ fn renamed_nodes(org: &Org, names: &[&str], other: &PreviousNode<'_>) -> Problem
     );
     let help = if other.namespace != org.namespace {
         format!(
-            "to keep the volumes, keep the namespace `{}` (`fabkube explain namespaces`)",
+            "keep the namespace `{}` (`fabkube explain namespaces`)",
             other.namespace
         )
     } else if other.org_name == org.name {
-        "to keep the volumes, restore the old Hostnames in crypto-config.yaml".to_owned()
+        "restore the old Hostnames in crypto-config.yaml".to_owned()
     } else {
         format!(
-            "to keep the volumes, write the old name of the org in values.yaml: `orgs: {{{}: \
+            "write the old name of the org in values.yaml: `orgs: {{{}: \
              {{name: {}}}}}`",
             org.domain, other.org_name
         )
     };
     Problem::new(Code::RenamedVolumes, message)
         .at(&org.place)
-        .help(help)
+        .help(start_again_or(help))
 }
 
 fn replaced_nodes(org: &Org, replaced: &[&str]) -> Problem {
@@ -188,5 +187,5 @@ fn replaced_nodes(org: &Org, replaced: &[&str]) -> Problem {
     );
     Problem::new(Code::RenamedVolumes, message)
         .at(&org.place)
-        .help(help)
+        .help(start_again_or(help))
 }

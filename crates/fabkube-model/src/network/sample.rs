@@ -26,6 +26,7 @@ pub const NO_LOCK: &Lock = &Lock {
     channels: BTreeMap::new(),
     deployed: BTreeMap::new(),
     immutable: BTreeMap::new(),
+    guessed_channels: BTreeMap::new(),
     node_ports: BTreeMap::new(),
     chaincodes: BTreeMap::new(),
     external_nodes: BTreeMap::new(),

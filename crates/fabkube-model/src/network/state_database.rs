@@ -22,8 +22,6 @@ pub enum StateDatabase {
 pub struct CouchDb {
     pub image: Image,
     pub user: String,
-    /// Its settings over those of the image, as an ini file.
-    pub ini: String,
     pub env: Vec<EnvVar>,
     /// The Secret with its administrator's name and password.
     pub secret: String,

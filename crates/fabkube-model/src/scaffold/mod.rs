@@ -3,9 +3,10 @@
 mod fabric;
 pub mod sample;
 
-use crate::diag::{Code, Problem, Problems, Stop};
+use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::input::choices::DatabaseKind;
-use crate::network::names;
+use crate::network::{named_version, names};
+use crate::yaml::Spanned;
 use sample::Sample;
 use serde_json::json;
 use std::fmt::Write;
@@ -31,6 +32,8 @@ pub struct Choices {
     pub domain: String,
     /// `None`: the network's name.
     pub namespace: Option<String>,
+    /// `None`: one that fits the files.
+    pub fabric_version: Option<String>,
     /// See `chaincode.registry` in values.yaml.
     pub registry: Option<String>,
     /// The published image of this fabkube, as `registry/repository:tag`.
@@ -76,6 +79,7 @@ pub struct NewFile {
 /// The files for these choices. Invalid names and unknown organizations are reported.
 pub fn files(choices: &Choices, problems: &mut Problems) -> Result<Vec<NewFile>, Stop> {
     check(choices, problems);
+    check_version(choices, problems);
     problems.stop_on_errors()?;
     let file = |name, text| NewFile { name, text };
     let mut files = vec![
@@ -166,6 +170,12 @@ fn check(choices: &Choices, problems: &mut Problems) {
         let help = "write a domain in lower-case letters: `example.com`";
         refuse(message, help);
     }
+    if let Some(name) = &choices.namespace
+        && let Err(reason) = names::check_namespace(name)
+    {
+        let help = "use lower-case letters, digits and `-`";
+        refuse(format!("invalid namespace `{name}`: {reason}"), help);
+    }
     for org in &choices.orgs {
         if !is_word(org) {
             let help = "use letters, digits and `-`, beginning with a letter: `Acme`";
@@ -208,6 +218,28 @@ fn check(choices: &Choices, problems: &mut Problems) {
     }
 }
 
+/// The version must have the capabilities of the channels in the new configtx.yaml.
+fn check_version(choices: &Choices, problems: &mut Problems) {
+    let Some(text) = &choices.fabric_version else {
+        return;
+    };
+    let place = Place::option(&format!("--fabric-version {text}"));
+    let wanted = Spanned::new(text.clone(), place);
+    let (protocol, major, minor) = match choices.consensus {
+        Consensus::Raft => ("Raft", 2, 5),
+        Consensus::Bft => ("BFT", 3, 0),
+    };
+    if let Some(version) = named_version(&wanted, problems)
+        && (version.major, version.minor) < (major, minor)
+        && !choices.channels.is_empty()
+    {
+        let message =
+            format!("`init` writes {protocol} channels for Fabric {major}.{minor} or later");
+        let help = "choose a later version, or remove `--fabric-version`";
+        problems.report_at(Code::UnsupportedCapability, &wanted.place, message, help);
+    }
+}
+
 fn values(choices: &Choices) -> String {
     let mut text = format!(
         "# Settings for Kubernetes and the nodes. `fabkube values` lists all.
@@ -217,6 +249,9 @@ namespaces: {{name: {}}}
         json!(choices.name),
         json!(choices.namespace.as_ref().unwrap_or(&choices.name))
     );
+    if let Some(version) = &choices.fabric_version {
+        let _ = writeln!(text, "fabric: {{version: {}}}", json!(version));
+    }
     if choices.database == DatabaseKind::LevelDb {
         text.push_str("peer: {stateDatabase: leveldb}\n");
     }

@@ -1,5 +1,6 @@
-//! A folder where files are added, but never overwritten or deleted. Only renewals, revocations and
-//! `channel genesis --replace` replace files. `crypto` and `channel` decide what is in it.
+//! A folder where files are added, but never overwritten or deleted. Only renewals, revocations,
+//! new networks and `channel genesis --replace` replace files. `crypto` and `channel` decide what is
+//! in it.
 
 mod staged;
 #[cfg(test)]
@@ -14,7 +15,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::time::{Duration, Instant};
-use time::Date;
+use time::{Date, OffsetDateTime};
 
 /// What [`Store::add_all`] did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,6 +105,9 @@ impl Store {
         {
             return Ok(file.as_ref().map(|file| file.bytes.expose().to_vec()));
         }
+        if self.is_hidden(below) {
+            return Ok(None);
+        }
         self.dir.read(below)
     }
 
@@ -115,6 +119,9 @@ impl Store {
             return Ok(file
                 .as_ref()
                 .map(|file| SecretBytes::copy_of(file.bytes.expose())));
+        }
+        if self.is_hidden(below) {
+            return Ok(None);
         }
         self.read_secret_from_disk(below)
     }
@@ -141,6 +148,19 @@ impl Store {
             staged.update_list(below, &mut names);
         }
         Ok(names)
+    }
+
+    /// The first of today's [`dated`] names that is not in use at the top of the store.
+    pub fn free_folder(&self, stem: &str) -> Result<PathBuf, fs::Error> {
+        let today = OffsetDateTime::now_utc().date();
+        let mut number = 1;
+        loop {
+            let folder = PathBuf::from(dated(stem, today, number));
+            if !self.has(&folder)? {
+                return Ok(folder);
+            }
+            number += 1;
+        }
     }
 
     /// Adds a new file, atomically. Fails if it exists.

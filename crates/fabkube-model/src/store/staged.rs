@@ -3,7 +3,7 @@
 use super::Store;
 use crate::fs::{self, Existing, Mode, NewFile, SecretBytes};
 use rayon::prelude::*;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, RwLock};
 
@@ -15,6 +15,8 @@ pub(super) struct Staged {
     changes: Vec<Change>,
     /// What was at each path before its first change; `None` for nothing.
     before: BTreeMap<PathBuf, Option<SecretBytes>>,
+    /// See [`Store::hide`]. None of these paths is below another.
+    hidden: BTreeSet<PathBuf>,
 }
 
 #[derive(Debug)]
@@ -67,11 +69,19 @@ impl Staged {
         if let Some(file) = self.files.get(path) {
             return Some(file.is_some());
         }
-        self.below(path).next().map(|_| true)
+        if self.below(path).next().is_some() {
+            return Some(true);
+        }
+        self.is_hidden(path).then_some(false)
+    }
+
+    fn is_hidden(&self, path: &Path) -> bool {
+        !self.hidden.is_empty() && path.ancestors().any(|above| self.hidden.contains(above))
     }
 
     /// Applies the changes to the sorted names in a folder.
     pub(super) fn update_list(&self, dir: &Path, names: &mut Vec<String>) {
+        names.retain(|name| !self.is_hidden(&dir.join(name)));
         let added = self.below(dir).filter_map(|path| path.iter().next());
         names.extend(added.map(|name| name.to_string_lossy().into_owned()));
         names.sort();
@@ -115,6 +125,30 @@ impl Store {
         paths.unwrap_or_default()
     }
 
+    /// Treats a file or folder on disk as missing, so that others can be added in its place. The
+    /// caller must move it away before [`Store::commit`].
+    pub fn hide(&self, path: &Path) -> Result<(), fs::Error> {
+        self.dir.writable(path)?;
+        if self.has(path)?
+            && let Some(mut staged) = self.staged_mut()
+        {
+            staged.hidden.retain(|other| !other.starts_with(path));
+            staged.hidden.insert(path.to_owned());
+        }
+        Ok(())
+    }
+
+    /// Whether [`Store::hide`] covers this path on disk.
+    pub fn is_hidden(&self, path: &Path) -> bool {
+        self.staged().is_some_and(|staged| staged.is_hidden(path))
+    }
+
+    /// The files and folders that [`Store::hide`] has hidden.
+    pub fn hidden(&self) -> BTreeSet<PathBuf> {
+        let paths = self.staged().map(|staged| staged.hidden.clone());
+        paths.unwrap_or_default()
+    }
+
     pub(super) fn stage_file(
         &self,
         file: NewFile<'_>,
@@ -154,7 +188,7 @@ impl Store {
         for (path, before) in &staged.before {
             self.dir.writable(path)?;
             let is_unchanged = match before {
-                None => !self.dir.exists(path)?,
+                None => staged.is_hidden(path) || !self.dir.exists(path)?,
                 Some(before) => {
                     let now = self.read_secret_from_disk(path)?;
                     now.is_some_and(|now| now.expose() == before.expose())

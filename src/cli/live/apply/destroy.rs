@@ -8,7 +8,6 @@ use crate::cli::live::{ledger, live_args};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::ask;
 use crate::cli::{duration, report};
-use fabkube_generate::desired::Desired;
 use fabkube_live::{Commands, Live, Teardown, Volumes};
 use fabkube_model::{Code, Problem, count, first};
 use std::path::Path;
@@ -35,7 +34,7 @@ pub(crate) struct Args {
 impl Args {
     pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let (network, wallets) = live_args::load(args)?;
-        let desired = Desired::new(&network, &wallets);
+        let desired = live_args::desired(args, &network, &wallets)?;
         self.cluster.access(&network).run(args, async |cluster| {
             let live = Live::new(desired, wallets, cluster);
             report::line(live.heading());
@@ -46,19 +45,19 @@ impl Args {
     async fn destroy(&self, live: &Live, args: &ProjectArgs) -> anyhow::Result<()> {
         let name = &live.desired.name;
         let commands = live_args::commands(args, &live.cluster);
+        let volumes = if self.delete_volumes {
+            Volumes::Delete
+        } else {
+            Volumes::Keep
+        };
         let teardown = live
-            .teardown()
+            .teardown(volumes)
             .await?
             .map_err(|refusal| refuse(args, &[refusal]))?;
         self.warn(&teardown, name, &commands);
         let objects = count(teardown.objects.len(), "object");
         let claims = count(teardown.claims.len(), "volume");
 
-        let volumes = if self.delete_volumes {
-            Volumes::Delete
-        } else {
-            Volumes::Keep
-        };
         if teardown.is_empty(volumes) {
             report::line("nothing to delete");
             return Ok(());
@@ -111,8 +110,14 @@ impl Args {
         Ok(())
     }
 
-    /// Says what may stay.
+    /// Says what may stay, and whether it is another network.
     fn warn(&self, teardown: &Teardown, name: &str, commands: &Commands) {
+        if let Some(problem) = &teardown.other_network {
+            report::error(format!(
+                "warning: this is not the network of your files: {}",
+                problem.message
+            ));
+        }
         let selector = format!("app.kubernetes.io/instance={name}");
         for namespace in &teardown.former_namespaces {
             report::error(format!(

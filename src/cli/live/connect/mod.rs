@@ -50,7 +50,7 @@ pub(crate) struct Args {
 
 impl Args {
     pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
-        let project = &args.running_project();
+        let project = &args.project(None);
         let wanted = WantedUser {
             org: self.org.as_deref(),
             user: self.user.as_deref(),

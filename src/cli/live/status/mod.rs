@@ -12,7 +12,6 @@ use crate::cli::report::{self, Reporter};
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{duration, print};
 use anyhow::anyhow;
-use fabkube_generate::desired::Desired;
 use fabkube_live::{Commands, Health, Live, Status, cluster};
 use fabkube_model::Stop;
 use fabkube_model::watch::Watch;
@@ -57,10 +56,11 @@ impl Args {
             files.restart(&project.project(None));
         }
         let (network, wallets) = live_args::load(project)?;
+        let desired = live_args::desired(project, &network, &wallets)?;
         self.cluster.access(&network).run(project, async |cluster| {
             let monitor = Monitor {
                 commands: live_args::commands(project, &cluster),
-                live: Live::new(Desired::new(&network, &wallets), wallets, cluster),
+                live: Live::new(desired, wallets, cluster),
                 format: self.output,
                 reporter: project.reporter.clone(),
             };
@@ -136,9 +136,10 @@ impl Monitor {
             if files.change().is_some() {
                 files.restart(&project.project(None));
                 // While the files have errors, which `load` prints, the last good ones count.
-                if let Ok((network, wallets)) = live_args::load(project) {
-                    self.live =
-                        Live::new(Desired::new(&network, &wallets), wallets, self.live.cluster);
+                if let Ok((network, wallets)) = live_args::load(project)
+                    && let Ok(desired) = live_args::desired(project, &network, &wallets)
+                {
+                    self.live = Live::new(desired, wallets, self.live.cluster);
                 }
             }
             status = self.next().await;

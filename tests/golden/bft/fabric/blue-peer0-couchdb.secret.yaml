@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: compass
     org: blue
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 type: Opaque
 data:
   password: ZDllMzI1ZTEwMzQzZWQxZTk0MTQ5MGRhOTAyZTk5N2Q=

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: compass
     org: red
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 type: Opaque
 data:
   password: YzdhNmEzN2RlZjFkODg0YzU4MjdmZTcxZTBkMmM4MTE=

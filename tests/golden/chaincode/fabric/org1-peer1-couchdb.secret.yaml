@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: contracts
     org: org1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 type: Opaque
 data:
   password: ZjhiYzEyODk4OGI5ODI1ZjVmZmZhOGQ5YzM0YjY4ZDY=

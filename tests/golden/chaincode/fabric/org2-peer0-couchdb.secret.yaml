@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: contracts
     org: org2
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 type: Opaque
 data:
   password: Mjc0NzUzNzY4ODIxNjE5NTU4YWUxOWYzNzk1MGViYmQ=

@@ -14,8 +14,19 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org1
   annotations:
-    checksum/manifest: sha256-900877c9bf0dbaed9382
+    checksum/manifest: sha256-0e74df68d7111dd9238d
 data:
+  20-local.ini: |
+    [chttpd]
+    bind_address = 127.0.0.1
+    port = 5984
+    [couchdb]
+    users_db_security_editable = true
+    max_document_size = 4294967296
+    [cluster]
+    q = 1
+    [log]
+    level = warning
   core.yaml: |
     peer:
       addressAutoDetect: false

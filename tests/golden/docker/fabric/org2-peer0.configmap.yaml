@@ -14,8 +14,19 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org2
   annotations:
-    checksum/manifest: sha256-57765e01b99d7f0b6905
+    checksum/manifest: sha256-4dc12aa6e04a36b849c2
 data:
+  20-local.ini: |
+    [chttpd]
+    bind_address = 127.0.0.1
+    port = 5984
+    [couchdb]
+    users_db_security_editable = true
+    max_document_size = 4294967296
+    [cluster]
+    q = 1
+    [log]
+    level = warning
   core.yaml: |
     peer:
       addressAutoDetect: false

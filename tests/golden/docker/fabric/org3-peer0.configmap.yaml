@@ -14,8 +14,19 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org3
   annotations:
-    checksum/manifest: sha256-e05b337ae283209d2d51
+    checksum/manifest: sha256-908954fd0b8741ffadbf
 data:
+  20-local.ini: |
+    [chttpd]
+    bind_address = 127.0.0.1
+    port = 5984
+    [couchdb]
+    users_db_security_editable = true
+    max_document_size = 4294967296
+    [cluster]
+    q = 1
+    [log]
+    level = warning
   core.yaml: |
     peer:
       addressAutoDetect: false

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: jobs
     org: org1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 type: Opaque
 data:
   password: YjhiM2Q5ZjJhY2JiNmEyM2EyOTMyMzAyMzVhMTg5ODU=

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-929f59ae46
+  name: ordered-by-kafka-job-6e2b4f8a4f
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -61,7 +61,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "28b3156c16d6b5e9dc970b6ccbf9522105f9ab57276361c10c2e41954499e209"
+            - "bcec6669bc606dd5552fa42f7d525a6fabe7e51b5dccaedbc4a9bdd761918631"
           env:
             - name: NAMESPACE
               value: ord
@@ -73,7 +73,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "2b0669137721d6b95d40140325b018991730b15be57cd6e622b63b898c71341c"
+              value: "982bdfe02555a1bc1beb0b09f1bae89cc94ef2293373952f19a45a87678e1d72"
           resources:
             requests:
               cpu: 50m

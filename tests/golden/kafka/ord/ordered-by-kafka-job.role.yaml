@@ -13,7 +13,7 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-bd7a22082ac157ca537d
+    checksum/manifest: sha256-55c4c3ea739f12b51d58
 rules:
   - apiGroups:
       - ""
@@ -46,6 +46,12 @@ rules:
   - apiGroups:
       - ""
     resources:
+      - persistentvolumeclaims
+    verbs:
+      - list
+  - apiGroups:
+      - ""
+    resources:
       - configmaps
     resourceNames:
       - ordered-by-kafka-record-3c06096203
@@ -74,6 +80,15 @@ rules:
       - orderer-orderer1-0
     verbs:
       - delete
+  - apiGroups:
+      - ""
+    resources:
+      - persistentvolumeclaims
+    resourceNames:
+      - data-orderer-orderer0-0
+      - data-orderer-orderer1-0
+    verbs:
+      - patch
   - apiGroups:
       - batch
     resources:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-da443870f9
+  name: ordered-by-kafka-job-4b91f2925b
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -61,7 +61,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "28b3156c16d6b5e9dc970b6ccbf9522105f9ab57276361c10c2e41954499e209"
+            - "bcec6669bc606dd5552fa42f7d525a6fabe7e51b5dccaedbc4a9bdd761918631"
           env:
             - name: NAMESPACE
               value: org1
@@ -73,7 +73,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "c9fd6dc0633894d2a404e2ac8b8ddd552e01247b757fbc652890b7d276fe196b"
+              value: "7abae8b3115eb9fa8247be44ce25be7ca71858bc5de3b3277f1b75f5ef25ccb9"
           resources:
             requests:
               cpu: 50m

@@ -13,7 +13,7 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-6b687fb164a43ab5c91e
+    checksum/manifest: sha256-25a34f9f99995fa99e7a
 rules:
   - apiGroups:
       - ""
@@ -46,6 +46,12 @@ rules:
   - apiGroups:
       - ""
     resources:
+      - persistentvolumeclaims
+    verbs:
+      - list
+  - apiGroups:
+      - ""
+    resources:
       - configmaps
     resourceNames:
       - ordered-by-kafka-record-3c06096203
@@ -74,6 +80,15 @@ rules:
       - org1-peer1-0
     verbs:
       - delete
+  - apiGroups:
+      - ""
+    resources:
+      - persistentvolumeclaims
+    resourceNames:
+      - data-org1-peer0-0
+      - data-org1-peer1-0
+    verbs:
+      - patch
   - apiGroups:
       - batch
     resources:

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: ordered-by-kafka
     org: org1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 type: Opaque
 data:
   password: YjY2YzVmMWI0YmM1NzgzNmQ4NWVmOTQ5MDRkOWVkMTM=

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: apart
     org: org1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 type: Opaque
 data:
   password: NjA5ZWE1ZDQ4MzI2ZjI0Mjc3MGVjNTg2MjU4MGNhNjU=

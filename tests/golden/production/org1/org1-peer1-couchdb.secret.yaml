@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: trade
     org: org1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 type: Opaque
 data:
   password: ZDdhY2RmNGU5ZGU1M2VlZmUyOTJhNmMwODNmODM1MzQ=

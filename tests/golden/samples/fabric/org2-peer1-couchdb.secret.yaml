@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
     org: org2
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 type: Opaque
 data:
   password: YTgwMTU3YTYxNDk4NjI1NjU2ZWUxOGQxZWJhMWMxNTI=

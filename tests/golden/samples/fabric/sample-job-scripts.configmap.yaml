@@ -475,7 +475,7 @@ data:
     get() {
       jq --raw-output --compact-output --sort-keys -L "$scripts" "${@:2}" --arg files "$files" \
         --arg channel "$channel" --arg org "$org" --arg chaincode "$chaincode" '
-        include "_nodes"; include "_record"; include "_compare";
+        include "_nodes"; include "_record"; include "_compare"; include "_volumes";
         . as $network
         | def org: $network.orgs[$org];
           def channel: $network.channels[] | select(.name == $channel);
@@ -762,6 +762,7 @@ data:
     scripts=$(dirname "${BASH_SOURCE[0]}")
     source "$scripts/_common.sh"
     source "$scripts/_kubernetes.sh"
+    source "$scripts/_volumes.sh"
     source "$scripts/_nodes.sh"
     source "$scripts/_record.sh"
     source "$scripts/_fabric.sh"
@@ -773,8 +774,11 @@ data:
       trap 'exit 143' TERM
       await "the earlier Jobs were not replaced" replace_jobs
       await "the ConfigMaps did not get the right files" copy_files
+      await "the volumes could not be listed" check_owner
       await "the records could not be read" exclusively for_each_channel check_record
       await "the manifests were not applied" has_manifests
+      await "the StatefulSets could not be listed" check_sizes
+      await "the nodes with other keys were not restarted" restart_foreign_nodes
 
       # These run at the same time: a new peer needs its channel before it becomes ready, and a broken
       # node needs a restart before it answers.
@@ -786,6 +790,7 @@ data:
 
     set_up() {
       for_each_channel check_channel
+      await "the volumes were not marked" mark_volumes
       for_each_channel join_orderers
       await "the records could not be written" exclusively for_each_channel announce_configuration
       touch "$work/may-restart"
@@ -872,6 +877,8 @@ data:
       local next state name
       next=$(next_node)
       read -r state _ name _ <<<"$next"
+      [[ $state != unapplied ]] || ((waited < 20)) ||
+        stop_for_other_volumes "Kubernetes has not accepted the StatefulSet $name, probably because its volumes differ"
       [[ $state != unapplied ]] || fail "the StatefulSet $name differs from the manifests of this Job"
       [[ $(checksum "$CERTIFICATES") == "$(get .certificates)" ]] ||
         fail "the Secrets of the nodes have other certificates than your files"
@@ -1021,7 +1028,7 @@ data:
     # $work/CHANNEL.record is this Job's copy. It is `null` for a new channel.
 
     fetch_record() {
-      api GET "$config_maps/$(get channel.record)" |
+      fetch_note "$(get channel.record)" |
         get '$map[0].data.digests | if . then parse_record else null end' --slurpfile map /dev/stdin
     }
 
@@ -1048,14 +1055,17 @@ data:
         | "an earlier change is unfinished: run `fabkube apply` with the newest files")')
       [[ -z $obstacle ]] || stop "$obstacle"
       if ! is_recorded; then
-        of_apply=$(api GET "$config_maps/$(get channel.record_of_apply)")
+        of_apply=$(fetch_note "$(get channel.record_of_apply)")
         [[ $of_apply == null ]] || refuse "no record says that your files were carried out"
       fi
 
       removed=$(with_record 'first(removed_collections($record))')
       [[ -z $removed ]] || stop "Fabric cannot remove the collection $removed: put it back into network.yaml"
       edits=$(with_record 'refused_edits($record)')
-      [[ -z $edits ]] || refuse "your files change $edits, which this Job cannot do"
+      [[ -n $edits ]] || return 0
+      is_recorded || stop "your files change $edits since the first block, which this Job cannot do: run \
+    \`fabkube apply\`; or, if the network has never run, deploy \`fabkube render --new-network\`"
+      refuse "your files change $edits, which this Job cannot do"
     }
 
     # Others can take the Lease between two steps. They may have carried out the same files.
@@ -1076,7 +1086,8 @@ data:
       with_record "$@" >"$work/$channel.sent"
       if cmp --silent "$work/$channel.record" "$work/$channel.sent"; then return; fi
       get '{apiVersion: "v1", kind: "ConfigMap", metadata: {name: channel.record, labels: .record_labels},
-        data: {format: "1", digests: ($new[0] | print_record)}}' --slurpfile new "$work/$channel.sent" |
+        data: {format: "1", "first-blocks": (.first_blocks | join(" ")), digests: ($new[0] | print_record)}}' \
+        --slurpfile new "$work/$channel.sent" |
         api PATCH "$config_maps/$(get channel.record)?fieldManager=fabkube&force=true" --data @- >/dev/null
       cp "$work/$channel.sent" "$work/$channel.record"
     }
@@ -1089,4 +1100,146 @@ data:
 
     record_end() {
       write_record 'finished($record)'
+    }
+  _volumes.jq: |
+    # A node's volume claim has a mark that says whose ledgers it has: the first blocks of the network,
+    # and the CAs of the node's org. It collects all that it has seen, and one of each is a match.
+    #
+    # Functions with the parameter $claims, a list from Kubernetes, take network.json as their input.
+
+    def overlaps($other): . - $other != .;
+
+    def mark: .metadata.annotations["fabkube/ledgers"] // empty | fromjson? | select(.blocks? and .authorities?);
+
+    # Whether each marked volume of the files' nodes has their network, by the name of its claim.
+    def matches($claims):
+      . as $files
+      | [ $claims.items[] | .metadata.name as $name | ($files.claims[$name] // empty) as $authorities | mark
+          | {key: $name, value: ((.blocks | overlaps($files.first_blocks)) and (.authorities | overlaps($authorities)))} ]
+      | from_entries;
+
+    # The names of the claims with another network. Its nodes may all have other names.
+    def foreign_claims($claims):
+      .first_blocks as $blocks | select($blocks != []) | matches($claims)
+      | if . != {} then to_entries[] | select(.value | not).key
+        else $claims.items[] | select(.metadata.labels["fabkube/network"] == env.NETWORK)
+          | select(mark.blocks | overlaps($blocks) | not).metadata.name end;
+
+    # The patches for the claims whose marks lack something.
+    def new_marks($claims):
+      . as $files | $claims.items[] | .metadata.name as $name | (mark // {}) as $old
+      | select($files.claims[$name])
+      | {blocks: ($old.blocks + $files.first_blocks | unique), authorities: ($old.authorities + $files.claims[$name] | unique)}
+      | select(. != $old)
+      | {apiVersion: "v1", kind: "PersistentVolumeClaim",
+         metadata: {name: $name, labels: {"fabkube/network": env.NETWORK}, annotations: {"fabkube/ledgers": tojson}}};
+
+    # Whether a ConfigMap with a record is from another network, whose volumes are all gone.
+    def is_abandoned($map; $claims):
+      ($map.data["first-blocks"] // "" | split(" ")) as $blocks
+      | .first_blocks != [] and $blocks != []
+        and (.first_blocks + [$claims.items[] | mark.blocks[]] | overlaps($blocks) | not);
+
+    def bytes:
+      capture("^(?<number>[0-9.e]+)(?<prefix>[a-zA-Z]?)(?<binary>i?)$")
+      | (.number | tonumber)
+        * pow(if .binary == "i" then 1024 else 1000 end; {m: -1, k: 1, K: 1, M: 2, G: 3, T: 4, P: 5, E: 6}[.prefix] // 0);
+
+    # The claims that are smaller than their StatefulSet says, or have another class.
+    def unfit_claims($claims; $sets):
+      [.nodes[] | select(.checksum).name] as $own | ($claims.items | INDEX(.metadata.name)) as $found
+      | $sets.items[] | .metadata.name as $node | select($node | IN($own[]))
+      | .spec.volumeClaimTemplates[]? | .spec as $wanted | $found["\(.metadata.name)-\($node)-0"] // empty
+      | select((.spec.resources.requests.storage | bytes) < ($wanted.resources.requests.storage | bytes)
+        or ($wanted.storageClassName // .spec.storageClassName) != .spec.storageClassName).metadata.name;
+  _volumes.sh: |
+    # Compares the files with the volumes of this namespace (see _volumes.jq). The Secrets prove
+    # nothing, because kubectl has just overwritten them.
+    claims=/api/v1/namespaces/$NAMESPACE/persistentvolumeclaims
+    start_again="to delete all ledgers and start again, run \`fabkube destroy --delete-volumes\`"
+
+    # Like `get`, with the claims that were last listed as $claims.
+    with_claims() {
+      get '$list[0] as $claims | '"$1" --slurpfile list "$work/claims" "${@:2}"
+    }
+
+    # Lists the claims, and stops if one has the ledgers of another network.
+    check_owner() {
+      local foreign
+      api GET "$claims" >"$work/claims"
+      foreign=$(with_claims 'first(foreign_claims($claims))')
+      [[ -n $foreign ]] || return 0
+      if has_own_volume; then stop "the volume $foreign is from another network than the others: see \`fabkube status\`"; fi
+      stop_for_other_network "the volume $foreign has the ledgers"
+    }
+
+    has_own_volume() {
+      [[ $(with_claims 'matches($claims) | any') == true ]]
+    }
+
+    stop_for_other_network() {
+      stop "$1 of another network (FK0920): to keep that network, deploy its files again; $start_again"
+    }
+
+    stop_for_other_volumes() {
+      stop "$1 (FK0921): undo the edit, or run \`fabkube apply\` to enlarge volumes or change the state database; $start_again"
+    }
+
+    # After `fabkube destroy`, Kubernetes accepts any StatefulSet, and gives it the old volumes.
+    check_sizes() {
+      local unfit
+      unfit=$(api GET "/apis/apps/v1/namespaces/$NAMESPACE/statefulsets" |
+        with_claims 'first(unfit_claims($claims; $sets[0]))' --slurpfile sets /dev/stdin)
+      [[ -z $unfit ]] || stop_for_other_volumes "the volume $unfit has another size or class than your files say"
+    }
+
+    # Prints a ConfigMap with a record, or `null` if it does not count. Usage: fetch_note NAME
+    fetch_note() {
+      api GET "$config_maps/$1" |
+        with_claims 'if is_abandoned($map[0]; $claims) then null else $map[0] end' --slurpfile map /dev/stdin
+    }
+
+    mark_volumes() {
+      local missing name patch
+      check_owner
+      missing=$(with_claims '(.claims | keys) - [$claims.items[].metadata.name] | .[0] // empty')
+      [[ -z $missing ]] || fail "Kubernetes has not created the volume claim $missing"
+      with_claims 'new_marks($claims) | .metadata.name, .' | while read -r name && read -r patch; do
+        api PATCH "$claims/$name?fieldManager=fabkube&force=true" --data "$patch" >/dev/null
+      done
+    }
+
+    # A node that has started with the Secrets of another network can be ready, but it serves nobody.
+    # So it restarts at once, whatever the quorum.
+    restart_foreign_nodes() {
+      local name uid url root
+      api GET "/api/v1/namespaces/$NAMESPACE/pods" | get '
+        ($pods[0].items | INDEX(.metadata.name)) as $found | .nodes[] | select(.checksum) as $node
+        | $found["\(.name)-0"] | select(.status.podIP and .metadata.deletionTimestamp == null)
+        | ([.spec.containers[] | select(.name == $node.role).ports[]] | INDEX(.name) | .admin // .grpc) as $port
+        | (.status.podIP | if contains(":") then "[\(.)]" else . end) as $host
+        | "\($node.name) \(.metadata.uid) https://\($host):\($port.containerPort) \($node.root)"' \
+        --slurpfile pods /dev/stdin >"$work/running"
+
+      while read -r name uid url root; do
+        has_foreign_key "$name" "$url" "$files/$root" || continue
+        # Volumes from an earlier fabkube have no marks, but their records equal the files.
+        has_own_volume || grep --quiet --invert-match --line-regexp null /dev/null "$work"/*.record ||
+          stop_for_other_network "$name runs with the keys"
+        say "restarting $name, which runs with the keys of another network"
+        exclusively delete "/api/v1/namespaces/$NAMESPACE/pods/$name-0" "\"uid\": \"$uid\""
+      done <"$work/running"
+    }
+
+    # Usage: has_foreign_key NODE URL ROOT_FILE
+    has_foreign_key() {
+      local key status=0 probe=(curl --silent --globoff --noproxy '*' --max-time 3 --output /dev/null "$2")
+      key=$(get '.consenter_keys[$node] // empty' --arg node "$1")
+      if [[ -n $key ]]; then
+        # The records have shown that the channels know this consenter by the key in the files.
+        "${probe[@]}" --insecure --pinnedpubkey "$key" || status=$?
+        ((status != 90)) || return 0
+      fi
+      # OpenSSL checks the issuer before the host name. These codes mean that it is another CA.
+      [[ $("${probe[@]}" --cacert "$3" --write-out '%{ssl_verify_result}') == @(7|19|20|21) ]]
     }

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-0b3dc1071b
+  name: sample-job-d45f2ba576
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -61,7 +61,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "28b3156c16d6b5e9dc970b6ccbf9522105f9ab57276361c10c2e41954499e209"
+            - "bcec6669bc606dd5552fa42f7d525a6fabe7e51b5dccaedbc4a9bdd761918631"
           env:
             - name: NAMESPACE
               value: fabric
@@ -73,7 +73,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "a4ab631383c5f9b55f695fc70125cc3e19ae1ab3c9c6ec76a5263d3eff7b5aa0"
+              value: "407c14c60e3b0b121ad8d585a1d7484dc03bf50f5031da7fa126bb8a063c396a"
           resources:
             requests:
               cpu: 50m

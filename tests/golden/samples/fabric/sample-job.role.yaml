@@ -13,7 +13,7 @@ metadata:
     app.kubernetes.io/part-of: sample
     fabkube/job: sample
   annotations:
-    checksum/manifest: sha256-c4e2d676927a62498db1
+    checksum/manifest: sha256-ae54586e5e518084e78c
 rules:
   - apiGroups:
       - ""
@@ -43,6 +43,12 @@ rules:
       - get
       - update
       - delete
+  - apiGroups:
+      - ""
+    resources:
+      - persistentvolumeclaims
+    verbs:
+      - list
   - apiGroups:
       - ""
     resources:
@@ -77,6 +83,20 @@ rules:
       - org2-peer1-0
     verbs:
       - delete
+  - apiGroups:
+      - ""
+    resources:
+      - persistentvolumeclaims
+    resourceNames:
+      - data-orderer-orderer0-0
+      - data-orderer-orderer1-0
+      - data-orderer-orderer2-0
+      - data-org1-peer0-0
+      - data-org1-peer1-0
+      - data-org2-peer0-0
+      - data-org2-peer1-0
+    verbs:
+      - patch
   - apiGroups:
       - batch
     resources:

@@ -14,8 +14,19 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: org1
   annotations:
-    checksum/manifest: sha256-03e05157c1d39551c7fb
+    checksum/manifest: sha256-47b5c16154ca83168f7f
 data:
+  20-local.ini: |
+    [chttpd]
+    bind_address = 127.0.0.1
+    port = 5984
+    [couchdb]
+    users_db_security_editable = true
+    max_document_size = 4294967296
+    [cluster]
+    q = 1
+    [log]
+    level = warning
   core.yaml: |
     peer:
       addressAutoDetect: false

@@ -14,8 +14,19 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: org2
   annotations:
-    checksum/manifest: sha256-693de2935597761caee3
+    checksum/manifest: sha256-7b38f99789f8df07c82e
 data:
+  20-local.ini: |
+    [chttpd]
+    bind_address = 127.0.0.1
+    port = 5984
+    [couchdb]
+    users_db_security_editable = true
+    max_document_size = 4294967296
+    [cluster]
+    q = 1
+    [log]
+    level = warning
   core.yaml: |
     peer:
       addressAutoDetect: false

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: org2
   annotations:
-    checksum/manifest: sha256-c338c3dd93b539c3fd97
+    checksum/manifest: sha256-a00cfe270e74653612ec
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -110,15 +110,41 @@ spec:
             - sh
             - -c
             - |
-              chains=$1/ledgersData/chains/chains rebuild_file=$2 unjoin_folder=$3
-              shift 3
+              ledgers=$1/ledgersData marker=$1/state-database rebuild_file=$2 unjoin_folder=$3 database=$4
+              shift 4
 
-              rebuild() { mkdir -p "$chains"; peer node rebuild-dbs || exit; }
+              has_blocks() { ls -d "$ledgers"/chains/chains/* >/dev/null 2>&1; }
+              rebuild() { mkdir -p "$ledgers/chains/chains"; peer node rebuild-dbs || exit; previous=$database; }
+
+              previous=$database
+              if has_blocks; then
+                if [ -s "$marker" ]; then
+                  read -r previous <"$marker"
+                elif [ ! -d "$ledgers/couchdbRedoLogs" ]; then
+                  [ ! -d "$ledgers/stateLeveldb" ] || previous=leveldb
+                elif [ "$database" = leveldb ] && [ ! -d "$ledgers/stateLeveldb" ]; then
+                  previous=couchdb
+                fi
+              fi
+
+              remedy='restore its stateDatabase'
+              if [ "$1" = rebuild ]; then
+                case $database in
+                  leveldb) [ "$previous" = leveldb ] || rebuild ;;
+                  couchdb) if [ "$previous" != couchdb ] || ! has_blocks; then rebuild; fi ;;
+                  external)
+                    if [ -e "$rebuild_file" ]; then rebuild; rm "$rebuild_file"; fi
+                    remedy="$remedy, or empty the external CouchDB and rebuild the state with \`fabkube repair NODE\`" ;;
+                esac
+              fi
+              if [ "$previous" != "$database" ]; then
+                echo "the state database of this peer has changed from $previous to $database: $remedy"
+                exit 1
+              fi
+              echo "$database" >"$marker"
 
               for step; do
                 case $step in
-                  rebuild-if-empty) ls -d "$chains"/* >/dev/null 2>&1 || rebuild ;;
-                  rebuild-on-request) if [ -e "$rebuild_file" ]; then rebuild; rm "$rebuild_file"; fi ;;
                   upgrade) peer node upgrade-dbs ;;
                   unjoin)
                     find "$unjoin_folder" -type f -mmin +3 -delete 2>/dev/null
@@ -134,6 +160,7 @@ spec:
             - /var/hyperledger/production
             - /var/hyperledger/production/rebuild
             - /var/hyperledger/production/unjoin
+            - leveldb
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config

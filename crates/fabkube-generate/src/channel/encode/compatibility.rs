@@ -4,7 +4,7 @@
 use crate::crypto::{Certificate, MspFolder, OuConfig};
 use fabkube_model::{
     Channel, Code, Consenter, MemberOrg, MspVersion, Network, NodeOus, Org, OrgKind, Policy,
-    PrincipalRole, Problem, Problems, Rule, Stop, Store, take_definitions,
+    PrincipalRole, Problem, Problems, Rule, Stop, Store, start_again_or, take_definitions,
 };
 use fabric_proto::msp::MspConfig;
 use std::path::Path;
@@ -27,24 +27,33 @@ pub(super) fn check_org(
     keys: &Store,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    check(channel, member, Roles::of(org, keys)?, problems);
+    if let Some(mut problem) = check(channel, member, Roles::of(org, keys)?) {
+        if check(channel, member, Roles::of_new(org)).is_none() {
+            problem.help = problem.help.map(start_again_or);
+        }
+        problems.push(problem);
+    }
     Ok(())
 }
 
 impl Roles {
-    fn of(org: &Org, keys: &Store) -> Result<Self, Stop> {
-        let dir = org.dir().join("msp");
-        if !keys.has(&dir)? {
-            let is_on = org.node_ous == NodeOus::On;
-            return Ok(Roles {
-                has_admins: !is_on,
-                has_node_ous: org.node_ous.has_roles(org.kind),
-                makes_admins: is_on,
-                makes_orderers: is_on,
-            });
+    /// Those of an MSP that fabkube generates.
+    fn of_new(org: &Org) -> Self {
+        let is_on = org.node_ous == NodeOus::On;
+        Roles {
+            has_admins: !is_on,
+            has_node_ous: org.node_ous.has_roles(org.kind),
+            makes_admins: is_on,
+            makes_orderers: is_on,
         }
-        // `crypto` reports errors in the files themselves.
-        let folder = MspFolder::read_administration(keys, &dir)?;
+    }
+
+    fn of(org: &Org, keys: &Store) -> Result<Self, Stop> {
+        // `crypto` reports errors in the files themselves, and adds missing administrators.
+        let folder = MspFolder::read_administration(keys, &org.dir().join("msp"))?;
+        if folder.config.is_none() && folder.admincerts.is_empty() {
+            return Ok(Self::of_new(org));
+        }
         let node_ous = OuConfig::read_unchecked(folder.config.as_ref()).node_ous;
         let ous = node_ous.filter(|ous| ous.enable == Some(true));
         Ok(Roles {
@@ -79,16 +88,16 @@ pub(super) fn check_msp_config(
         makes_admins: ous.is_some_and(|ous| ous.admin_ou_identifier.is_some()),
         makes_orderers: ous.is_some_and(|ous| ous.orderer_ou_identifier.is_some()),
     };
-    check(channel, member, roles, problems);
+    problems.extend(check(channel, member, roles));
 }
 
 /// An MSP needs administrators that the channel recognizes (fabric `msp/mspimplsetup.go`).
-fn check(channel: &Channel, org: &MemberOrg, roles: Roles, problems: &mut Problems) {
+fn check(channel: &Channel, org: &MemberOrg, roles: Roles) -> Option<Problem> {
     let name = &org.name;
     let newer = "set the `Capabilities` of the channel itself, not those of `Orderer` or \
                  `Application`, to `{V2_0: true}`, or with Fabric 1.4 to `{V1_4_3: true}`";
     let (message, help) = match msp_version(channel) {
-        MspVersion::V1_4_3 if roles.has_admins || roles.makes_admins => return,
+        MspVersion::V1_4_3 if roles.has_admins || roles.makes_admins => return None,
         MspVersion::V1_1 if roles.has_node_ous && (roles.makes_admins || roles.makes_orderers) => (
             format!(
                 "the channel's capabilities are too old for the MSP of `{name}`, which defines \
@@ -103,7 +112,7 @@ fn check(channel: &Channel, org: &MemberOrg, roles: Roles, problems: &mut Proble
             ),
             newer,
         ),
-        _ if roles.has_admins => return,
+        _ if roles.has_admins => return None,
         _ => (
             format!(
                 "the MSP of `{name}` has no administrators: `admincerts` is empty, and no NodeOUs \
@@ -112,7 +121,11 @@ fn check(channel: &Channel, org: &MemberOrg, roles: Roles, problems: &mut Proble
             "put an administrator's certificate into the folder `admincerts` of the MSP",
         ),
     };
-    problems.report_at(Code::UnrecognizedAdmins, &org.place, message, help);
+    Some(
+        Problem::new(Code::UnrecognizedAdmins, message)
+            .at(&org.place)
+            .help(help),
+    )
 }
 
 /// Nobody satisfies a policy that requires a role if certificates have no roles. Orderers would
@@ -169,8 +182,10 @@ pub(super) fn check_policies(
         };
         format!("set `EnableNodeOUs: true` for {whose} in crypto-config.yaml")
     } else if gets_roles {
-        "add roles to the certificates: `fabkube crypto renew --node-ous` (`fabkube explain keys`)"
-            .to_owned()
+        start_again_or(
+            "add roles to the certificates: `fabkube crypto renew --node-ous` (`fabkube explain \
+             keys`)",
+        )
     } else {
         format!(
             "require members instead of roles in their policies: `Rule: \"OR('{}.member')\"`",

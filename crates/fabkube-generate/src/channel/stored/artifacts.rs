@@ -9,7 +9,7 @@ use crate::channel::encode::input::{AddressForm, Encoding};
 use crate::crypto::PublicMaterial;
 use fabkube_model::fs::Mode;
 use fabkube_model::lock::{ChannelLock, Lock};
-use fabkube_model::{Channel, Code, Network, Problem, Problems, Stop, Store};
+use fabkube_model::{Channel, Code, Network, Problem, Problems, Stop, Store, start_again_or};
 use std::path::Path;
 
 /// The stored genesis blocks of a network.
@@ -75,7 +75,7 @@ pub(crate) fn encode(
             problems.extend(imported::check(&stored, channel, network, group));
             blocks.push(ChannelBlock::new(channel, stored.bytes));
         } else if let Some(system) = &history.former_system {
-            problems.push(may_run(channel, system));
+            problems.push(may_run(channel, system, store));
         } else {
             let file = channel.file();
             let stamp = block::Stamp::now()?;
@@ -91,20 +91,20 @@ pub(crate) fn encode(
 
 /// Orderers may have created the channel through a system channel. A second genesis block would
 /// split it.
-fn may_run(channel: &Channel, system: &str) -> Problem {
+fn may_run(channel: &Channel, system: &str, store: &Store) -> Problem {
     let name = &channel.name;
-    let file = channel.file();
+    let file = store.path(Path::new(&channel.file()));
+    let file = file.display();
     let message = format!(
         "the genesis block of channel `{name}` was not found, but the channel may already be \
          running, because this network had the system channel `{system}`"
     );
     Problem::new(Code::ChannelMayRun, message)
         .at(&channel.place)
-        .help(format!(
-            "if the channel is running, fetch its genesis block with `fabkube channel fetch 0 \
-             --channel {name} -o {file}`, and move it to `channel-artifacts`; if the channel is \
-             new, run `fabkube channel genesis --replace --channel {name}`"
-        ))
+        .help(start_again_or(format!(
+            "fetch the genesis block with `fabkube channel fetch 0 --channel {name} -o {file}`; if \
+             the channel is new, run `fabkube channel genesis --replace --channel {name}`"
+        )))
 }
 
 /// The genesis blocks in the store. Channels without one are skipped.

@@ -8,7 +8,7 @@
 use super::genesis::Stored;
 use crate::channel::config::consensus::{KAFKA, of_channel};
 use fabkube_model::{
-    Channel, Code, Consensus, Kafka, Network, OrgKind, Place, Problems, addresses,
+    Channel, Code, Consensus, Kafka, Network, OrgKind, Place, Problems, addresses, start_again_or,
 };
 use fabric_proto::orderer::KafkaBrokers;
 use std::collections::BTreeSet;
@@ -33,12 +33,9 @@ pub(super) fn check(
         channel.name,
         gone.join("`, `")
     );
-    let help = format!(
-        "if no node has joined `{0}` yet, replace the block with `fabkube channel genesis \
-         --replace --channel {0}`; if the channel is running, add these brokers to configtx.yaml \
-         again, because they store its messages; if others run them, set `kafka: {{create: \
-         false}}` in values.yaml",
-        channel.name
+    let help = start_again_or(
+        "add these brokers to configtx.yaml again, because they store its messages; if others run \
+         them, set `kafka: {create: false}` in values.yaml",
     );
     let places = [&Place::file(&stored.path), place_of_brokers(channel)];
     problems.report_at_both(Code::BlockNamesOldBrokers, places, message, help);

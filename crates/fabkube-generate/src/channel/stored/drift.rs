@@ -6,7 +6,7 @@ use crate::channel::config::addresses::of_orderers;
 use crate::channel::config::orgs::{KnownRoots, stored_msp};
 use crate::channel::encode::input::Encoding;
 use fabkube_model::addresses::is_loopback;
-use fabkube_model::{Channel, Code, MspSource, Network, Place, Problems, Severity};
+use fabkube_model::{Channel, Code, MspSource, Network, Place, Problems, Severity, start_again_or};
 use std::collections::BTreeSet;
 
 /// Reports errors if nodes cannot work with the block.
@@ -40,20 +40,15 @@ fn check_hosts(stored: &Stored, channel: &Channel, network: &Network, problems: 
          `{}`",
         lost.iter().copied().collect::<Vec<_>>().join("`, `")
     );
-    let replace = format!(
-        "if no node has joined `{name}` yet, create a new block: `fabkube channel genesis \
-         --replace --channel {name}`"
-    );
     let help = if lost
         .iter()
         .all(|host| host.contains('.') && !is_loopback(host))
     {
-        format!(
-            "to make these hosts resolve, set `addressing: domain` in values.yaml; or, {replace}"
-        )
+        "make these hosts resolve: set `addressing: domain` in values.yaml"
     } else {
-        replace
+        "restore the settings with which these hosts resolved"
     };
+    let help = start_again_or(help);
     let place = Place::file(&stored.path);
     problems.report_at(Code::UnresolvableBlockHosts, &place, message, help);
 }
@@ -81,9 +76,10 @@ fn check_roots(
                 org.name,
                 encoding.network.org(id).dir().join("msp").display()
             );
-            let help = "the keys and the block come from different networks: restore the keys of \
-                        this channel, or its original block; to start a new network, move \
-                        `channel-artifacts` away and run `fabkube render --new-network`";
+            let help = start_again_or(
+                "undo any change of the org's `Domain` or `ID`, and add a new org instead (`fabkube \
+                 explain growth`); or restore the keys of this channel, or its original block",
+            );
             let places = [&Place::file(&stored.path), &org.place];
             problems.report_at_both(Code::BlockWithOtherCas, places, message, help);
         }

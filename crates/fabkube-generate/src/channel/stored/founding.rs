@@ -29,7 +29,7 @@ pub(crate) fn check_founder(channel: &Channel, problems: &mut Problems) {
 }
 
 /// A member of the channel whose certificates are not generated here.
-fn shared_with(channel: &Channel) -> Option<String> {
+pub(crate) fn shared_with(channel: &Channel) -> Option<String> {
     for (_, org) in channel.config.orgs() {
         if matches!(org.msp, MspSource::Folder(_)) {
             return Some(org.name.clone());

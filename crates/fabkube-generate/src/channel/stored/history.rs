@@ -9,7 +9,7 @@ use crate::crypto::{ConsenterKeyKind, KeyInBlock, OrgInBlock, key_fingerprint};
 use fabkube_model::lock::{ChannelLock, Lock};
 use fabkube_model::{
     Channel, Code, CreatedBy, HostPort, Network, Place, Problem, Problems, Role, SYSTEM_BLOCK,
-    Stop, Store,
+    Stop, Store, start_again_or,
 };
 use std::path::{Path, PathBuf};
 
@@ -129,12 +129,11 @@ fn lost(channel: &Channel, path: &Path) -> Problem {
     );
     let help = format!(
         "restore this file from git, or fetch it from the running channel: `fabkube channel fetch \
-         0 --channel {name} -o {path}`; if it is in another folder, add `--artifacts-dir DIR`; to \
-         start a new network, run `fabkube render --new-network`",
+         0 --channel {name} -o {path}`; if it is in another folder, add `--artifacts-dir DIR`"
     );
     Problem::new(Code::BlocksElsewhere, message)
         .at(&channel.place)
-        .help(help)
+        .help(start_again_or(help))
 }
 
 fn stored(
@@ -157,10 +156,9 @@ fn stored(
         );
         let help = format!(
             "restore the original block, which has the hash `{known}`; if another company has \
-             also created this channel, see `fabkube explain parties`; to start a new network, \
-             run `fabkube render --new-network`",
+             also created this channel, see `fabkube explain parties`"
         );
-        problems.report_at(Code::ChangedBlock, &at, message, help);
+        problems.report_at(Code::ChangedBlock, &at, message, start_again_or(help));
         return None;
     }
     let help = format!(
@@ -182,11 +180,10 @@ fn stored(
             );
             // The name is only on configtxgen's command line, not in any file.
             let help = match channel.created_by {
-                CreatedBy::SystemBlock => format!(
-                    "if this is the name of your system channel, write `network: \
-                     {{systemChannelID: {}}}` in network.yaml",
+                CreatedBy::SystemBlock => start_again_or(format!(
+                    "write `network: {{systemChannelID: {}}}` in network.yaml",
                     other.channel_id
-                ),
+                )),
                 CreatedBy::Block | CreatedBy::Transaction => help,
             };
             let places = [&at, &channel.place];

@@ -41,6 +41,21 @@ pub(crate) const SEALED: &str = "sealed";
 /// The prefix of folders with old certificates and keys.
 pub(crate) const RENEWED: &str = "renewed";
 
+/// The prefix of the folders at the top that keep what a new network has replaced.
+pub(crate) const REPLACED: &str = "replaced";
+
+/// Whether a path is in such a folder.
+pub(crate) fn is_replaced(path: &Path) -> bool {
+    let rest = path.to_str().and_then(|path| path.strip_prefix(REPLACED));
+    rest.is_some_and(|rest| rest.starts_with('-'))
+}
+
+/// All such folders.
+pub(crate) fn replaced_dirs(store: &Store) -> Result<Vec<PathBuf>, fs::Error> {
+    let all = store.list(Path::new(""))?.into_iter().map(PathBuf::from);
+    Ok(all.filter(|dir| is_replaced(dir)).collect())
+}
+
 /// The folder of a member or an org for keys that were found without their certificate.
 pub(crate) const UNUSED: &str = "unused";
 

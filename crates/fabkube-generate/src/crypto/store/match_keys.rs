@@ -1,6 +1,7 @@
 //! The certificate chooses its key. Git changes certificates with each branch, and leaves private
 //! keys where they are. So commands first move each key to its certificate, where Fabric's programs
-//! look for it too. A key never leaves the folder of its holder.
+//! look for it too. A key never leaves the folders of its holder: the current one, and those that
+//! new networks have replaced.
 
 use super::reader::retired;
 use super::sealed::backup_key::{self, PublicFile};
@@ -64,11 +65,12 @@ fn moves(store: &Store) -> Vec<Move> {
             holders.push(org);
         }
     }
+    let replaced = layout::replaced_dirs(store).unwrap_or_default();
     let mut moves: Vec<_> = holders
         .par_iter()
-        .flat_map_iter(|holder| of_holder(store, holder).unwrap_or_default())
+        .flat_map_iter(|holder| of_holder(store, holder, &replaced).unwrap_or_default())
         .collect();
-    moves.extend(for_backups(store).unwrap_or_default());
+    moves.extend(for_backups(store, &replaced).unwrap_or_default());
     moves
 }
 
@@ -101,9 +103,28 @@ fn held_in(store: &Store, dir: &Path, certificates: &[Certificate]) -> Result<Ve
     Ok(held)
 }
 
-fn of_holder(store: &Store, holder: &Path) -> Result<Vec<Move>, Stop> {
+/// The keys in a folder that a holder has had in a replaced network.
+fn held_below(store: &Store, former: &Path, holder: &Path) -> Result<Vec<Held>, Stop> {
+    if !store.has(former)? {
+        return Ok(Vec::new());
+    }
+    let mut held = held_in(store, &former.join(layout::UNUSED), &[])?;
+    let mut dirs = retired::kept_dirs(store, former)?;
+    dirs.push(former.to_owned());
+    for dir in dirs {
+        for key in layout::keys_of(holder) {
+            held.extend(held_in(store, fs::parent(&dir.join(key)), &[])?);
+        }
+    }
+    Ok(held)
+}
+
+fn of_holder(store: &Store, holder: &Path, replaced: &[PathBuf]) -> Result<Vec<Move>, Stop> {
     let mut dirs = retired::kept_dirs(store, holder)?;
     let mut held = held_in(store, &holder.join(layout::UNUSED), &[])?;
+    for folder in replaced {
+        held.extend(held_below(store, &folder.join(holder), holder)?);
+    }
     if dirs.is_empty() && held.is_empty() {
         return Ok(Vec::new());
     }
@@ -138,17 +159,25 @@ fn of_holder(store: &Store, holder: &Path) -> Result<Vec<Move>, Stop> {
 }
 
 /// `backup.pub` chooses the key for backups, which still needs its proofs.
-fn for_backups(store: &Store) -> Result<Option<Move>, Stop> {
+fn for_backups(store: &Store, replaced: &[PathBuf]) -> Result<Option<Move>, Stop> {
     let Some(public) = PublicFile::read(store)? else {
         return Ok(None);
     };
-    let dir = Path::new(layout::UNUSED);
-    let own = files_with_keys(store, dir)?.into_iter().find(|file| {
-        backup_key::recipient_of(file.bytes.expose()).as_ref() == Some(&public.recipient)
-    });
-    Ok(own.map(|file| Move {
-        key: file.bytes,
-        from: Some(dir.join(file.name)),
-        to: layout::BACKUP_KEY.into(),
-    }))
+    let unused = Path::new(layout::UNUSED);
+    let spare = store
+        .list(unused)?
+        .into_iter()
+        .map(|name| unused.join(name));
+    for path in spare.chain(replaced.iter().map(|dir| dir.join(layout::BACKUP_KEY))) {
+        if let Ok(Some(key)) = store.read_secret(&path)
+            && backup_key::recipient_of(key.expose()).as_ref() == Some(&public.recipient)
+        {
+            return Ok(Some(Move {
+                key,
+                from: Some(path),
+                to: layout::BACKUP_KEY.into(),
+            }));
+        }
+    }
+    Ok(None)
 }

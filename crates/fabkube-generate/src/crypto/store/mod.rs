@@ -12,6 +12,8 @@ pub(super) mod ca_rotation;
 pub(super) mod material;
 pub(super) mod generate;
 pub(super) mod provision;
+pub(super) mod unfit;
+pub(super) mod replaced;
 pub(super) mod inventory;
 pub(super) mod verify;
 pub(super) mod public_keys;

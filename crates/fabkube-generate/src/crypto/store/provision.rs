@@ -1,6 +1,6 @@
 //! Gives a network its keys: reads, checks, and generates what is missing.
 
-use super::check::{Check, lock_file};
+use super::check::{Check, lock_file, merge_missing_keys};
 use super::generate::{self, Completed};
 use super::material::{Material, assemble};
 use super::missing::Missing;
@@ -38,6 +38,7 @@ pub(crate) fn provision(
     for of_org in of_orgs {
         problems.append(of_org);
     }
+    merge_missing_keys(problems);
     problems.stop_on_errors()?;
     if missing.iter().all(Missing::is_empty) {
         return assemble::assemble(request, found, Vec::new());

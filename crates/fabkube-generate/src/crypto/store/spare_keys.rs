@@ -48,7 +48,7 @@ pub(crate) fn remove_copy(store: &Store, path: &Path, key: &[u8]) -> Result<(), 
 }
 
 /// Fails if a `.gitignore` further down has exceptions, which override the store's own rules.
-fn check_ignored(store: &Store, key: &Path) -> Result<(), Stop> {
+pub(crate) fn check_ignored(store: &Store, key: &Path) -> Result<(), Stop> {
     for dir in key.ancestors().skip(1).filter(|dir| dir.parent().is_some()) {
         let file = dir.join(".gitignore");
         if store

@@ -1,7 +1,7 @@
 //! Checks a whole `crypto-config` folder.
 
 use super::check::orphans::note_orphans;
-use super::check::{Check, lock_file};
+use super::check::{Check, lock_file, merge_missing_keys};
 use super::inventory::{Entry, EntryRole, entries};
 use super::layout;
 use super::missing::Missing;
@@ -34,6 +34,7 @@ pub(crate) fn verify(request: &Request<'_>, problems: &mut Problems) -> Result<u
             .filter(|entry| entry.certificate.is_some())
             .count();
     }
+    merge_missing_keys(problems);
     if existing == 0 && !network.orgs.is_empty() {
         // This is probably the wrong folder.
         let dir = store.path(Path::new(""));

@@ -2,9 +2,11 @@
 
 use super::chaincodes::package_file;
 use super::channels::ChannelEntry;
+use crate::desired::Desired;
 use crate::pipeline::Generated;
 use crate::pipeline::bundle::BundleContent;
 use crate::render::Object;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::agent::{Agent, admin_folder};
 use fabkube_model::{
     Labels, Lifecycle, Listener, Network, Org, OrgRoot, Role, ServicePort, Tls, names,
@@ -32,6 +34,12 @@ pub(super) struct Document<'a> {
     msp_ids: Vec<&'a str>,
     /// Of the whole project, orderers first.
     nodes: Vec<NodeEntry<'a>>,
+    /// See [`crate::desired::Mark::blocks`].
+    first_blocks: &'a BTreeSet<String>,
+    /// [`crate::desired::Mark::authorities`] for the ledgers of this namespace, by claim.
+    claims: BTreeMap<String, BTreeSet<String>>,
+    /// The TLS keys of this namespace's consenters, by name, for curl's `--pinnedpubkey`.
+    consenter_keys: BTreeMap<&'a str, String>,
     /// Those of this namespace, by name.
     orgs: BTreeMap<&'a str, OrgEntry<'a>>,
     pub channels: Vec<ChannelEntry<'a>>,
@@ -42,6 +50,8 @@ struct NodeEntry<'a> {
     namespace: &'a str,
     name: &'a str,
     role: &'static str,
+    /// The file with the TLS root certificates of its org.
+    root: String,
     /// Of its StatefulSet, if that is in the Job's namespace.
     checksum: Option<&'a String>,
 }
@@ -95,6 +105,9 @@ impl<'a> Document<'a> {
             metrics: metrics(network),
             msp_ids: network.orgs.iter().map(|org| &*org.msp_id).collect(),
             nodes: nodes(network, namespace, objects),
+            first_blocks: &content.desired.first_blocks,
+            claims: claims(&content.desired, namespace),
+            consenter_keys: consenter_keys(&content.desired, namespace),
             orgs: orgs
                 .map(|org| (&*org.name, org_entry(network, org, content)))
                 .collect(),
@@ -111,6 +124,30 @@ fn obstacle(generated: &Generated, content: &BundleContent) -> Option<String> {
     Some(format!(
         "a CA of {org} is being replaced: run `fabkube apply`"
     ))
+}
+
+fn claims(desired: &Desired, namespace: &str) -> BTreeMap<String, BTreeSet<String>> {
+    desired
+        .nodes
+        .iter()
+        .filter(|node| node.key.namespace == namespace)
+        .filter_map(|node| Some((node.key.claim("data").name, desired.mark(node)?.authorities)))
+        .collect()
+}
+
+fn consenter_keys<'a>(desired: &'a Desired, namespace: &str) -> BTreeMap<&'a str, String> {
+    desired
+        .channels
+        .iter()
+        .flat_map(|channel| &channel.consenters)
+        .filter(|key| key.namespace == namespace)
+        .filter_map(|key| {
+            let fingerprint = desired.node(key)?.tls_key.as_ref()?;
+            let hash = hex::decode(fingerprint.trim_start_matches("sha256:")).ok()?;
+            let pin = format!("sha256//{}", BASE64_STANDARD.encode(hash));
+            Some((&*key.name, pin))
+        })
+        .collect()
 }
 
 fn metrics(network: &Network) -> Vec<String> {
@@ -143,6 +180,7 @@ fn nodes<'a>(network: &'a Network, namespace: &str, objects: &'a [Object]) -> Ve
             namespace: &node.namespace,
             name: &node.name,
             role: node.role.as_str(),
+            root: OrgRoot::of(network.org(node.id.org())).file,
             checksum: checksums
                 .get(&node.name)
                 .copied()

@@ -15,8 +15,8 @@ pub use store::Store;
 
 use super::Live;
 use crate::cluster::{self, Backoff, Cluster, StatefulSet};
-use crate::reconcile::Observed;
 use crate::reconcile::retry::RETRY_LIMIT;
+use crate::reconcile::{Observed, other_network};
 use fabkube_generate::desired::{CouchDb, Key, Workload};
 use fabkube_model::{Code, Paths, Problem, first};
 use std::cell::RefCell;
@@ -130,7 +130,9 @@ impl<'a> Run<'a> {
         let live = self.live;
         let namespaces = self.live.desired.managed_namespaces();
         let claims = self.claims(missing).await?;
-        live.own_objects().await??;
+        if let Some(refusal) = other_network(&live.desired, &live.without_nodes().await?) {
+            return Err(refusal.into());
+        }
 
         let on_wait = |holder: &str| {
             self.report

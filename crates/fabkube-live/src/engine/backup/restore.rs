@@ -124,6 +124,11 @@ impl<'a> Run<'a> {
         let sets = self.stop(&workloads).await?;
         for (target, set) in targets.iter().zip(&sets) {
             self.replace_volumes(index, target, set).await?;
+            if let Some(mark) = desired.node(&set.key).and_then(|node| desired.mark(node)) {
+                cluster
+                    .mark_claim(&desired.name, &set.key.claim("data"), &mark)
+                    .await?;
+            }
         }
         for set in &sets {
             self.check_untouched(set).await?;
@@ -241,7 +246,7 @@ impl<'a> Run<'a> {
         // The channels may go back to earlier files.
         for (key, digests) in &inventory.digests {
             cluster
-                .write_digests(&desired.name, key, &digests.unfinished())
+                .write_digests(desired, key, &digests.unfinished())
                 .await?;
         }
         for channel in inventory.records.keys() {

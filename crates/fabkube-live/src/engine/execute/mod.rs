@@ -80,7 +80,12 @@ impl Executor<'_> {
             Action::Record(record) => self.live.write_record(record).await?,
             Action::Digests { key, digests } => {
                 cluster
-                    .write_digests(&self.live.desired.name, key, digests)
+                    .write_digests(&self.live.desired, key, digests)
+                    .await?;
+            }
+            Action::Mark { claim, mark } => {
+                cluster
+                    .mark_claim(&self.live.desired.name, claim, mark)
                     .await?;
             }
             Action::Prepare | Action::Wait => {}

@@ -2,12 +2,12 @@
 
 use crate::cluster::{self, concurrently};
 use crate::engine::{Deployment, Live, Objects};
+use crate::reconcile::Observed;
 use crate::reconcile::observed::{Inventory, Object};
 use crate::reconcile::record::Record;
-use crate::reconcile::{Observed, other_network};
 use fabkube_generate::desired::{Desired, Key, ObjectKey};
 use fabkube_generate::key_fingerprint;
-use fabkube_model::{Problem, names};
+use fabkube_model::names;
 use std::cmp::Reverse;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -100,15 +100,12 @@ impl Live {
         Ok(keys.is_empty() || !keys.is_disjoint(&deployment.authorities))
     }
 
-    /// What Kubernetes and the records show without any call to a node, or why the cluster has
-    /// another network.
-    pub(in crate::engine) async fn own_objects(
-        &self,
-    ) -> Result<Result<Observed, Problem>, cluster::Error> {
+    /// What Kubernetes and the records show without any call to a node.
+    pub(in crate::engine) async fn without_nodes(&self) -> Result<Observed, cluster::Error> {
         let mut observed = super::objects(self).await?;
         check_visible(&self.desired, &observed)?;
         observed.inventory = self.inventory().await?;
-        Ok(other_network(&self.desired, &observed).map_or(Ok(observed), Err))
+        Ok(observed)
     }
 
     /// Claims and records, without objects.
@@ -143,6 +140,7 @@ impl Live {
         let mut records = Vec::new();
         for answer in concurrently(answers).await {
             let (namespace, (claims, notes)) = answer?;
+            let notes = notes.without_abandoned(desired, &claims);
             inventory.claims.extend(claims);
             if notes.networks.contains(&desired.name) {
                 inventory.noted.insert(namespace.to_owned());

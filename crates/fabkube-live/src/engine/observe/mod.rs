@@ -30,9 +30,7 @@ impl Live {
         configs: &BTreeMap<String, Wanted>,
     ) -> Result<Observed, cluster::Error> {
         let mut observed = objects(self).await?;
-        if !self.desired.orgs.iter().any(|org| observed.is_foreign(org)) {
-            self.nodes.observe(self, configs, &mut observed).await;
-        }
+        self.nodes.observe(self, configs, &mut observed).await;
         Ok(observed)
     }
 }

@@ -96,15 +96,12 @@ impl Live {
                 cluster.pods(network, namespace),
                 cluster.notes(namespace),
                 cluster.open_job(network, namespace),
+                cluster.claims(namespace, &[]),
             );
             (namespace.to_owned(), answers)
         });
-        for (namespace, (holder, history, pods, notes, job)) in concurrently(answers).await {
-            let workloads = &observed.workloads;
-            if !workloads.keys().any(|key| key.namespace == namespace) {
-                let claims = optional(cluster.claims(&namespace, &[]).await)?;
-                observed.inventory.claims.extend(claims);
-            }
+        for (namespace, (holder, history, pods, notes, job, claims)) in concurrently(answers).await
+        {
             let activity = &mut observed.activity;
             if let Some(holder) = optional(holder)? {
                 activity.holders.insert(namespace.clone(), holder);
@@ -119,7 +116,9 @@ impl Live {
                 activity.operators.insert(namespace, entry);
             }
             activity.pods.extend(optional(pods)?);
-            let notes = optional(notes)?;
+            let claims = optional(claims)?;
+            let notes = optional(notes)?.without_abandoned(&self.desired, &claims);
+            observed.inventory.claims.extend(claims);
             observed.inventory.stopped.extend(notes.stopped);
             let own = notes.records.into_iter().filter(|(of, _)| of == network);
             observed

@@ -3,6 +3,8 @@
 use super::planner::Planner;
 use crate::reconcile::Observed;
 use crate::reconcile::observed::Object;
+use crate::reconcile::owner::{Owner, remedy};
+use crate::reconcile::status::Commands;
 use fabkube_generate::desired::{Desired, Node};
 use fabkube_model::{Code, Problem, Role};
 use fabric_client::Error;
@@ -10,24 +12,22 @@ use std::collections::BTreeSet;
 
 /// Why the cluster has another project's network, if it has.
 pub fn other_network(desired: &Desired, observed: &Observed) -> Option<Problem> {
-    let reason = other_keys(desired, observed).or_else(|| other_objects(desired, observed));
-    let Some(reason) = reason else {
-        return other_channel(desired, observed);
-    };
-    let remedy = match desired.agent() {
-        Some(_) => {
-            "restore its keys: in the right project, run `fabkube render | kubectl apply -f -`"
+    let commands = &Commands::default();
+    let reason = match observed.owner(desired) {
+        Owner::Other(volume) => {
+            let problem = Problem::new(Code::OtherNetwork, volume.message());
+            return Some(problem.help(volume.help(commands)));
         }
-        None => {
-            "if a colleague has replaced a CA, update your files and run `fabkube crypto unseal`; \
-             otherwise, select the right project with `-C`, namespace with `-n`, or cluster with \
-             `--context`"
-        }
+        Owner::Files => None,
+        Owner::Unknown => other_keys(desired, observed),
     };
-    let help = format!("{remedy}; to replace that network and lose its data, delete its namespace");
-    Some(Problem::new(Code::OtherNetwork, reason).help(help))
+    match reason.or_else(|| other_objects(desired, observed)) {
+        Some(reason) => Some(Problem::new(Code::OtherNetwork, reason).help(remedy(commands))),
+        None => other_channel(desired, observed),
+    }
 }
 
+/// The evidence that is left if no volume has a mark.
 fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
     if let Some(org) = desired.orgs.iter().find(|org| observed.is_foreign(org)) {
         return Some(format!(
@@ -114,7 +114,8 @@ fn other_channel(desired: &Desired, observed: &Observed) -> Option<Problem> {
         Some(Problem::new(Code::OtherNetwork, message).help(format!(
             "restore `channel-artifacts` and `fabkube.lock` from git; or delete `{name}.block` and \
              its entry in `fabkube.lock`, and in the folder of that file, run `fabkube channel \
-             fetch 0 --channel {name} -o channel-artifacts/{name}.block`"
+             fetch 0 --channel {name} -o channel-artifacts/{name}.block`; to delete all ledgers and \
+             start again, run `fabkube destroy --delete-volumes`"
         )))
     })
 }

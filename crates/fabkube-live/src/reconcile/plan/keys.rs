@@ -214,6 +214,9 @@ impl<'a> Planner<'a> {
     /// Whether a node has shown a key that its channels no longer accept. It cannot work until it
     /// restarts, so it waits for no other node. One that does not answer shows no key.
     pub(super) fn is_shut_out(&self, node: &Node, views: &[View<'a>]) -> bool {
+        if self.observed.has_foreign_key(self.desired, node) {
+            return true;
+        }
         if !self.observed.has_other_key(node) || views.iter().any(|view| view.has_old_key(node)) {
             return false;
         }

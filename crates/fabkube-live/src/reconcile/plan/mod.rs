@@ -24,6 +24,7 @@ mod groups;
 mod guards;
 mod joins;
 mod keys;
+mod marks;
 mod migration;
 mod objects;
 mod packages;
@@ -86,6 +87,7 @@ pub fn plan(desired: &Desired, observed: &Observed) -> Plan {
     if desired.agent().is_some() {
         plan = planner.without_a_person(plan);
     }
+    plan = planner.with_marks(plan);
     plan = planner.with_digests(plan);
     plan.steps.sort_by_key(|step| step.action.kind().rank());
     plan

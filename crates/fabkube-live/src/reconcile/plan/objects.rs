@@ -7,8 +7,8 @@ use super::view::View;
 use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::{Changed, Object, PackageUse};
-use fabkube_generate::desired::{Key, ObjectKey};
-use fabkube_model::{Code, Problem, Role, names, quantity};
+use fabkube_generate::desired::{CouchDb, Key, ObjectKey};
+use fabkube_model::{Code, JoinBy, Problem, Role, names, quantity};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps for objects that differ from their manifests.
@@ -30,6 +30,8 @@ impl<'a> Planner<'a> {
         if self.desired.applies_manifests() {
             self.volumes(&mut plan);
             self.check_templates(&mut plan);
+        } else {
+            plan.refusals.extend(self.refused_volume());
         }
 
         let mut steps = Vec::new();
@@ -62,7 +64,27 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// A peer that has blocks cannot change its state database, and Kafka's volumes never change.
+    /// Other tools cannot apply a StatefulSet with other volumes, so waiting for them is useless.
+    fn refused_volume(&self) -> Option<Problem> {
+        let volumes = self.observed.changed_volumes(self.desired);
+        let key = volumes
+            .map(|volume| &volume.workload)
+            .find(|key| self.unapplied.contains(key))?;
+        let message = format!("Kubernetes cannot change the volumes of the StatefulSet `{key}`");
+        let help = "restore its `storage` in values.yaml, or run `fabkube apply` without \
+                    `--skip-manifests`; for Helm, Argo CD and Flux, see `fabkube explain FK0921`";
+        Some(Problem::new(Code::ImmutableVolume, message).help(help))
+    }
+
+    /// Whether a peer fills another database from its blocks when it starts.
+    fn rebuilds_state(&self, peer: &Key) -> bool {
+        self.desired.version.features().empties_couchdb
+            && self.desired.node(peer).is_some_and(|peer| {
+                peer.join_by != JoinBy::Snapshot && peer.couchdb != Some(CouchDb::External)
+            })
+    }
+
+    /// Not all peers can change their state database, and Kafka's volumes never change.
     fn check_templates(&self, plan: &mut Plan) {
         let volumes = self.desired.local.volumes.iter();
         let wanted: BTreeSet<_> = volumes
@@ -82,7 +104,10 @@ impl<'a> Planner<'a> {
             if *found != Object::Missing && !wanted.contains(&(key, "data")) {
                 let message = format!("the volumes of `{key}` cannot change");
                 self.refuse_volume(key, message, "restore its `storage`", plan);
-            } else if has_claim(key, "data") && has_couchdb != wanted.contains(&(key, "couchdb")) {
+            } else if has_claim(key, "data")
+                && has_couchdb != wanted.contains(&(key, "couchdb"))
+                && !self.rebuilds_state(key)
+            {
                 let message = format!("the peer `{key}` cannot change its state database");
                 self.refuse_volume(key, message, "restore its `stateDatabase`", plan);
             }
@@ -155,6 +180,7 @@ impl<'a> Planner<'a> {
                 workload.namespace
             );
         }
+        help += "; to start again without any ledger, run `fabkube destroy --delete-volumes`";
         plan.refuse(Problem::new(Code::ImmutableVolume, message).help(help));
     }
 

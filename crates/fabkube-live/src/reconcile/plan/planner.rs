@@ -122,9 +122,11 @@ impl<'a> Planner<'a> {
 
     /// Whether a node has to restart for the settings or the keys in the files.
     pub(super) fn is_outdated(&self, node: &Node) -> bool {
+        let has_other_key =
+            self.observed.has_other_key(node) || self.observed.has_foreign_key(self.desired, node);
         self.pod(node).is_some_and(|pod| {
             pod.is_outdated
-                || self.observed.has_other_key(node) && !self.unapplied.contains(&node.key)
+                || has_other_key && !self.unapplied.contains(&node.key)
                 || self.changing.contains(&node.key)
                 || self.observed.workloads[&node.key].is_changing
         })

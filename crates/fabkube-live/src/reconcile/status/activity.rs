@@ -3,8 +3,9 @@
 use super::{Cause, Diagnosis};
 use crate::reconcile::history::{Entry, Outcome};
 use crate::reconcile::observed::{Job, JobState};
+use crate::reconcile::owner::Owner;
 use fabkube_generate::desired::Key;
-use fabkube_model::names;
+use fabkube_model::{Code, names};
 use std::slice;
 
 impl<'a> Diagnosis<'a> {
@@ -70,6 +71,14 @@ impl<'a> Diagnosis<'a> {
                 format!("the Job's pod cannot start: {reason:.400}"),
                 "create what is missing; or correct your files, and apply the manifests again",
             ),
+            // Its advice to delete the volumes is meant for the other project.
+            JobState::Failed(reason)
+                if reason.contains(&Code::OtherNetwork.to_string())
+                    && self.observed.owner(self.desired) == Owner::Files =>
+            {
+                let message = "the Job of another network's manifests has failed";
+                Cause::JobFailed.finding(message, self.deploy_again())
+            }
             JobState::Failed(reason) => {
                 let message = format!("the Job in `{namespace}` has failed");
                 let help = format!(

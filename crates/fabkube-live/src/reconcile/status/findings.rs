@@ -36,6 +36,8 @@ pub enum Cause {
     /// So are the Secrets, or the key that a node has read from them.
     OlderSecrets,
     OtherNetwork,
+    /// The volumes have this network, but the manifests of another one were applied.
+    OtherSecrets,
     NotDeployed,
     /// A ledger has forked, or has lost data.
     Damaged,

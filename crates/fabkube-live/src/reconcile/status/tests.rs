@@ -77,6 +77,7 @@ fn desired() -> Desired {
         local: desired::Local::default(),
         version: FabricVersion::new(2, 5, 16),
         other_namespaces: BTreeSet::new(),
+        first_blocks: BTreeSet::new(),
         former_system_channel: None,
         backup_key: None,
         cluster_domain: String::new(),

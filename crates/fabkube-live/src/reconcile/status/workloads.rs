@@ -2,6 +2,7 @@
 
 use super::{Cause, Diagnosis, Finding};
 use crate::reconcile::observed::{PodState, Workload};
+use crate::reconcile::owner::{Owner, remedy};
 use fabkube_generate::desired;
 use fabkube_model::ChaincodeServer;
 use fabric_client::Error;
@@ -25,28 +26,23 @@ impl Diagnosis<'_> {
             self.report(namespace, finding.with_details(slice::from_ref(reason)));
         }
 
-        let orgs = desired.orgs.iter().filter(|org| observed.is_foreign(org));
-        let mut foreign: Vec<_> = orgs.map(|org| &org.secret).collect();
-        // The Secrets are better evidence: a single pod may only have missed a change of CAs.
-        if observed.authorities.is_empty() {
-            for (key, node) in &observed.nodes {
-                if matches!(node.ledgers, Err(Error::UnknownAuthority)) {
-                    foreign.push(key);
+        match observed.owner(desired) {
+            Owner::Other(volume) => {
+                let finding =
+                    Cause::OtherNetwork.finding(volume.message(), volume.help(self.commands));
+                self.report(&volume.claim.namespace, finding);
+                return false;
+            }
+            Owner::Files => self.overwritten_keys(),
+            Owner::Unknown => {
+                if let Some(namespace) = self.namespace_with_other_keys() {
+                    let message = "this namespace has the keys of another network: its CAs are not \
+                                   in your `crypto-config`";
+                    let finding = Cause::OtherNetwork.finding(message, remedy(self.commands));
+                    self.report(&namespace, finding);
+                    return false;
                 }
             }
-        }
-        for key in &foreign {
-            let finding = Cause::OtherNetwork.finding(
-                "this namespace contains another project's network: its CAs are not in your \
-                 `crypto-config`",
-                "select the right project with `-C`, namespace with `-n`, or cluster with \
-                 `--context`; applying these files here would replace the keys of the running \
-                 network",
-            );
-            self.report(&key.namespace, finding);
-        }
-        if !foreign.is_empty() {
-            return false;
         }
         if desired
             .workloads
@@ -62,6 +58,49 @@ impl Diagnosis<'_> {
             }
         }
         false
+    }
+
+    /// The evidence that is left if no volume has a mark.
+    fn namespace_with_other_keys(&self) -> Option<String> {
+        let observed = self.observed;
+        // The Secrets are better evidence: a single pod may only have missed a change of CAs.
+        let key = if observed.authorities.is_empty() {
+            let mut nodes = observed.nodes.iter();
+            nodes
+                .find(|(_, node)| matches!(node.ledgers, Err(Error::UnknownAuthority)))?
+                .0
+        } else {
+            let mut orgs = self.desired.orgs.iter();
+            &orgs.find(|org| observed.is_foreign(org))?.secret
+        };
+        Some(key.namespace.clone())
+    }
+
+    /// Reports what the manifests of another network have done to this one.
+    fn overwritten_keys(&mut self) {
+        let desired = self.desired;
+        let observed = self.observed;
+        let help = self.deploy_again();
+        for org in &desired.orgs {
+            if observed.is_foreign(org) && !observed.inventory.is_newer_than(desired, org) {
+                let message = "the manifests of another network have replaced the Secrets";
+                self.report(&org.msp_id, Cause::OtherSecrets.finding(message, &help));
+            }
+        }
+        for node in &desired.nodes {
+            if observed.has_foreign_key(desired, node) {
+                let message = "has restarted with the keys of another network";
+                self.report(&node.key, Cause::OtherSecrets.finding(message, &help));
+            }
+        }
+    }
+
+    /// The remedy after somebody has applied the manifests of another network.
+    pub(super) fn deploy_again(&self) -> String {
+        format!(
+            "the volumes still have your network: apply your manifests again, or run {}",
+            self.commands.deploy()
+        )
     }
 
     /// Says what a namespace has instead of the network. `None` if it cannot be read.
@@ -111,6 +150,14 @@ impl Diagnosis<'_> {
         }
 
         let deploy = self.commands.deploy();
+        for volume in self.observed.changed_volumes(self.desired) {
+            let message = "has a volume with another size or class than your files say";
+            let help = format!(
+                "restore its `storage` in values.yaml, or enlarge it with {deploy}; for other \
+                 changes, see `fabkube explain FK0921`"
+            );
+            self.report(&volume.workload, Cause::Outdated.finding(message, help));
+        }
         for key in self.observed.removed_nodes(self.desired) {
             let message = "in the cluster, but not in your files";
             let help = format!("update your files, or remove the node with {deploy}");

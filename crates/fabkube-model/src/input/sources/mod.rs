@@ -140,6 +140,11 @@ pub struct Sources {
 }
 
 impl Context {
+    /// The file that says how to build the folder, such as its `go.mod`.
+    pub fn marker(&self) -> PathBuf {
+        self.dir.path(self.recipe.marker.as_ref())
+    }
+
     /// Lists the files in a folder, except ignored ones and those of networks.
     pub fn list(folder: &Folder) -> Result<Self, Error> {
         let dir = folder.open()?;

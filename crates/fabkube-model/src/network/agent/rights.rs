@@ -96,9 +96,12 @@ pub(super) fn of_agent(network: &Network, agent: &Agent) -> Vec<Grant> {
         Kind::Scripts { .. } => (of_scripts(network), list_nodes()),
         _ => (of_loop(network, namespace), vec![config_maps()]),
     };
-    let nodes = network.orgs_in(namespace).flat_map(|org| &org.nodes);
+    let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
     rules.extend([
-        Rule::new("", "pods", "delete").only(nodes.map(|node| format!("{}-0", node.name))),
+        Rule::new("", "pods", "delete").only(nodes().map(|node| format!("{}-0", node.name))),
+        // An annotation says whose ledgers a volume has.
+        Rule::new("", "persistentvolumeclaims", "patch")
+            .only(nodes().map(|node| format!("data-{}-0", node.name))),
         // The names of earlier Jobs are unknown, and a Role cannot select by label.
         Rule::new("batch", "jobs", "list delete"),
     ]);
@@ -157,6 +160,7 @@ fn of_scripts(network: &Network) -> Vec<Rule> {
     let mut rules = list_nodes();
     rules.extend(lease());
     rules.extend([
+        Rule::new("", "persistentvolumeclaims", "list"),
         Rule::new("", "configmaps", "get").only(notes(network, names::record).chain(read)),
         Rule::new("", "configmaps", "get create patch").only(notes(network, names::digests)),
     ]);

@@ -152,11 +152,11 @@ fn host_matches_a_node_by_any_of_its_names() {
         .collect();
     let endpoints: Vec<&str> = endpoints.iter().map(String::as_str).collect();
     let (network, problems) = resolved(&configtx(&endpoints, CONSENTERS, &[]), "");
-    // The third orderer is not a consenter.
+    // The third orderer is not a consenter, and the shop is in no channel.
     assert!(
         problems.iter().all(|problem| matches!(
             problem.code,
-            Code::NeedlessConsenters | Code::AddressNotAConsenter
+            Code::NeedlessConsenters | Code::AddressNotAConsenter | Code::IdleNodes
         )),
         "{problems:?}"
     );

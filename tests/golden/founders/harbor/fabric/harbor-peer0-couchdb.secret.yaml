@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: harbor
     org: harbor
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 type: Opaque
 data:
   password: Nzg2Y2M4NzQ0NTNiN2U5NDE1MDE0MmQ4N2E4NjAyOTI=

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: mill
     org: mill
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 type: Opaque
 data:
   password: N2ExMjAzZGZmNGVjNjY2MzFiNzRhN2JkZWNjZTY4NDA=

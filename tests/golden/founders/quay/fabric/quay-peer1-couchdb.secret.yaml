@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: quay
     org: quay
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 type: Opaque
 data:
   password: MjcwYzMwODRlZjlkYjAzYWY4NjUxMGFhYmJmYzJkNWI=

@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: mill
     org: mill
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 type: Opaque
 data:
   password: MzEyOGZkZmM2NTYwNGYxZjhjYTc2YWJjNWVlOTVkNGE=

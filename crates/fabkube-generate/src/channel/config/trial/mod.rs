@@ -16,7 +16,7 @@ pub(crate) use requirements::{
 
 use crate::crypto::OwnCertificates;
 use evaluator::{Assumption, PolicyEvaluator};
-use fabkube_model::{Channel, Code, CreatedBy, Place, Problem};
+use fabkube_model::{Channel, Code, CreatedBy, Place, Problem, start_again_or};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::policies::Policy;
 use requirements::Weight;
@@ -168,10 +168,11 @@ impl Objections {
                      `orgs: {DOMAIN: {users: {bob: {role: admin}}}}`";
         }
         if channel.created_by != CreatedBy::Transaction {
-            help += &format!(
-                "; if the channel has a genesis block but never ran, then run `fabkube channel \
-                 genesis --replace --channel {name}`"
-            );
+            help += "; the genesis block keeps the fault, so afterwards:\n";
+            help += &start_again_or(format!(
+                "run `fabkube apply`; if no node has joined this channel, first run `fabkube \
+                 channel genesis --replace --channel {name}`"
+            ));
         }
         let message = format!("`{name}` cannot work as configured: {fatal}");
         vec![places.problem(Code::UnworkableChannel, message).help(help)]

@@ -9,7 +9,7 @@ use crate::crypto::store::missing::PublicFile;
 use crate::crypto::store::reader::{StoredMember, StoredPair};
 use crate::crypto::x509::certificate::{Certificate, KeyKind};
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::{Code, PrincipalRole, Problem, Role};
+use fabkube_model::{Code, PrincipalRole, Problem, Role, start_again_or};
 
 impl Check<'_> {
     /// A problem with a member's certificate.
@@ -43,10 +43,10 @@ impl Check<'_> {
             certificate.common_name, certificate.key_kind
         );
         let problem = self.of_member(member, pair, Code::UnsupportedKeyType, message);
-        Some(problem.help(
+        Some(problem.help(start_again_or(
             "have the CA issue a certificate for a new ECDSA P-256 key; only TLS certificates may \
              use other types",
-        ))
+        )))
     }
 
     pub(super) fn extended_usage(

@@ -6,7 +6,7 @@ use crate::crypto::store::reader::{Pair, StoredOrg};
 use crate::crypto::store::request::{ConsenterKeyKind, OrgInBlock, Request};
 use crate::crypto::x509::profile::Usage;
 use fabkube_model::lock::{self, OrgLock};
-use fabkube_model::{Code, Org, OrgKind, Problem, Problems, Role, Stop, Store};
+use fabkube_model::{Code, Org, OrgKind, Problem, Problems, Role, Stop, Store, start_again_or};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
@@ -97,11 +97,10 @@ fn check_org_in_block(
         Problem::new(Code::BlockWithOtherCas, message)
             .at(&in_block.place)
             .at(&request.store.place(&layout::authority_dir(org, authority)))
-            .help(
+            .help(start_again_or(
                 "restore the CA from a backup, because the channel accepts no other CA; if the \
-                 keys are in another folder, add `--crypto-dir DIR`; to start a new network, move \
-                 `channel-artifacts` away and run `fabkube render --new-network`",
-            ),
+                 keys are in another folder, add `--crypto-dir DIR`",
+            )),
     );
     false
 }
@@ -163,9 +162,10 @@ fn check_authorities(
                  was not found",
                 org.domain
             );
-            let help = "copy the `crypto-config` folder from the machine where the keys were \
-                        generated, or select another folder with `--crypto-dir DIR`; to start a \
-                        new network, use `--new-network`";
+            let help = start_again_or(
+                "copy the `crypto-config` folder from the machine where the keys were generated, \
+                 or select another folder with `--crypto-dir DIR`",
+            );
             problems.report_at(Code::KeysElsewhere, &store.place(&dir), message, help);
             return false;
         }
@@ -173,9 +173,10 @@ fn check_authorities(
             "the key of the {what} of `{}` differs from the one in `fabkube.lock`",
             org.domain
         );
-        let help = "if a colleague has replaced the CA, get their `fabkube.lock`; otherwise, \
-                    restore the org's folders `ca`, `tlsca` and `msp` from a backup; to start a \
-                    new, separate network with this CA instead, use `--new-network`";
+        let help = start_again_or(
+            "restore the org's folders `ca`, `tlsca` and `msp` from a backup; if a colleague has \
+             replaced the CA, get their `fabkube.lock`",
+        );
         problems.report_at(Code::ChangedCa, &store.place(&pair.path), message, help);
     }
     true
@@ -212,11 +213,11 @@ fn changed_consenters(
                     format!("the {} of the consenter `{name}` {what}", key.as_str()),
                 )
                 .at(&store.place(&pair.path))
-                .help(format!(
+                .help(start_again_or(format!(
                     "restore the certificate and its key from a backup, because the channel \
                      identifies the orderer by them; if they are lost or have leaked, run \
                      `fabkube crypto renew --new-key --node {name}`"
-                )),
+                ))),
             );
         }
     }
@@ -283,11 +284,10 @@ fn check_pinned(
             consenter.holder,
             consenter.key.as_str()
         );
-        let help = format!(
-            "restore the orderer's `{}` folder from a backup; if this block belongs to \
-             another network, move the block file to another folder",
+        let help = start_again_or(format!(
+            "restore the orderer's `{}` folder from a backup, or the channel's original block",
             consenter.key.folder()
-        );
+        ));
         problems.report_at(Code::BlockNamesMissingKey, &consenter.place, message, help);
     }
     Ok(())

@@ -24,10 +24,12 @@ use crate::crypto::x509::issue;
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::{
     Code, FabricVersion, NodeOus, Org, Place, Problem, Problems, Severity, Store, more,
+    start_again_or,
 };
 use folder::{Finding, Folder};
 pub(crate) use names::missing_names;
 pub use others::check_of_others;
+pub(crate) use pair::merge_missing_keys;
 use pair::reissue_help;
 use rayon::prelude::*;
 use std::path::Path;
@@ -139,8 +141,8 @@ impl<'a> Check<'a> {
             (NodeOus::On, false) if !msp.admincerts.is_empty() => (
                 "true",
                 "without NodeOUs",
-                "to add them, run `fabkube crypto renew --node-ous` (`fabkube explain keys`); \
-                 otherwise set `EnableNodeOUs: false`",
+                "add them with `fabkube crypto renew --node-ous` (`fabkube explain keys`), or \
+                 set `EnableNodeOUs: false`",
             ),
             (NodeOus::Off, true) => (
                 "false",
@@ -157,7 +159,7 @@ impl<'a> Check<'a> {
             Problem::new(Code::NodeOusDiffer, message)
                 .at(&self.org.place)
                 .at(&self.store.place(&layout::org_msp(self.org)))
-                .help(help),
+                .help(start_again_or(help)),
         );
     }
 

@@ -6,7 +6,7 @@ use crate::crypto::store::reader::StoredPair;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::Member;
 use fabkube_model::addresses::is_service;
-use fabkube_model::{Code, Node, Problem, Role};
+use fabkube_model::{Code, Node, Problem, Role, start_again_or};
 
 impl Check<'_> {
     pub(super) fn name_for_prometheus(&self, node: &Node, pair: &StoredPair) -> Option<Problem> {
@@ -81,7 +81,11 @@ impl Check<'_> {
             member.common_name(),
             missing.join("`, `")
         );
-        Some(Problem::new(code, message).at(&self.place(pair)).help(help))
+        Some(
+            Problem::new(code, message)
+                .at(&self.place(pair))
+                .help(start_again_or(help)),
+        )
     }
 }
 

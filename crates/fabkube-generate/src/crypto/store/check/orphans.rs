@@ -25,14 +25,13 @@ pub(crate) fn note_orphans(
     let problem = Problem::new(Code::OrphanedKeys, message).at_all(places);
     problems.push(problem.help(
         "fabkube ignores these folders, but their keys stay valid until you run `fabkube crypto \
-         revoke NAME`; then move them away, or add the org, node or user to crypto-config.yaml \
-         (chaincode servers: network.yaml)",
+         revoke NAME`; if the network has never run, `fabkube render --new-network` sets them aside",
     ));
     Ok(())
 }
 
 /// The folders of orgs, nodes and users that are not in the network, sorted.
-fn folders(network: &Network, store: &Store) -> Result<Vec<PathBuf>, Stop> {
+pub(crate) fn folders(network: &Network, store: &Store) -> Result<Vec<PathBuf>, Stop> {
     let orgs: BTreeSet<PathBuf> = network.orgs.iter().map(Org::dir).collect();
     let members: BTreeSet<PathBuf> = network
         .orgs

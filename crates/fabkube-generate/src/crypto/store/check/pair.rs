@@ -4,7 +4,7 @@ use super::{Check, SOON};
 use crate::crypto::store::reader::{self, Pair, StoredPair};
 use crate::crypto::store::request::PrivateKeys;
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::{Code, Problem, Severity, minute};
+use fabkube_model::{Code, Problem, Problems, Severity, minute, start_again_or};
 
 impl Check<'_> {
     pub(super) fn issued(&self, pair: &StoredPair, usage: Usage) -> Option<Problem> {
@@ -22,9 +22,8 @@ impl Check<'_> {
             "the certificate of `{}` was not issued by the {what} of `{}`",
             certificate.common_name, self.org.domain
         );
-        let help = "restore the CA that issued it; or, if this is not the certificate of a \
-                    consenter, move its holder's whole folder out of `crypto-config`, and fabkube \
-                    generates new ones";
+        let help =
+            start_again_or("restore the CA that issued it, or the holder's original certificate");
         let place = self.place(pair);
         Some(
             Problem::new(Code::UnknownIssuer, message)
@@ -137,4 +136,27 @@ pub(super) fn reissue_help(member: Member<'_>) -> String {
          the certificate without changing its key",
         member.common_name()
     )
+}
+
+/// A clone lacks all keys for the same reason, so one message lists their certificates.
+pub(crate) fn merge_missing_keys(problems: &mut Problems) {
+    for (code, what) in [
+        (Code::MissingPrivateKey, "certificates"),
+        (Code::FabricCaWithoutKeys, "certificates of Fabric CAs"),
+    ] {
+        // An encrypted key has its file as a second place, and another remedy.
+        let is_missing = |problem: &Problem| problem.code == code && problem.places.len() == 1;
+        let missing: Vec<_> = problems
+            .iter()
+            .filter(|problem| is_missing(problem))
+            .collect();
+        let [first, _, ..] = missing[..] else {
+            continue;
+        };
+        let places = missing.iter().flat_map(|problem| problem.places.clone());
+        let mut merged = first.clone().at_all(places);
+        merged.message = format!("no private keys were found for {} {what}", missing.len());
+        problems.retain(|problem| !is_missing(problem));
+        problems.push(merged);
+    }
 }

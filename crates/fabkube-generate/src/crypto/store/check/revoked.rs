@@ -5,7 +5,7 @@ use super::Check;
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::{StoredMember, StoredPair};
 use crate::crypto::x509::profile::Member;
-use fabkube_model::{Code, Place, Problem, Severity};
+use fabkube_model::{Code, Place, Problem, Severity, start_again_or};
 
 fn new_key(name: &str) -> String {
     format!("run `fabkube crypto renew --new-key --node {name}`")
@@ -117,7 +117,7 @@ impl Check<'_> {
             Problem::new(Code::UserDiffers, message)
                 .at(&named.place)
                 .at(&self.place(pair))
-                .help(help),
+                .help(start_again_or(help)),
         )
     }
 }

@@ -7,7 +7,7 @@ use super::reader::{self, Pair, StoredOrg};
 use super::request::{PrivateKeys, Request};
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
-use fabkube_model::{Code, Org, Place, Problem, Problems, more};
+use fabkube_model::{Code, Org, Place, Problem, Problems, more, start_again_or};
 use msp_files::MspFiles;
 use std::path::{Path, PathBuf};
 
@@ -157,7 +157,7 @@ impl Missing {
                     org.domain
                 );
                 let orphan = request.store.place(&orphan.path);
-                let help = "restore the CA from a backup";
+                let help = start_again_or("restore the CA from a backup");
                 let places = [&place, &orphan];
                 problems.report_at_both(Code::CaCannotIssue, places, message, help);
                 continue;

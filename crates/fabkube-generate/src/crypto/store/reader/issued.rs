@@ -16,7 +16,8 @@ impl Issued {
         let dir = store.dir();
         let mut all = Vec::new();
         for path in dir.walk(&org.dir())? {
-            if is_in(&path, "signcerts") || is_in(&path, "admincerts") {
+            if (is_in(&path, "signcerts") || is_in(&path, "admincerts")) && !store.is_hidden(&path)
+            {
                 let certificate = Certificate::parse(&dir.read(&path)?.unwrap_or_default());
                 let path = path.strip_prefix(org.dir()).unwrap_or(&path).to_owned();
                 all.extend(certificate.map(|certificate| (path, certificate)));

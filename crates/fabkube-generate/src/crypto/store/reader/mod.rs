@@ -59,7 +59,7 @@ pub(crate) struct Read<T> {
 
 impl<T> Read<T> {
     /// Returns what was read, and adds its problems to the others.
-    fn report(self, problems: &mut Problems) -> T {
+    pub(crate) fn report(self, problems: &mut Problems) -> T {
         problems.append(self.problems);
         self.found
     }
@@ -176,7 +176,8 @@ pub(crate) fn read(
     Ok(orgs.into_iter().map(|org| org.report(problems)).collect())
 }
 
-fn read_org(org: &Org, store: &Store) -> Result<Read<StoredOrg>, Stop> {
+/// Reads an org with its members.
+pub(crate) fn read_org(org: &Org, store: &Store) -> Result<Read<StoredOrg>, Stop> {
     let Read {
         mut found,
         mut problems,

@@ -177,6 +177,7 @@ fn identify(store: &Store, path: &Path, file: &[u8]) -> Result<Option<String>, S
 /// All keys in the store, whatever their names, sorted.
 fn keys(store: &Store) -> Result<Vec<Key>, Stop> {
     let mut paths = store.dir().walk(Path::new(""))?;
+    paths.retain(|path| !layout::is_replaced(path));
     // Through a link, a pull request could give the key of a CA the path of a user's key.
     paths.retain(|path| !path.starts_with(layout::SEALED) && store.dir().writable(path).is_ok());
     let keys: Vec<_> = paths
@@ -260,17 +261,13 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<Sealed, Stop
     Ok(sealed)
 }
 
-/// A clone needs the sealed keys and all certificates.
+/// A clone needs the sealed keys.
 fn warn_of_ignored(store: &Store, problems: &mut Problems) {
     let mut ignored = store.dir().ignored();
-    ignored.retain(|path| {
-        let file = store.read_secret(path).ok().flatten();
-        path.starts_with(layout::SEALED)
-            || file.is_some_and(|file| Certificate::parse(file.expose()).is_ok())
-    });
+    ignored.retain(|path| path.starts_with(layout::SEALED));
     if !ignored.is_empty() {
         let files = count(ignored.len(), "file");
-        let message = format!("git ignores {files} with sealed keys or certificates");
+        let message = format!("git ignores {files} with sealed keys");
         let places = ignored.iter().map(|path| store.place(path));
         let help = "find the rule with `git check-ignore -v FILE`, and remove it; the `.gitignore` \
                     in `crypto-config` excludes the private keys";

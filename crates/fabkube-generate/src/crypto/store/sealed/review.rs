@@ -27,7 +27,7 @@ pub(crate) fn warn_of_undeployable(
         let message = format!("`{first}` is not generated yet, so a clone cannot deploy");
         let help =
             "run your usual `fabkube render` where the keys are, seal any new ones, and commit";
-        problems.push(Problem::new(Code::NotGenerated, message).help(help));
+        problems.push(Problem::new(Code::MissingInClone, message).help(help));
     }
 
     let current = current(store, &names)?;

@@ -5,6 +5,7 @@ mod consenters;
 mod digests;
 mod keys;
 mod lessons;
+mod marks;
 mod policies;
 mod ownership;
 mod progress;

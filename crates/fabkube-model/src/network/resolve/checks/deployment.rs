@@ -28,15 +28,6 @@ pub(super) fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
             versions::WITH_SYSTEM_CHANNEL
         )));
     }
-    if channels.is_empty() && cx.inputs.configtx.is_some() {
-        let message = "no profile in configtx.yaml has both an `Orderer` and an `Application` \
-                       section, so the nodes will join no channel";
-        let help = "to join a running channel, add the organization and its keys to the files of \
-                    that network (`fabkube explain growth`), or exchange files if another company \
-                    runs it (`fabkube explain parties`); for a new channel, add a profile with \
-                    both sections";
-        cx.report(Problem::new(Code::NoChannel, message).help(help));
-    }
     cli::warn_of_tools(cx, orgs);
     ordering::check(cx, orgs, channels);
     for org in orgs {

@@ -9,6 +9,7 @@ mod ordering;
 mod orgs;
 mod sizes;
 mod unique_names;
+mod unused;
 
 use super::chaincodes::k8s_builder;
 use super::cluster::{namespaces, network_policies};
@@ -43,6 +44,7 @@ pub(super) fn run(cx: &Context<'_>, roster: &Roster<'_>, network: &Network) -> R
 
     if is_deployed {
         deployment::check(cx, orgs, channels);
+        unused::check(cx, network);
         sizes::check(cx, network);
         counterparts::check(cx, network);
         collections::check(cx, network);

@@ -1,6 +1,6 @@
 //! Checks that the orderers of a deployment start and serve their channels.
 
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::network::fabric::versions;
 use crate::network::resolve::context::Context;
 use crate::network::{Channel, Consensus, CreatedBy, Node, Org, Role};
@@ -19,7 +19,6 @@ pub(super) fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
     for channel in channels {
         if channel.created_by == CreatedBy::SystemBlock {
             check_consortiums(cx, channel, channels);
-            check_system_consenters(cx, channel, &orderers);
         }
         let kind = match channel.config.consensus() {
             Some(Consensus::Solo) => "solo",
@@ -91,29 +90,6 @@ fn check_consortiums(cx: &Context<'_>, system: &Channel, channels: &[Channel]) {
                 system.profile
             );
             cx.report_at(Code::UnknownConsortium, &channel.place, message, help);
-        }
-    }
-}
-
-fn check_system_consenters(cx: &Context<'_>, system: &Channel, orderers: &[&Org]) {
-    let consenters = system.config.consenters();
-    if consenters.is_empty() {
-        return;
-    }
-    for node in orderers.iter().flat_map(|org| &org.nodes) {
-        if consenters
-            .iter()
-            .all(|consenter| consenter.node() != Some(node.id))
-        {
-            let message = "orderers that get no channels, because they are not consenters";
-            let help = format!(
-                "remove them from crypto-config.yaml, or add them to `Consenters` of the profile `{}`",
-                system.profile
-            );
-            let problem = Problem::new(Code::NotASystemConsenter, message)
-                .at(&node.place)
-                .help(help);
-            cx.report_listed(problem, &format!("`{}`", node.common_name));
         }
     }
 }

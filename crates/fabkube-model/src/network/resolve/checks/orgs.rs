@@ -54,7 +54,12 @@ fn check_kind_of_org(cx: &Context<'_>, domain: &str, orgs: &[&Org], settings: &O
         .gateway
         .as_ref()
         .map(|gateway| ("gateway", &gateway.place));
-    let of_peers = [gateway, written("peer"), written("couchdb")];
+    let of_peers = [
+        gateway,
+        written("peer"),
+        written("couchdb"),
+        written("chaincode"),
+    ];
     let of_orderers = [written("orderer")];
     for (kind, nodes, whose, found) in [
         (OrgKind::Peer, "peers", "a peer org", &of_peers[..]),

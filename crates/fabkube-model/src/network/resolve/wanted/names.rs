@@ -1,7 +1,7 @@
 //! Names for channels that network.yaml does not name, derived from the names of their profiles.
 
 use super::Wanted;
-use crate::diag::{Code, Problem};
+use crate::diag::{Code, Problem, start_again_or};
 use crate::lock::Lock;
 use crate::network::channel::is_channel_name_char;
 use crate::yaml::Spanned;
@@ -68,7 +68,7 @@ impl Names<'_> {
                 "choose the profile in network.yaml, for example `{}`",
                 self.network(&others)
             );
-            Problem::new(Code::AmbiguousChannelNames, message).help(help)
+            Problem::new(Code::AmbiguousChannelNames, message).help(start_again_or(help))
         } else {
             let help = format!(
                 "to use another name, add this to network.yaml and change `name`: `{}`",

@@ -95,6 +95,7 @@ impl NodeBuilder<'_> {
             awaited: self.awaited(draft.role),
             operations,
             state_database,
+            couchdb_ini: self.couchdb_ini(draft),
             chaincode_runtime: chaincode_runtime.cloned(),
             genesis: self.genesis(draft.role).cloned(),
             paths: Paths::STANDARD,
@@ -346,6 +347,13 @@ impl NodeBuilder<'_> {
             databases.claim(self.cx, &draft.name, &couchdb.external.address);
         }
         Some(database)
+    }
+
+    fn couchdb_ini(&self, draft: &NodeDraft) -> Option<String> {
+        (draft.role == Role::Peer).then(|| {
+            let values = &self.cx.inputs.values;
+            state_database::ini(self.cx, &values.couchdb(&self.org.domain, &draft.hostname))
+        })
     }
 
     /// The nodes that replace each other: the peers of an org, or all orderers in all namespaces.

@@ -35,7 +35,6 @@ pub(super) fn state_database(
         DatabaseKind::External => StateDatabase::External(external(cx, choice, couchdb)),
         DatabaseKind::CouchDb => StateDatabase::CouchDb(CouchDb {
             image: settings::image(cx, &couchdb.image, ""),
-            ini: ini(cx, couchdb),
             env: env(cx, couchdb, secret),
             user: user(cx, &couchdb.user),
             secret: secret.to_owned(),
@@ -47,7 +46,7 @@ pub(super) fn state_database(
 }
 
 /// CouchDB's settings. In an ini file, the last value of a key counts, so the user's come last.
-fn ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
+pub(super) fn ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
     let mut ini = format!(
         "[chttpd]\nbind_address = 127.0.0.1\nport = {}\n",
         port::COUCHDB

@@ -1,7 +1,7 @@
 //! Chooses node ports: the declared port, the one in the lock file, or the first free one. A port
 //! never changes later.
 
-use crate::diag::{Code, Place, Problem, Severity};
+use crate::diag::{Code, Place, Problem, Severity, start_again_or};
 use crate::lock::NodePorts;
 use crate::network::resolve::context::Context;
 use crate::network::{AllottedPort, Listener};
@@ -108,12 +108,10 @@ fn take<'a>(
         Some(_) => {
             "change the `nodePort` of one of them, or remove it to let fabkube choose".to_owned()
         }
-        None => {
-            format!(
-                "set another `nodePort` for `{}`: fabkube.lock reserves {port} for `{}`",
-                other.name, wanted.name
-            )
-        }
+        None => start_again_or(format!(
+            "set another `nodePort` for `{}`: fabkube.lock reserves {port} for `{}`",
+            other.name, wanted.name
+        )),
     };
     let places = [&other.place, &wanted.place];
     cx.report_at_both(Code::DuplicateEndpoint, places, message, help);

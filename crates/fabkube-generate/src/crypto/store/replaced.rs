@@ -1,0 +1,186 @@
+//! The folders `replaced-<date>`, each of which keeps a network that another one has replaced.
+//!
+//! Such a folder has a copy of all public files, and the folders that the next network could not
+//! use. Private keys are moved and never copied, so a key that stays in use exists only once.
+//! `match_keys.rs` brings a key back when its certificate returns, even through `git checkout`.
+
+use super::{layout, spare_keys};
+use crate::crypto::x509::certificate::holds_pem;
+use fabkube_model::fs::{self, Dir, KeyDir, Mode, NewFile};
+use fabkube_model::{Code, OrgKind, Problem, Stop, Store, guard, names_or};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+const CERTIFICATES: &str = "certificates";
+const BLOCKS: &str = "channel-artifacts";
+const LOCK: &str = "fabkube.lock";
+/// This file exists until the next network is completely saved.
+const UNFINISHED: &str = "unfinished";
+
+/// The contents of public files, by their paths.
+type Files = BTreeMap<PathBuf, Vec<u8>>;
+
+/// One of these folders.
+pub(crate) struct Replaced {
+    /// Its path in the store.
+    pub name: PathBuf,
+    dir: Dir,
+}
+
+impl Replaced {
+    fn new(keys: &Store, name: PathBuf) -> Result<Self, Stop> {
+        let dir = keys.dir().sub(&name)?;
+        Ok(Self { name, dir })
+    }
+
+    /// The folder that the user has named.
+    pub(crate) fn open(keys: &Store, named: &Path) -> Result<Self, Stop> {
+        let all = layout::replaced_dirs(keys)?;
+        if let Some(name) = all.iter().find(|name| named.ends_with(name)) {
+            return Self::new(keys, name.clone());
+        }
+        let message = format!("unknown replaced network `{}`", named.display());
+        let names: Vec<&str> = all.iter().filter_map(|name| name.to_str()).collect();
+        let none = "run this command in the copy of the project where the new network was started";
+        let help = names_or("use one of", &names, none);
+        Err(Problem::new(Code::UnknownName, message).help(help).into())
+    }
+
+    /// Copies the public files of the network on disk to a new folder, and moves there what `keys`
+    /// hides. Each step is atomic. Returns the folder with the last complete network: after a killed
+    /// run, that is the folder of that run.
+    pub(crate) fn create(keys: &Store, blocks: &Store, lock: Option<&[u8]>) -> Result<Self, Stop> {
+        let mut of_killed_run = None;
+        for name in layout::replaced_dirs(keys)? {
+            if keys.has(&name.join(UNFINISHED))? {
+                let folder = Self::new(keys, name)?;
+                if folder.lock()?.as_deref() == lock {
+                    of_killed_run = Some(folder);
+                }
+            }
+        }
+
+        // The rule covers keys of any name, and its own file, which therefore is in no commit.
+        let mut files = Files::from([(".gitignore".into(), b"*\n".to_vec())]);
+        if of_killed_run.is_none() {
+            files.insert(UNFINISHED.into(), Vec::new());
+        }
+        files.extend(lock.map(|lock| (PathBuf::from(LOCK), lock.to_vec())));
+        for (path, bytes) in public_files(keys.dir())? {
+            files.insert(Path::new(CERTIFICATES).join(path), bytes);
+        }
+        for (path, bytes) in artifacts(blocks.dir())? {
+            files.insert(Path::new(BLOCKS).join(path), bytes);
+        }
+        let mode = Mode::Checked;
+        let files: Vec<_> = files
+            .iter()
+            .map(|(path, bytes)| NewFile { path, bytes, mode })
+            .collect();
+
+        let name = keys.free_folder(layout::REPLACED)?;
+        let on_disk = Store::new(keys.dir().clone());
+        on_disk.add_all(&name, &files)?;
+        on_disk.keep()?;
+        for path in keys.hidden() {
+            keys.dir().rename(&path, &name.join(&path))?;
+        }
+        on_disk.keep()?;
+        of_killed_run.map_or_else(|| Self::new(keys, name), Ok)
+    }
+
+    /// Records that no run is replacing its network any more.
+    pub(crate) fn finish(&self) -> Result<(), Stop> {
+        Ok(self.dir.remove(Path::new(UNFINISHED))?)
+    }
+
+    /// The lock file of its network, which can have merge conflicts.
+    pub(crate) fn lock(&self) -> Result<Option<Vec<u8>>, Stop> {
+        Ok(self.dir.read_output(Path::new(LOCK))?)
+    }
+
+    /// Stages its certificates and blocks in place of the current ones.
+    pub(crate) fn stage_public_files(&self, keys: &Store, blocks: &Store) -> Result<(), Stop> {
+        let wanted = public_files(&self.dir.sub(Path::new(CERTIFICATES))?)?;
+        for (path, bytes) in public_files(keys.dir())? {
+            if wanted.get(&path) == Some(&bytes) {
+                continue;
+            }
+            // A private key leaves together with its public file.
+            let depth = if layout::is_deployed(&path) { 4 } else { 3 };
+            keys.hide(&path.iter().take(depth).collect::<PathBuf>())?;
+            if path == Path::new(layout::BACKUP_PUBLIC) {
+                keys.hide(Path::new(layout::BACKUP_KEY))?;
+            }
+        }
+        for (path, bytes) in &wanted {
+            // A damaged file can be in the way.
+            if keys.read(path)?.as_ref() != Some(bytes) {
+                keys.hide(path)?;
+                keys.add(path, bytes, Mode::Public)?;
+            }
+        }
+
+        for path in artifacts(blocks.dir())?.keys() {
+            blocks.remove(path)?;
+        }
+        for (path, bytes) in artifacts(&self.dir.sub(Path::new(BLOCKS))?)? {
+            blocks.add(&path, &bytes, Mode::Public)?;
+        }
+        Ok(())
+    }
+
+    /// Moves its other files back, with their names, even keys that fabkube cannot read. The store
+    /// must not be staging.
+    pub(crate) fn return_private_files(&self, keys: &Store) -> Result<(), Stop> {
+        layout::ignore_keys(keys)?;
+        for path in files_of_orgs(&self.dir)? {
+            if !keys.has(&path)? {
+                spare_keys::check_ignored(keys, &path)?;
+                keys.dir().rename(&self.name.join(&path), &path)?;
+            }
+        }
+        Ok(keys.keep()?)
+    }
+}
+
+/// The blocks and transactions in a folder such as `channel-artifacts`.
+pub(crate) fn artifacts(dir: &Dir) -> Result<Files, Stop> {
+    let mut files = Files::new();
+    for path in dir.list(Path::new(""))?.into_iter().map(PathBuf::from) {
+        if path
+            .extension()
+            .is_some_and(|end| end == "block" || end == "tx")
+        {
+            files.extend(dir.read(&path)?.map(|bytes| (path, bytes)));
+        }
+    }
+    Ok(files)
+}
+
+fn files_of_orgs(dir: &Dir) -> Result<Vec<PathBuf>, Stop> {
+    let mut paths = dir.walk(&OrgKind::Orderer.dir(""))?;
+    paths.extend(dir.walk(&OrgKind::Peer.dir(""))?);
+    Ok(paths)
+}
+
+/// The files in a folder such as `crypto-config` that are known to be public, except sealed keys.
+/// Those stay where they are, because `unseal` opens only the keys of current certificates.
+fn public_files(dir: &Dir) -> Result<Files, Stop> {
+    let mut paths = files_of_orgs(dir)?;
+    paths.retain(|path| !fs::is_key_file(path));
+    paths.push(layout::BACKUP_PUBLIC.into());
+    // A key can have any name, so each file is read like one.
+    let with_keys = KeyDir::new(dir);
+    let mut files = Files::new();
+    for path in paths {
+        let is_text = path.ends_with("config.yaml") || path.ends_with(layout::BACKUP_PUBLIC);
+        if let Some(file) = with_keys.read(&path)?
+            && (is_text || holds_pem(file.expose()))
+            && !guard::holds_key(file.expose())
+        {
+            files.insert(path, file.expose().to_vec());
+        }
+    }
+    Ok(files)
+}

@@ -1,0 +1,176 @@
+//! Decides which keys a new network cannot use, and hides them, so that they are generated again.
+//!
+//! A key fits if the files still have its holder, they would give it the same kind of certificate,
+//! and the checks of the store do not object to it. An org loses as little as possible: single
+//! members, or else all members, or else its CAs too.
+
+use super::check::{Check, orphans};
+use super::layout;
+use super::missing::Missing;
+use super::reader::{self, StoredMember, StoredOrg};
+use super::request::Request;
+use super::sealed::backup_key::backup_key;
+use crate::crypto::msp::ou_config::OuConfig;
+use crate::crypto::x509::certificate::{Certificate, KeyKind};
+use crate::crypto::x509::profile::{CertProfile, Member, Usage};
+use fabkube_model::addresses::{is_service, namespace_of};
+use fabkube_model::{KeyAlgorithm, NodeOus, Org, PrincipalRole, Problems, Severity, Stop, Store};
+use std::path::Path;
+
+/// Hides the keys that do not fit. The store must be staging.
+pub(crate) fn hide_unfit(request: &Request<'_>) -> Result<(), Stop> {
+    let Request { network, store, .. } = *request;
+    for dir in orphans::folders(network, store)? {
+        // An org without the folder of its CA was imported from another company.
+        let ca = dir.join(layout::authority_folder(Usage::Identity));
+        if layout::is_deployed(&dir) || store.has(&ca)? {
+            store.hide(&dir)?;
+        }
+    }
+    for org in &network.orgs {
+        hide_in_org(request, org)?;
+    }
+    // The key for backups stays if a remaining administrator confirms it.
+    if let Err(Stop::Refused(_)) = backup_key(network, store) {
+        store.hide(Path::new(layout::BACKUP_KEY))?;
+        store.hide(Path::new(layout::BACKUP_PUBLIC))?;
+    }
+    Ok(())
+}
+
+/// Whether the certificates of an org's servers, even of former ones, name only Services in other
+/// namespaces.
+pub(crate) fn is_for_other_namespace(org: &Org, store: &Store) -> Result<bool, Stop> {
+    let mut names = Vec::new();
+    for file in store.dir().walk(&org.dir())? {
+        if file.ends_with("tls/server.crt")
+            && let Ok(certificate) = Certificate::parse(&store.read(&file)?.unwrap_or_default())
+        {
+            names.extend(certificate.sans());
+        }
+    }
+    names.retain(|name| is_service(name));
+    let own = Some(org.namespace.as_str());
+    Ok(!names.is_empty() && names.iter().all(|name| namespace_of(name) != own))
+}
+
+fn hide_in_org(request: &Request<'_>, org: &Org) -> Result<(), Stop> {
+    let store = request.store;
+    let (found, mut problems) = examine(request, org)?;
+    let can_issue = Usage::BOTH
+        .iter()
+        .all(|&usage| found.authority(usage).key().is_some());
+    // fabkube cannot replace the CA of a company, so it leaves the errors of one to the user.
+    let is_replaceable = authorities(&found).all(|(_, ca)| is_generated(org, ca));
+    if is_replaceable && authorities(&found).any(|(usage, ca)| ca_differs(org, usage, ca)) {
+        return Ok(store.hide(&org.dir())?);
+    }
+
+    // Without the keys of the CAs, a certificate that works is better than none.
+    problems.retain(|problem| can_issue || problem.severity == Severity::Error);
+    for (member, stored) in found.members_of(org) {
+        let dir = store.path(&layout::member_dir(org, member));
+        let mut places = problems.iter().flat_map(|problem| &problem.places);
+        let has_problem = places.any(|place| Path::new(place.name()).starts_with(&dir));
+        if has_problem || can_issue && member_differs(org, member, stored) {
+            hide_member(store, org, member)?;
+        }
+    }
+
+    let (found, problems) = examine(request, org)?;
+    if (can_issue || is_replaceable) && (problems.has_errors() || msp_differs(org, &found)) {
+        hide_all_members(store, org, &found)?;
+        let (_, problems) = examine(request, org)?;
+        if is_replaceable && problems.has_errors() {
+            store.hide(&org.dir())?;
+        }
+    }
+    Ok(())
+}
+
+/// What is left of an org, and what a first render would report about it.
+fn examine(request: &Request<'_>, org: &Org) -> Result<(StoredOrg, Problems), Stop> {
+    let mut problems = Problems::new();
+    let found = reader::read_org(org, request.store)?.report(&mut problems);
+    let missing = Missing::of(org, &found);
+    missing.check(request, org, &found, &mut problems);
+    Check::new(request, org, &found, &missing).run(&mut problems);
+    Ok((found, problems))
+}
+
+fn hide_member(store: &Store, org: &Org, member: Member<'_>) -> Result<(), Stop> {
+    let mut dir = layout::member_dir(org, member);
+    if member.has_hsm() {
+        // fabkube cannot generate its identity again.
+        dir.push("tls");
+    }
+    Ok(store.hide(&dir)?)
+}
+
+/// Leaves only the CAs that issue, with their chains and their revocations.
+fn hide_all_members(store: &Store, org: &Org, found: &StoredOrg) -> Result<(), Stop> {
+    let mut of_msp = vec!["admincerts", "config.yaml"];
+    for usage in Usage::BOTH {
+        if !found.msp_knows_issuer(usage) {
+            of_msp.extend(found.msp.authorities(usage).map(|(folder, _)| folder));
+            of_msp.extend((usage == Usage::Identity).then_some("crls"));
+        }
+    }
+    for name in of_msp {
+        store.hide(&layout::org_msp(org).join(name))?;
+    }
+    Member::all(org).try_for_each(|member| hide_member(store, org, member))
+}
+
+fn authorities(found: &StoredOrg) -> impl Iterator<Item = (Usage, &Certificate)> {
+    Usage::BOTH
+        .into_iter()
+        .filter_map(|usage| Some((usage, found.authority(usage).certificate()?)))
+}
+
+/// Whether a CA looks like those of fabkube and cryptogen. Other roots rarely have extended key
+/// usages.
+fn is_generated(org: &Org, ca: &Certificate) -> bool {
+    ca.subject == ca.issuer
+        && ca.extended_usage.is_some()
+        && ca.subject_text.contains(&format!("O={}", org.domain))
+}
+
+fn key_differs(certificate: &Certificate, wanted: KeyAlgorithm) -> bool {
+    (certificate.key_kind == KeyKind::Ed25519) != (wanted == KeyAlgorithm::Ed25519)
+}
+
+fn ca_differs(org: &Org, usage: Usage, ca: &Certificate) -> bool {
+    let subject = CertProfile::of_authority(org, usage).subject;
+    let lacks = |value: &str| !ca.subject_text.contains(&format!("={value}"));
+    key_differs(ca, org.ca.key_algorithm) || subject.iter().any(|(_, value)| lacks(value))
+}
+
+fn member_differs(org: &Org, member: Member<'_>, stored: &StoredMember) -> bool {
+    let Some(certificate) = stored.tls.certificate() else {
+        return false;
+    };
+    // The certificates of other tools never have all the names that fabkube adds.
+    let is_ours = certificate.dns_names.iter().any(|name| is_service(name));
+    let wanted = CertProfile::of_member(org, member, Usage::Tls).sans;
+    let lacks = |name: &String| !certificate.dns_names.contains(name) && !certificate.names(name);
+    key_differs(certificate, member.key_algorithm()) || is_ours && wanted.iter().any(lacks)
+}
+
+/// Whether the org's MSP has other CAs, roles or administrators than new members would need.
+fn msp_differs(org: &Org, found: &StoredOrg) -> bool {
+    let msp = &found.msp;
+    let config = OuConfig::read_unchecked(msp.config.as_ref());
+    let roles = config.roles();
+    let has_admin_role = roles.iter().any(|(role, _)| *role == PrincipalRole::Admin);
+    let lacks_admin = found
+        .members_of(org)
+        .any(|(member, stored)| member.is_admin() && stored.identity.lacks_certificate());
+
+    !Usage::BOTH
+        .iter()
+        .all(|&usage| found.msp_knows_issuer(usage))
+        || roles.is_empty() == org.node_ous.has_roles(org.kind)
+        || has_admin_role != (org.node_ous == NodeOus::On)
+        || !has_admin_role && (lacks_admin || msp.admincerts.is_empty())
+}

@@ -1,0 +1,127 @@
+//! Reports files that a clone of the project needs, but that git ignores.
+
+use crate::render::{Origin, Templates};
+use fabkube_model::fs::{self, Dir};
+use fabkube_model::{
+    Code, CreatedBy, MspSource, Network, Place, Problem, Problems, Project, Stop, count,
+};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// Adds one warning with all these files. Git can only be asked about files that exist, so a call
+/// after saving replaces the warning of an earlier call.
+pub fn warn_of_ignored(
+    project: &Project,
+    network: &Network,
+    templates: &Templates,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    problems.retain(|problem| problem.code != Code::MissingInClone);
+    let dir = Dir::named(&project.named(&project.dir))?;
+    let is_outside_git = |folder: &Path| {
+        Dir::named(&project.named(folder)).is_ok_and(|dir| dir.committable().is_empty())
+    };
+
+    let mut generated = dir.ignored_among(&generated_paths(project, network));
+    generated.retain(|file| is_public(file));
+    // Without any generated file, each clone has a network of its own, as for a sample.
+    if generated.iter().any(|file| file.ends_with("fabkube.lock"))
+        && is_outside_git(&project.crypto_store())
+        && is_outside_git(&project.artifacts_store())
+    {
+        generated.clear();
+    }
+    let mut ignored = dir.ignored_among(&input_files(project, network, templates));
+    ignored.append(&mut generated);
+    if ignored.is_empty() || is_outside_git(&project.env_path("")) {
+        return Ok(());
+    }
+
+    // Hundreds of certificates must not hide the lock file.
+    ignored.sort_by_key(|file| file.iter().count());
+    let message = format!(
+        "git ignores {} that a clone needs",
+        count(ignored.len(), "file")
+    );
+    let places = ignored.iter().map(|file| {
+        let below = file.strip_prefix(dir.real()).unwrap_or(file);
+        Place::file(&project.at(below))
+    });
+    let help = "find the rule with `git check-ignore -v FILE`, and remove it; the `.gitignore` in \
+                `crypto-config` excludes the private keys";
+    problems.push(
+        Problem::new(Code::MissingInClone, message)
+            .at_all(places)
+            .help(help),
+    );
+    Ok(())
+}
+
+/// The user's own files. Those of `-f` are left out, because they are often personal.
+fn input_files(project: &Project, network: &Network, templates: &Templates) -> BTreeSet<PathBuf> {
+    let mut places: Vec<&Place> = network.orgs.iter().map(|org| &org.place).collect();
+    for channel in &network.channels {
+        places.extend(channel.config.orgs().map(|(_, org)| &org.place));
+    }
+    for chaincode in &network.chaincodes {
+        places.extend(
+            chaincode
+                .collections
+                .iter()
+                .map(|of| &of.required_peers.place),
+        );
+    }
+
+    let mut files: BTreeSet<_> = places
+        .iter()
+        .map(|place| PathBuf::from(place.name()))
+        .collect();
+    files.extend(project.values_files());
+    files.insert(project.network_file());
+    let builds = network.built_servers().flat_map(|server| &server.build);
+    files.extend(builds.map(|build| build.sources.context.marker()));
+    for template in templates.iter() {
+        if let Origin::User(file) = &template.origin {
+            files.insert(file.clone());
+        }
+    }
+    files
+}
+
+/// The lock file, the genesis blocks, and the folders of certificates, also of other companies.
+fn generated_paths(project: &Project, network: &Network) -> BTreeSet<PathBuf> {
+    let keys = project.crypto_store().to_path_buf();
+    let blocks = project.artifacts_store().to_path_buf();
+    let mut paths = BTreeSet::from([project.lock_file().to_path_buf()]);
+    paths.extend(
+        ["ordererOrganizations", "peerOrganizations", "backup.pub"].map(|name| keys.join(name)),
+    );
+    for channel in &network.channels {
+        if channel.created_by != CreatedBy::Transaction {
+            paths.insert(blocks.join(channel.file()));
+        }
+        for (_, org) in channel.config.orgs() {
+            if let MspSource::Folder(msp) = &org.msp {
+                paths.insert(msp.clone());
+            }
+        }
+    }
+    paths
+}
+
+/// Only known names count, because a private key can have any other, and must stay ignored.
+fn is_public(file: &Path) -> bool {
+    let name = fs::slashed(file);
+    let folder = fs::slashed(fs::parent(file));
+    let has_ending = |text: &str, endings: &[&str]| endings.iter().any(|end| text.ends_with(end));
+    let endings = [
+        "/fabkube.lock",
+        "/backup.pub",
+        "/config.yaml",
+        ".block",
+        ".crt",
+        "-cert.pem",
+    ];
+    let is_in_msp = has_ending(&folder, &["certs", "/crls"]) && has_ending(&name, &[".pem"]);
+    (is_in_msp || has_ending(&name, &endings)) && !fs::is_key_file(file)
+}

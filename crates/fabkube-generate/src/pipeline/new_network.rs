@@ -1,0 +1,151 @@
+//! Starts a network again (`--new-network`), and goes back to the one that it has replaced.
+
+use super::environments::check_isolation;
+use super::{Options, Stores, namespace};
+use crate::channel;
+use crate::crypto::{self, PrivateKeys, Replaced};
+use fabkube_model::fs::{self, Dir, Mode};
+use fabkube_model::lock::{self, Lock, LockPolicy};
+use fabkube_model::{Code, Network, Problem, Problems, Progress, Project, Stage, Stop, Store};
+use std::path::{Path, PathBuf};
+
+/// For a new network, takes out of the stores what it cannot use, in memory. The usual stages then
+/// generate what is missing. A run for [`Stage::Keys`] keeps no block at all.
+pub(super) fn prepare(
+    options: Options<'_>,
+    network: &Network,
+    stage: Stage,
+    stores: &mut Stores,
+) -> Result<(), Stop> {
+    if options.lock_policy() != LockPolicy::Replace {
+        return Ok(());
+    }
+    let file = options.project.lock_file();
+    let former = Lock::load(&file, LockPolicy::Merge, &mut Problems::new()).unwrap_or_default();
+
+    if may_run_beside(options.project, network, &former, stores)? {
+        for org in &network.orgs {
+            stores.keys.hide(&org.dir())?;
+        }
+    }
+    crypto::hide_unfit(&crypto::Request {
+        // The result must not depend on the form of the output.
+        private_keys: PrivateKeys::Required,
+        ..crypto::Request::new(network, &stores.keys, &stores.old_lock)
+    })?;
+    for org in &network.orgs {
+        if stores.keys.is_hidden(&org.dir()) {
+            stores.additions.replaced_cas.push(org.domain.clone());
+        }
+    }
+
+    for (file, bytes) in crypto::artifacts(stores.blocks.dir())? {
+        let Some(name) = shared_channel(&bytes, network, &former).filter(|_| stage > Stage::Keys)
+        else {
+            stores.blocks.remove(&file)?;
+            continue;
+        };
+        // The entry says whether an imported block still has to be checked.
+        if let Some(entry) = former.channels.get(&name) {
+            stores.old_lock.channels.insert(name.clone(), entry.clone());
+            stores.new_lock.channels.insert(name.clone(), entry.clone());
+        }
+        stores.additions.kept_blocks.push(name);
+    }
+    Ok(())
+}
+
+/// Whether the keys belong to another namespace or environment. Two networks that can run at the
+/// same time must not accept each other's members.
+fn may_run_beside(
+    project: &Project,
+    network: &Network,
+    former: &Lock,
+    stores: &Stores,
+) -> Result<bool, Stop> {
+    // The lock file does not know previews, and cryptogen's certificates name no namespace.
+    for org in &network.orgs {
+        let dir = lock::key(&org.dir());
+        let here = Lock::deployed_key(&org.namespace, "");
+        let mut deployed = former.deployed.iter();
+        if deployed.any(|(key, known)| known.org == dir && !key.starts_with(&here))
+            || crypto::is_for_other_namespace(org, &stores.keys)?
+        {
+            return Ok(true);
+        }
+    }
+    let unreported = &mut Problems::new();
+    Ok(
+        namespace::check_blocks(project, network, &stores.blocks).is_err()
+            || check_isolation(project, network, former, LockPolicy::Use, unreported).is_err(),
+    )
+}
+
+/// The channel of a genesis block, if other companies may have the same block.
+fn shared_channel(block: &[u8], network: &Network, former: &Lock) -> Option<String> {
+    let block = channel::first_block(block).ok()?;
+    let is_ours = |id: &str| {
+        network.orgs.iter().any(|org| org.msp_id == id)
+            || former.orgs.values().any(|org| org.msp_id == id)
+    };
+    let is_shared = match network.channel(&block.channel) {
+        Some(listed) => channel::shared_with(listed).is_some(),
+        None => !block.orgs.iter().all(|org| is_ours(&org.msp_id)),
+    };
+    is_shared.then_some(block.channel)
+}
+
+/// Corrects the help of a problem that a new network has with the block of a shared channel. That
+/// help would lead in a circle, because the founder needs keys that a failed render does not save.
+pub(super) fn advise(options: Options<'_>, mut stop: Stop, problems: &mut Problems) -> Stop {
+    if options.lock_policy() != LockPolicy::Replace {
+        return stop;
+    }
+    let help = "other companies share this channel, so start again without its block: `fabkube \
+                crypto generate --new-network`; then one company founds the channel, and the \
+                others import it (`fabkube explain parties`)";
+    let blocks = options.project.artifacts_store();
+    let correct = |problem: &mut Problem| {
+        let mut places = problem.places.iter();
+        let is_of_block = places.any(|place| Path::new(place.name()).starts_with(&blocks));
+        if problem.code == Code::MissingSharedBlock || is_of_block && problem.code != Code::NewTrust
+        {
+            problem.help = Some(help.to_owned());
+        }
+    };
+    if let Stop::Refused(problem) = &mut stop {
+        correct(problem);
+    }
+    problems.iter_mut().for_each(correct);
+    stop
+}
+
+/// Brings back the keys, blocks and lock file of a replaced network. Returns the name of the folder
+/// that keeps the current ones. It reads no YAML file, because those may describe either network.
+pub fn restore(project: &Project, folder: &Path, progress: &dyn Progress) -> Result<PathBuf, Stop> {
+    let mut keys = Store::with_keys(&project.crypto_store())?.begin();
+    let mut blocks = Store::open(&project.artifacts_store())?.begin();
+    keys.dir().check_keys_are_not_linked()?;
+    let dir_lock = keys.lock_exclusive(progress)?;
+    let lock_file = project.lock_file();
+    fs::named::check_writable(&lock_file)?;
+    blocks.dir().try_writing()?;
+
+    let wanted = Replaced::open(&keys, folder)?;
+    wanted.stage_public_files(&keys, &blocks)?;
+    wanted.finish()?;
+    let current = Replaced::create(&keys, &blocks, fs::named::read(&lock_file)?.as_deref())?;
+    keys.commit()?;
+    wanted.return_private_files(&keys)?;
+    blocks.commit()?;
+    match wanted.lock()? {
+        Some(bytes) => fs::named::write(&lock_file, &bytes, Mode::Public)?,
+        None => Dir::named(&lock_file.folder())?.remove(Path::new("fabkube.lock"))?,
+    }
+    current.finish()?;
+
+    // Keys that were replaced later are in other folders.
+    drop(dir_lock);
+    crypto::open_keys(&project.crypto_store())?;
+    Ok(current.name)
+}

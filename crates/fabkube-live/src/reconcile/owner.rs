@@ -1,0 +1,112 @@
+//! Whose ledgers the volumes have. Their marks say that; the Secrets do not, because kubectl
+//! overwrites them with those of any project.
+
+use super::Observed;
+use super::status::Commands;
+use fabkube_generate::desired::{Desired, Key, Node};
+use fabric_client::Error;
+
+/// What the marks of the volumes say about the files.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Owner {
+    /// The volumes have the network of the files.
+    Files,
+    Other(ForeignVolume),
+    /// The volumes are new, or from an earlier fabkube, or cannot be listed.
+    Unknown,
+}
+
+/// The first volume with the ledgers of another network.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct ForeignVolume {
+    pub claim: Key,
+    /// Its node, if other volumes have the network of the files.
+    stray_node: Option<Key>,
+}
+
+impl ForeignVolume {
+    pub(super) fn message(&self) -> String {
+        format!(
+            "the volume `{}` has the ledgers of another network, with other first blocks or CAs",
+            self.claim.qualified()
+        )
+    }
+
+    pub(super) fn help(&self, commands: &Commands) -> String {
+        let Some(node) = &self.stray_node else {
+            return remedy(commands);
+        };
+        let delete = format!("delete statefulset,pvc -l app={node}");
+        format!(
+            "the other volumes match your files: restore the keys of this node's organization, or \
+             delete its ledgers with {}",
+            commands.kubectl(&node.namespace, &delete)
+        )
+    }
+}
+
+/// Both ways out if the cluster has another network.
+pub(super) fn remedy(commands: &Commands) -> String {
+    format!(
+        "to keep that network, deploy its own files again, or select another project with `-C` or \
+         cluster with `--context`; to delete all its ledgers and start again, run {}",
+        commands.on_cluster("destroy --delete-volumes")
+    )
+}
+
+impl Observed {
+    pub(super) fn owner(&self, desired: &Desired) -> Owner {
+        if desired.first_blocks.is_empty() {
+            return Owner::Unknown;
+        }
+        let claims = &self.inventory.claims;
+        let (own, foreign): (Vec<_>, Vec<_>) = desired
+            .nodes
+            .iter()
+            .filter_map(|node| {
+                let found = claims.get(&node.key.claim("data"))?.mark.as_ref()?;
+                Some((&node.key, found, desired.mark(node)?.matches(found)))
+            })
+            .partition(|(.., matches)| *matches);
+        if let Some(&(node, found, _)) = foreign.first() {
+            // The Job of a new namespace marks its volumes without seeing those of the others.
+            let shares_block = !found.blocks.is_disjoint(&desired.first_blocks);
+            let is_stray = own
+                .iter()
+                .any(|(other, ..)| shares_block || other.namespace == node.namespace);
+            return Owner::Other(ForeignVolume {
+                claim: node.claim("data"),
+                stray_node: is_stray.then(|| node.clone()),
+            });
+        }
+        if !own.is_empty() {
+            return Owner::Files;
+        }
+
+        // The nodes of the other network may all have other names.
+        for (key, claim) in claims {
+            if let Some(mark) = &claim.mark
+                && claim.network == desired.name
+                && mark.blocks.is_disjoint(&desired.first_blocks)
+            {
+                return Owner::Other(ForeignVolume {
+                    claim: key.clone(),
+                    stray_node: None,
+                });
+            }
+        }
+        Owner::Unknown
+    }
+
+    /// Whether a node of this network has started with the Secrets of another one. If its org has
+    /// replaced a CA, only the records tell that from a node that has not had its turn yet.
+    pub(super) fn has_foreign_key(&self, desired: &Desired, node: &Node) -> bool {
+        let found = self.nodes.get(&node.key);
+        let error =
+            found.and_then(|found| found.ledgers.as_ref().err().or(found.admin_error.as_ref()));
+        let mut orgs = desired.orgs.iter();
+        matches!(error, Some(Error::UnknownAuthority))
+            && orgs.any(|org| org.name == node.org && org.former.is_empty())
+            && self.owner(desired) == Owner::Files
+    }
+}

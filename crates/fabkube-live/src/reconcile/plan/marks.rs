@@ -1,0 +1,41 @@
+//! Marks the volumes of nodes with their network, before the nodes join a channel.
+
+use super::draft::Plan;
+use super::planner::Planner;
+use crate::reconcile::action::{Action, Effect, Step, Wait};
+use std::collections::BTreeSet;
+
+impl Planner<'_> {
+    pub(super) fn with_marks(&self, mut plan: Plan) -> Plan {
+        // A volume from an earlier fabkube has ledgers but no mark, and may be of another network.
+        // If a node had shown another first block, the plan would have been refused.
+        let nodes = self.observed.nodes.values();
+        let has_seen_first_block = nodes
+            .flat_map(|node| node.ledgers.iter().flatten())
+            .any(|(_, ledger)| ledger.as_ref().is_ok_and(|ledger| ledger.genesis.is_some()));
+
+        let mut waiting = BTreeSet::new();
+        for node in self.managed_nodes() {
+            let claim = node.key.claim("data");
+            let found = self.observed.inventory.claims.get(&claim);
+            let Some((found, mark)) = found.zip(self.desired.mark(node)) else {
+                continue;
+            };
+            let found = found.mark.as_ref();
+            let mark = mark.after(found);
+            let is_own =
+                found.is_some() || has_seen_first_block || self.observed.has_no_ledgers(node);
+            if is_own && found != Some(&mark) {
+                waiting.insert(&node.key);
+                let action = Action::Mark { claim, mark };
+                plan.add(Step::new(action, Effect::None, "mark volume", &node.key));
+            }
+        }
+        for step in &mut plan.steps {
+            if matches!(&step.action, Action::Join { node, .. } if waiting.contains(node)) {
+                step.wait.get_or_insert(Wait::Earlier);
+            }
+        }
+        plan
+    }
+}

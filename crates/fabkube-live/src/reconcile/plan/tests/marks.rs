@@ -1,0 +1,80 @@
+//! The marks that tie volumes to their network.
+
+use super::*;
+use crate::reconcile::status::{Cause, Commands, Finding, Status};
+use fabkube_generate::desired::Org;
+use time::OffsetDateTime;
+
+/// The simulation has neither first blocks nor an org for each node.
+fn with_blocks(mut case: Case) -> Case {
+    case.desired.first_blocks = ["one".into()].into();
+    let org = case.desired.orgs.remove(0);
+    case.desired.orgs.extend(["a", "b", "o"].map(|name| Org {
+        name: name.into(),
+        ..org.clone()
+    }));
+    case
+}
+
+fn marked() -> Case {
+    let mut case = with_blocks(Case::running());
+    for claim in case.observed.inventory.claims.values_mut() {
+        claim.network.clone_from(&case.desired.name);
+        claim.mark = case.desired.mark(&case.desired.nodes[0]);
+    }
+    case
+}
+
+fn worst_finding(case: &Case) -> Finding {
+    let now = OffsetDateTime::UNIX_EPOCH;
+    Status::new(&case.desired, &case.observed, &Commands::default(), now)
+        .problems
+        .remove(0)
+}
+
+#[test]
+fn new_blocks_or_keys_are_another_network_whatever_its_nodes_are_called() {
+    let [mut blocks, mut names, mut keys] = [marked(), marked(), marked()];
+    blocks.desired.first_blocks = ["new".into()].into();
+    names.desired.first_blocks = ["new".into()].into();
+    for node in &mut names.desired.nodes {
+        node.key.name += "x";
+    }
+    for org in &mut keys.desired.orgs {
+        org.authorities = ["new".into()].into();
+    }
+    for mut case in [blocks, names, keys] {
+        assert_eq!(case.refusals(), [Code::OtherNetwork]);
+        assert!(worst_finding(&case).help.contains("--delete-volumes"));
+    }
+}
+
+#[test]
+fn a_further_block_is_added_to_the_marks() {
+    let mut case = marked();
+    assert!(case.plan().is_empty());
+    case.desired.first_blocks.insert("two".into());
+    assert!(case.ready().contains(&"mark volume: a0".to_owned()));
+}
+
+#[test]
+fn an_empty_volume_is_marked_before_the_join_and_unknown_ledgers_are_not() {
+    let mut case = with_blocks(Case::new(|world| world.volume("a0").heights.clear()));
+    let ready = case.ready();
+    let mut steps = ready
+        .iter()
+        .filter(|step| step.starts_with("mark") || step.starts_with("join"));
+    assert_eq!(steps.next().unwrap(), "mark volume: a0");
+    assert_eq!(steps.next(), None);
+}
+
+#[test]
+fn the_owner_restarts_nodes_with_foreign_keys_without_a_quorum() {
+    let mut case = marked();
+    case.observed.authorities = [(key("msp"), ["theirs".into()].into())].into();
+    for name in ["o0", "o1"] {
+        case.observed.nodes.get_mut(&key(name)).unwrap().ledgers = Err(Error::UnknownAuthority);
+    }
+    assert_eq!(worst_finding(&case).cause, Cause::OtherSecrets);
+    assert_eq!(case.ready(), ["restart: o0", "restart: o1"]);
+}

@@ -1,0 +1,170 @@
+//! Reports files and folders that seem to be meant for fabkube, but have the wrong name or place.
+
+use super::{environments, find};
+use crate::diag::{Code, Problem, Problems, is_almost};
+use crate::fs::Dir;
+use crate::project::{ENVIRONMENTS, Project};
+use std::path::{Path, PathBuf};
+
+/// Warns of each of them. `crypto_config` has the crypto-config files that are read.
+pub(super) fn warn(project: &Project, crypto_config: &[PathBuf], problems: &mut Problems) {
+    let mut read = [crypto_config, project.values.as_slice()].concat();
+    read.extend(project.configtx.clone());
+    read.extend(project.network.clone());
+    let mut search = Search {
+        project,
+        read: read.iter().map(|file| absolute(file)).collect(),
+        problems,
+    };
+    search.files(&project.at(""));
+    search.other_environment_folders();
+    search.environments();
+}
+
+struct Search<'a> {
+    project: &'a Project,
+    /// The absolute paths of files that are read, whatever their names.
+    read: Vec<PathBuf>,
+    problems: &'a mut Problems,
+}
+
+impl Search<'_> {
+    /// Reports misnamed files in the folder of a project or an environment.
+    fn files(&mut self, folder: &Path) {
+        let names = self.list(folder);
+        for name in &names {
+            let Some(right) = meant(name).filter(|right| right != name) else {
+                continue;
+            };
+            let path = folder.join(name);
+            if !path.is_file() {
+                continue;
+            }
+            if names.contains(&right) {
+                self.report(
+                    &path,
+                    &format!("move its content to `{right}`, and delete it"),
+                );
+            } else if name != "configtx.yml" {
+                self.report(&path, &format!("rename it to `{right}`"));
+            }
+        }
+    }
+
+    fn other_environment_folders(&mut self) {
+        for name in self.list(&self.project.at("")) {
+            let is_alike = is_almost(&name, ENVIRONMENTS) || name == "env" || name == "envs";
+            if name == ENVIRONMENTS || !is_alike {
+                continue;
+            }
+            let folder = self.project.at(name);
+            let has_values = |name: &String| folder.join(name).join("values.yaml").exists();
+            if self.list(&folder).iter().any(has_values) {
+                let help = "move its folders to `environments` (`fabkube explain environments`)";
+                self.report(&folder, help);
+            }
+        }
+    }
+
+    /// Searches the selected environment, and everything beside it that is not an environment.
+    fn environments(&mut self) {
+        let all = self.project.at(ENVIRONMENTS);
+        let Ok(known) = environments::names(&self.project.dir) else {
+            return;
+        };
+        for name in self.list(&all) {
+            let path = all.join(&name);
+            if self.project.environment.as_ref() == Some(&name) {
+                self.files(&path);
+                let templates = path.join("templates");
+                if templates.is_dir() {
+                    let help = "all environments share their templates: move them to `templates` \
+                                in the project folder";
+                    self.report(&templates, help);
+                }
+            } else if !known.contains(&name) && !name.starts_with('.') {
+                self.almost_environment(&path);
+            }
+        }
+    }
+
+    fn almost_environment(&mut self, path: &Path) {
+        let mut files: Vec<_> = self
+            .list(path)
+            .into_iter()
+            .filter(|name| meant(name).is_some())
+            .map(|name| path.join(name))
+            .collect();
+        if path
+            .extension()
+            .is_some_and(|end| end == "yaml" || end == "yml")
+        {
+            files.push(path.to_owned());
+        }
+        if let Some(file) = files.last() {
+            let help = "an environment needs its settings in `environments/NAME/values.yaml`, \
+                        which can be empty (`fabkube explain environments`)";
+            self.report(file, help);
+        }
+    }
+
+    /// The names in a folder; none if it cannot be read, because it may belong to another tool.
+    fn list(&self, folder: &Path) -> Vec<String> {
+        Dir::named(&self.project.named(folder))
+            .and_then(|dir| dir.list(Path::new("")))
+            .unwrap_or_default()
+    }
+
+    fn report(&mut self, path: &Path, help: &str) {
+        let whole = absolute(path);
+        if !self.read.iter().any(|file| file.starts_with(&whole)) {
+            let message = format!("fabkube does not read `{}`", path.display());
+            self.problems
+                .push(Problem::new(Code::UnreadFile, message).help(help));
+        }
+    }
+}
+
+fn absolute(path: &Path) -> PathBuf {
+    find::plain(&std::path::absolute(path).unwrap_or_default())
+}
+
+/// The file of a project that has this name, or almost. Variants and copies, such as
+/// `values2.yaml` and `values.yaml~`, are named so on purpose.
+fn meant(name: &str) -> Option<String> {
+    // Editors on Windows add this ending, and hide it.
+    let name = name.strip_suffix(".txt").unwrap_or(name);
+    // Other tools have a `network.json`, or a script called `network`.
+    if name == "values" || name == "values.json" {
+        return Some("values.yaml".to_owned());
+    }
+    let (stem, endings) = name.split_once('.')?;
+    if name.contains(|c: char| c.is_ascii_digit() || c == '~')
+        || !endings.split('.').all(|ending| is_almost(ending, "yaml"))
+    {
+        return None;
+    }
+    ["crypto-config", "configtx", "network", "values"]
+        .into_iter()
+        .find(|right| is_almost(stem, right))
+        .map(|right| format!("{right}.yaml"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn typos_are_found_but_variants_are_not() {
+        let typos = "values.yml Values.YAML value.yml valeus.yaml values.ymal values.yaml.txt \
+                     values.yaml.yaml values.json networks.yaml crypto_config.yaml config-tx.yaml";
+        for name in typos.split(' ') {
+            assert!(meant(name).is_some(), "{name}");
+        }
+        let others = "values2.yaml values-a.yaml values.prod.yaml values.yaml~ values.yaml.bak \
+                      values.schema.json network.sh network.json config.yaml crypto-config";
+        for name in others.split(' ') {
+            assert_eq!(meant(name), None, "{name}");
+        }
+    }
+}

@@ -1,0 +1,173 @@
+//! Reports nodes and settings that have no effect. The network works, so none of them is an error.
+
+use crate::diag::{Code, Place, Problem};
+use crate::input::values::{ExposureSettings, is_default};
+use crate::input::{given, given_text};
+use crate::network::resolve::context::Context;
+use crate::network::{Channel, CreatedBy, Network, Node, Role};
+use std::collections::BTreeSet;
+
+pub(super) fn check(cx: &Context<'_>, network: &Network) {
+    if network.channels.is_empty() {
+        note_no_channel(cx);
+    } else {
+        check_orderers(cx, network);
+        check_peers(cx, network);
+    }
+    check_exposure(cx, network);
+    check_network_file(cx);
+}
+
+fn note_no_channel(cx: &Context<'_>) {
+    let (cause, help) = if cx.inputs.configtx.is_some() {
+        (
+            "no profile in configtx.yaml has both an `Orderer` and an `Application` section",
+            "to join a running channel, add the organization and its keys to the files of that \
+             network (`fabkube explain growth`), or exchange files if another company runs it \
+             (`fabkube explain parties`); for a new channel, add a profile with both sections",
+        )
+    } else if cx.problems.borrow().has(Code::UnreadFile) {
+        return;
+    } else {
+        (
+            "configtx.yaml was not found",
+            "put it into the project folder, or write its path: `--configtx FILE`",
+        )
+    };
+    let message = format!("{cause}, so the nodes will join no channel");
+    cx.report(Problem::new(Code::NoChannel, message).help(help));
+}
+
+fn check_orderers(cx: &Context<'_>, network: &Network) {
+    let channels = &network.channels;
+    let system = channels
+        .iter()
+        .find(|channel| channel.created_by == CreatedBy::SystemBlock);
+    // The files of a channel that a transaction creates do not say who orders it.
+    let first = channels
+        .iter()
+        .find(|channel| channel.created_by == CreatedBy::Block);
+    let Some(first) = system.or(first) else {
+        return;
+    };
+    for node in network.nodes().filter(|node| node.role == Role::Orderer) {
+        let is_used = match system {
+            Some(system) => orders(node, system),
+            // An endpoint that is not a consenter has its own warning.
+            None => channels.iter().any(|channel| {
+                let mut addresses = channel.config.addresses();
+                orders(node, channel) || addresses.any(|address| address.node == Some(node.id))
+            }),
+        };
+        if !is_used {
+            let message = "orderers that do not vote, because they are not consenters";
+            let help = format!(
+                "add them to the consenters of the profile `{}` in configtx.yaml (`fabkube explain \
+                 growth`), or remove them from crypto-config.yaml",
+                first.profile
+            );
+            let problem = Problem::new(Code::IdleNodes, message).at(&node.place);
+            cx.report_listed(problem.help(help), &format!("`{}`", node.common_name));
+        }
+    }
+}
+
+/// Solo and Kafka have no list of consenters.
+fn orders(node: &Node, channel: &Channel) -> bool {
+    let consenters = channel.config.consenters();
+    consenters.is_empty()
+        || consenters
+            .iter()
+            .any(|consenter| consenter.node() == Some(node.id))
+}
+
+fn check_peers(cx: &Context<'_>, network: &Network) {
+    for org in network.orgs.iter().filter(|org| org.has_peers()) {
+        if network
+            .channels
+            .iter()
+            .any(|channel| channel.members.contains(&org.id))
+        {
+            continue;
+        }
+        // That note would describe the same mistake.
+        cx.problems
+            .borrow_mut()
+            .retain(|problem| problem.code != Code::PeersDoNotJoin);
+        let message = "organizations whose peers join no channel";
+        let help = "add them to `Application.Organizations` of a channel's profile in \
+                    configtx.yaml, and to its `orgs` if network.yaml lists them (`fabkube explain \
+                    growth`); or remove them from crypto-config.yaml";
+        let problem = Problem::new(Code::IdleNodes, message).at(&org.place);
+        cx.report_listed(problem.help(help), &format!("`{}`", org.short_name));
+    }
+}
+
+/// A general setting has an effect if any node that inherits it has a `type`. An explicit `none`
+/// ignores it on purpose.
+fn check_exposure(cx: &Context<'_>, network: &Network) {
+    let values = &cx.inputs.values;
+    let mut used = BTreeSet::new();
+    let mut unused = BTreeSet::new();
+    for org in &network.orgs {
+        let of_nodes = org
+            .nodes
+            .iter()
+            .map(|node| values.exposure(node.role.as_str(), &org.domain, &node.hostname));
+        let gateway = org.has_peers().then(|| values.gateway(&org.domain).expose);
+        for settings in of_nodes.chain(gateway) {
+            if is_default(&settings.kind) {
+                unused.extend(address_places(&settings));
+            } else {
+                used.extend(address_places(&settings));
+            }
+        }
+    }
+    if !unused.is_subset(&used) {
+        let problem = Problem::new(Code::IgnoredKey, "`expose` has no effect without a `type`");
+        let help = "add a type, such as `type: loadBalancer` (`fabkube explain exposure`), or \
+                    `type: none` to keep these settings for later";
+        cx.report(problem.at_all(unused.difference(&used).cloned()).help(help));
+    }
+}
+
+/// Where the user has written how to reach a node.
+fn address_places(settings: &ExposureSettings) -> impl Iterator<Item = Place> {
+    let names = [
+        &settings.host,
+        &settings.domain,
+        &settings.class_name,
+        &settings.gateway.name,
+    ];
+    let names = names.into_iter().filter(|name| given(name));
+    let ports = [&settings.port, &settings.node_port];
+    let ports = ports.into_iter().filter(|port| port.value != 0);
+    names
+        .map(|name| name.place.clone())
+        .chain(ports.map(|port| port.place.clone()))
+}
+
+fn check_network_file(cx: &Context<'_>) {
+    let Some(file) = &cx.inputs.network else {
+        return;
+    };
+    let section = &file.content.network;
+    if let Some(name) = given_text(&section.system_channel_id)
+        && !cx.wanted.has_system_channel
+    {
+        let message = "`systemChannelID` has no effect: the network has no system channel";
+        let help = "remove it, or name the profile of the system channel in `genesisProfile`";
+        cx.report_at(Code::IgnoredKey, &name.place, message, help);
+    }
+    for chaincode in &section.chaincodes {
+        // Fabric 1.4 always calls `Init`.
+        if let Some(first) = chaincode.init_arguments.iter().flatten().next()
+            && chaincode.init_required.is_none()
+            && cx.version.features().lifecycle
+        {
+            let message = "`initArguments` has no effect without `initRequired`";
+            let help = "add `initRequired: true`, or remove `initArguments`";
+            cx.report_at(Code::IgnoredKey, &first.place, message, help);
+        }
+    }
+}

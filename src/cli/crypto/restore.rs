@@ -1,0 +1,60 @@
+//! `fabkube crypto restore`: the way back from `--new-network`.
+
+use crate::cli::progress::Bar;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::report;
+use fabkube_generate::pipeline::{self, Saved};
+use fabkube_model::{Project, first};
+use std::path::{Path, PathBuf};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// A folder `replaced-DATE` in `crypto-config`
+    folder: PathBuf,
+}
+
+impl Args {
+    pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+        let project = args.project(None);
+        let kept = args.reported(|_| pipeline::restore(&project, &self.folder, &Bar::new()))?;
+        report::line(format!(
+            "restored the keys, blocks and lock file of `{}`",
+            self.folder.display()
+        ));
+        report_folder(&project, &kept);
+        report::line("next: undo any later edits of your YAML files, and render again");
+        Ok(())
+    }
+}
+
+fn report_folder(project: &Project, name: &Path) {
+    report::line(format!(
+        "moved the replaced files to `{}`, which git ignores",
+        project.crypto_store().join(name).display()
+    ));
+}
+
+/// Prints what a new network has replaced, if anything, and the way back.
+pub(in crate::cli) fn report_new_network(project: &Project, saved: &Saved, args: &ProjectArgs) {
+    let Some(folder) = &saved.replaced else {
+        return;
+    };
+    let again = args.same_flags();
+    let orgs = &saved.additions.replaced_cas;
+    if !orgs.is_empty() {
+        let orgs = first(5, orgs.iter());
+        report::line(format!("generated new self-signed CAs for {orgs}"));
+    }
+    for channel in &saved.additions.kept_blocks {
+        args.reporter.line(format!(
+            "note: the genesis block of `{channel}` stays, because other companies share it; to \
+             give it up, run `fabkube crypto generate --new-network{again}`"
+        ));
+    }
+    report_folder(project, folder);
+    args.reporter.line(format!(
+        "note: to go back to the old network, run `fabkube crypto restore {}{again}`, and undo \
+         your edits",
+        folder.display()
+    ));
+}

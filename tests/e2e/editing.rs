@@ -1,0 +1,173 @@
+//! Edits before the first deployment, and the same edits piped over a running network by mistake.
+
+use crate::files::Files;
+use crate::network::{Network, eventually, within};
+use serde_json::json;
+
+const CLASS: &str = "e2e-editing";
+const NEW_NETWORK: &str = "fabkube render --new-network";
+const WITHOUT_KEYS: &str = "rm -r crypto-config channel-artifacts fabkube.lock";
+
+/// Each changes what a first `render` has fixed.
+const EDITS: [fn(&mut Files); 10] = [
+    |files| files.values["peer"]["stateDatabase"] = "leveldb".into(),
+    |files| files.values["peer"]["storage"]["size"] = "20Gi".into(),
+    |files| files.values["orderer"]["storage"]["className"] = CLASS.into(),
+    |files| files.values["namespaces"]["name"] = "e2e-moved".into(),
+    |files| files.domain = "example.org",
+    |files| files.batch_size = 7,
+    |files| files.capability = "V2_5",
+    |files| files.orderers = vec![1],
+    |files| files.values["addressing"] = "domain".into(),
+    |files| files.fabric = "3.1",
+];
+
+fn smallest(database: &str) -> Files {
+    Files {
+        orgs: [(1, 1)].into(),
+        values: json!({"peer": {"stateDatabase": database}}),
+        ..Files::default()
+    }
+}
+
+/// Creates [`CLASS`] with the provisioner of the cluster's first class.
+fn create_class(network: &Network) {
+    let classes = network.json("kubectl get storageclasses -o json");
+    let first = &classes["items"][0];
+    let class = json!({
+        "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": CLASS},
+        "provisioner": first["provisioner"].as_str().unwrap_or("example.com/none"),
+        "volumeBindingMode": first["volumeBindingMode"],
+    });
+    network.sh(&format!(
+        "kubectl get storageclass {CLASS} || kubectl create -f - <<<'{class}'"
+    ));
+}
+
+#[test]
+#[ignore = "needs a cluster"]
+fn long_each_edit_after_a_render() {
+    for (index, edit) in EDITS.into_iter().enumerate() {
+        let database = if index == 0 { "couchdb" } else { "leveldb" };
+        let mut network = Network::new(&format!("edit{index}"), smallest(database));
+        create_class(&network);
+        network.sh("fabkube render");
+        edit(&mut network.files);
+        network.write();
+
+        let (Ok(said) | Err(said)) = network.try_sh("fabkube render 2>&1 >/dev/null");
+        if said.contains("--new-network") {
+            network.sh(NEW_NETWORK);
+        }
+        network.green();
+        network.transact("car");
+        network.sh(&format!("kubectl delete storageclass {CLASS}"));
+    }
+}
+
+#[test]
+#[ignore = "needs a cluster"]
+fn mistakes_over_a_running_network() {
+    let mut network = Network::piped("mistakes", smallest("couchdb"));
+    network.transact("car");
+    refused_stateful_sets(&mut network);
+
+    // The other network has the same CAs, other domains, or only other keys.
+    for (domain, commands, asset) in [
+        ("example.com", NEW_NETWORK, "bus"),
+        ("example.org", NEW_NETWORK, "van"),
+        ("example.com", WITHOUT_KEYS, "cab"),
+    ] {
+        pipe_other_network(&mut network, domain, commands);
+        if asset == "van" {
+            network.apply("").unwrap();
+        } else {
+            network.green();
+        }
+        network.transact(asset);
+        network.has_asset("car");
+    }
+    start_again(&mut network);
+}
+
+/// Restarts the peer and the orderer, and waits until the orderer is ready.
+fn restart_nodes(network: &Network) {
+    network.sh("kubectl -n $NS delete pod -l statefulset.kubernetes.io/pod-name --now");
+    eventually(|| {
+        network.try_sh("kubectl -n $NS wait --for condition=Ready pod/orderer-orderer0-0")
+    });
+}
+
+fn refused_stateful_sets(network: &mut Network) {
+    for edit in &EDITS[..3] {
+        edit(&mut network.files);
+    }
+    network.start_pipe().unwrap_err();
+    let job = within(120, || network.jobs_result().ok_or("the Job runs".into()));
+    assert!(job.unwrap_err().contains("FK0921"));
+    for command in ["fabkube status", "fabkube plan"] {
+        assert!(network.try_sh(command).unwrap_err().contains("FK0921"));
+    }
+    restart_nodes(network);
+    network.sh("kubectl -n $NS wait --for condition=Ready pod/org1-peer0-0 --timeout 3m");
+    network.has_asset("car");
+
+    // As the Job says: the volumes go back, and `apply` changes the database.
+    network.files = smallest("leveldb");
+    network.apply("").unwrap();
+    network.has_asset("car");
+}
+
+/// The pipe, `status` and `apply` must all name the way to start again.
+#[track_caller]
+fn assert_is_other_network(network: &Network) {
+    for said in [
+        network.pipe().unwrap_err(),
+        network.try_sh("fabkube status").unwrap_err(),
+        network.apply("--allow-destructive").unwrap_err(),
+    ] {
+        assert!(
+            said.contains("another network") && said.contains("--delete-volumes"),
+            "{said}"
+        );
+    }
+}
+
+/// Pipes a copy of the project that `commands` have made another network, and restarts the nodes.
+fn pipe_other_network(network: &mut Network, domain: &'static str, commands: &str) {
+    let pods = network.pods();
+    let own = (network.folder.clone(), network.files.clone());
+    network.sh("rm -rf ../$NS.copy; cp -a . ../$NS.copy");
+    network.folder.set_extension("copy");
+    network.files.domain = domain;
+    network.write();
+    network.sh(commands);
+    assert_is_other_network(network);
+    assert_eq!(network.pods(), pods);
+    restart_nodes(network);
+
+    std::fs::remove_dir_all(&network.folder).unwrap();
+    (network.folder, network.files) = own;
+    let said = network.try_sh("fabkube status").unwrap_err();
+    assert!(
+        said.contains("fabkube apply") && !said.contains("--delete-volumes"),
+        "{said}"
+    );
+}
+
+fn start_again(network: &mut Network) {
+    network.sh("fabkube destroy --yes");
+    network.files.values["peer"]["storage"]["size"] = "20Gi".into();
+    assert!(network.pipe().unwrap_err().contains("FK0921"));
+
+    network.sh(WITHOUT_KEYS);
+    assert_is_other_network(network);
+    network.sh("fabkube destroy --delete-volumes --confirm $NS");
+    network.green();
+
+    // This leaves the records, which must not count without their volumes.
+    network.sh("fabkube destroy --yes; kubectl -n $NS delete pvc --all");
+    network.sh(NEW_NETWORK);
+    network.green();
+    network.transact("car");
+}
