@@ -5,7 +5,8 @@ use super::print;
 use super::project_args::ProjectArgs;
 use super::report::Reporter;
 use super::template_args::TemplateArgs;
-use fabkube_generate::pipeline;
+use fabkube_generate::Manifest;
+use fabkube_generate::pipeline::{self, RenderedObjects};
 use fabkube_model::{Problem, Problems, Project, Stop};
 
 #[derive(Debug, clap::Args)]
@@ -34,13 +35,18 @@ impl Args {
     fn check_each(&self, args: &ProjectArgs, problems: &mut Problems) -> Result<String, Stop> {
         let mut summary = String::new();
         let mut found = Vec::new();
+        let mut rendered = RenderedObjects::default();
         let mut ended = Ok(());
         for project in args.each_project()? {
             let mut own = args.problems();
             let result = self.check(&project, &mut own);
             match own.absorb(result) {
-                Ok(objects) => {
-                    summary.extend(project.environment.iter().map(|name| format!("{name}: ")));
+                Ok(manifests) => {
+                    if let Some(name) = &project.environment {
+                        rendered.add(name, &manifests, problems);
+                        summary += &format!("{name}: ");
+                    }
+                    let objects = manifests.len();
                     summary += &format!("no problems; {objects} objects would be rendered\n");
                 }
                 Err(Stop::Reported) => ended = ended.and(Err(Stop::Reported)),
@@ -59,10 +65,12 @@ impl Args {
             problem.message = format!("{}: {}", environments.join(", "), problem.message);
             problems.push(problem);
         }
-        ended.map(|()| summary)
+        ended?;
+        problems.stop_on_errors()?;
+        Ok(summary)
     }
 
-    fn check(&self, project: &Project, problems: &mut Problems) -> Result<usize, Stop> {
+    fn check(&self, project: &Project, problems: &mut Problems) -> Result<Vec<Manifest>, Stop> {
         let templates = self.templates.load(project, problems)?;
         pipeline::check(project, &templates, problems)
     }

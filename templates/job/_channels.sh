@@ -173,7 +173,8 @@ join_peer() {
 newest_block() {
   local peer_log=$work/newest.$BASHPID
   fetch_block newest /dev/null
-  sed -n 's/.*Received block: \([0-9]*\)$/\1/p' "$peer_log" | head -n 1
+  sed -n 's/.*Received block: \([0-9]*\)$/\1/p' "$peer_log" | grep --max-count 1 . ||
+    fail "\`peer\` has logged no block"
 }
 
 # A new peer is ready before it has all blocks. It may take any time, as long as it gets on.

@@ -74,8 +74,11 @@ get() {
     '"$1" "$files/network.json"
 }
 
+# A failure of jq does not mean "no".
 holds() {
-  [[ $(get "$@") == true ]]
+  local answer
+  answer=$(get "$@") || exit
+  [[ $answer == true ]]
 }
 
 for_each_channel() {

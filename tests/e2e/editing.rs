@@ -55,11 +55,12 @@ fn long_each_edit_after_a_render() {
         edit(&mut network.files);
         network.write();
 
-        let (Ok(said) | Err(said)) = network.try_sh("fabkube render 2>&1 >/dev/null");
-        if said.contains("--new-network") {
+        if let Err(said) = network.pipe() {
+            assert!(said.contains("--new-network"), "{said}");
             network.sh(NEW_NETWORK);
+            assert_eq!(network.pipe(), Ok(()));
         }
-        network.green();
+        network.check_plan();
         network.transact("car");
         network.sh(&format!("kubectl delete storageclass {CLASS}"));
     }
@@ -162,7 +163,10 @@ fn start_again(network: &mut Network) {
 
     network.sh(WITHOUT_KEYS);
     assert_is_other_network(network);
-    network.sh("fabkube destroy --delete-volumes --confirm $NS");
+    network
+        .try_sh("fabkube destroy --delete-volumes --confirm $NS")
+        .unwrap_err();
+    network.sh("fabkube destroy --delete-volumes --confirm other/$NS");
     network.green();
 
     // This leaves the records, which must not count without their volumes.

@@ -1,7 +1,7 @@
 //! How to reach one port of a node.
 
 use crate::{Error, Result};
-use fabric_proto::TlsIdentity;
+use fabric_proto::{TlsIdentity, pem};
 use futures_util::future::BoxFuture;
 use sha2::{Digest, Sha256};
 use std::net::SocketAddr;
@@ -11,7 +11,6 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, ToSocketAddrs};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
-use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
 use tracing::debug;
@@ -62,7 +61,7 @@ impl Tls {
         }
 
         let mut store = RootCertStore::empty();
-        store.add_parsable_certificates(CertificateDer::pem_slice_iter(roots).flatten());
+        store.add_parsable_certificates(certificates(roots));
         if store.is_empty() {
             return Err(unusable("no TLS root certificate"));
         }
@@ -80,12 +79,8 @@ impl Tls {
                 certificate_hash: Vec::new(),
             });
         };
-        let chain: Vec<_> = CertificateDer::pem_slice_iter(identity.certificate)
-            .flatten()
-            .collect();
-        // The parser's error could quote the key.
-        let key =
-            PrivateKeyDer::from_pem_slice(identity.key).map_err(|_| unusable("invalid TLS key"))?;
+        let chain = certificates(identity.certificate);
+        let key = private_key(identity.key).ok_or_else(|| unusable("invalid TLS key"))?;
         Ok(Self {
             certificate_hash: chain.iter().take(1).flat_map(Sha256::digest).collect(),
             config: builder
@@ -93,6 +88,27 @@ impl Tls {
                 .map_err(unusable)?,
         })
     }
+}
+
+/// The list is empty if the text is invalid.
+fn certificates(text: &[u8]) -> Vec<CertificateDer<'static>> {
+    let blocks = pem::certificates(text).unwrap_or_default();
+    blocks
+        .iter()
+        .map(|block| block.der.to_vec().into())
+        .collect()
+}
+
+fn private_key(text: &[u8]) -> Option<PrivateKeyDer<'static>> {
+    pem::read(text)
+        .ok()?
+        .iter()
+        .find_map(|block| match block.label {
+            "PRIVATE KEY" => Some(PrivateKeyDer::Pkcs8(block.der.to_vec().into())),
+            "EC PRIVATE KEY" => Some(PrivateKeyDer::Sec1(block.der.to_vec().into())),
+            "RSA PRIVATE KEY" => Some(PrivateKeyDer::Pkcs1(block.der.to_vec().into())),
+            _ => None,
+        })
 }
 
 /// One port of a node.

@@ -19,6 +19,7 @@ pub mod ledger;
 pub mod msp;
 pub mod orderer;
 pub mod peer;
+pub mod pem;
 pub mod policies;
 pub mod rpc;
 pub mod schema;

@@ -1,7 +1,7 @@
 //! Declares messages once, with the field numbers and names of fabric-protos. `messages!` turns a
 //! declaration into the struct to encode and the [`Schema`] for JSON.
 
-use super::wire::Fields;
+use super::wire::{Fields, Raw};
 use prost::Message;
 use std::collections::BTreeMap;
 
@@ -38,6 +38,9 @@ macro_rules! messages {
     };
 }
 pub(super) use messages;
+
+/// How deep messages can be nested. Fabric's deepest messages are policies, far below this limit.
+pub const MAX_DEPTH: usize = 200;
 
 /// What the JSON output needs to know about a message.
 #[derive(Debug)]
@@ -182,6 +185,19 @@ impl Field {
     pub const fn until(mut self, last: Major) -> Self {
         self.releases.1 = last;
         self
+    }
+
+    /// Whether the content on the wire can belong to the field.
+    pub fn fits(&self, raw: Raw<'_>) -> bool {
+        let is_number = matches!(
+            self.kind,
+            Kind::Bool | Kind::Int32 | Kind::Int64 | Kind::Uint32 | Kind::Uint64 | Kind::Enum(_)
+        ) && self.label != Label::Map;
+        match raw {
+            Raw::Varint(_) => is_number,
+            Raw::Bytes(_) => !is_number,
+            Raw::Other => false,
+        }
     }
 
     pub fn is_in(&self, major: Major) -> bool {

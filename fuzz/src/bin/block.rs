@@ -14,6 +14,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     }
     if let Ok(block) = fabkube_generate::first_block(bytes) {
         let _ = (block.msps(), block.foreign_policies("Org1MSP"));
+        drop(block.in_words());
     }
     if let Ok(current) = Current::from_bytes(bytes, Place::default(), problems) {
         SAMPLE

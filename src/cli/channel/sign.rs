@@ -49,7 +49,7 @@ impl Sign {
             channel: update.channel.clone(),
             profile: None,
         };
-        let files = pipeline::try_channel(&project.project(Some(choice)));
+        let files = pipeline::try_channel(&project.project(Some(choice)), problems);
         problems.extend(files.and_then(|files| files.doubt(&update)));
         problems.stop_on_errors()?;
         if self.envelope {

@@ -103,7 +103,8 @@ impl Update {
         };
         let updates = match target {
             Some(target) => {
-                let files = pipeline::try_channel(&project.project(Some(self.choice(&current))));
+                let files =
+                    pipeline::try_channel(&project.project(Some(self.choice(&current))), problems);
                 current.updates_to(target.for_users_of(files.as_ref()), form, problems)?
             }
             None => self.updates_of_files(project, &current, form, problems)?,

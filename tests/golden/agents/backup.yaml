@@ -299,7 +299,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-f215bb08845a37e301c9
+    checksum/manifest: sha256-7b20153a6ebadd043dfa
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid

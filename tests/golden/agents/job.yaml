@@ -29,7 +29,7 @@ metadata:
     app.kubernetes.io/part-of: contracts
     fabkube/job: contracts
   annotations:
-    checksum/manifest: sha256-f37a64c89e71c5543fb0
+    checksum/manifest: sha256-8bce28bd66b5ecd72e66
 rules:
   - apiGroups:
       - ""
@@ -127,6 +127,17 @@ rules:
       - org2-peer0-0
     verbs:
       - delete
+  - apiGroups:
+      - ""
+    resources:
+      - persistentvolumeclaims
+    resourceNames:
+      - data-orderer-orderer0-0
+      - data-org1-peer0-0
+      - data-org1-peer1-0
+      - data-org2-peer0-0
+    verbs:
+      - patch
   - apiGroups:
       - batch
     resources:
@@ -256,22 +267,16 @@ spec:
           volumeMounts:
             - name: msp-1
               mountPath: /etc/fabkube/orderer-msp/msp
-              readOnly: true
             - name: tls-1
               mountPath: /etc/fabkube/orderer-msp/tls
-              readOnly: true
             - name: msp-2
               mountPath: /etc/fabkube/org1-msp/msp
-              readOnly: true
             - name: tls-2
               mountPath: /etc/fabkube/org1-msp/tls
-              readOnly: true
             - name: msp-3
               mountPath: /etc/fabkube/org2-msp/msp
-              readOnly: true
             - name: tls-3
               mountPath: /etc/fabkube/org2-msp/tls
-              readOnly: true
       volumes:
         - name: msp-1
           secret:

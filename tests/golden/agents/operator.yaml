@@ -106,7 +106,7 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-61c698ae30159289eddd
+    checksum/manifest: sha256-c3e7977fb2fc8461ea70
 rules:
   - apiGroups:
       - ""
@@ -199,6 +199,16 @@ rules:
     verbs:
       - delete
   - apiGroups:
+      - ""
+    resources:
+      - persistentvolumeclaims
+    resourceNames:
+      - data-orderer-orderer0-0
+      - data-orderer-orderer1-0
+      - data-orderer-orderer2-0
+    verbs:
+      - patch
+  - apiGroups:
       - batch
     resources:
       - jobs
@@ -274,7 +284,7 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-aca503d346e977d049c2
+    checksum/manifest: sha256-affdf8a3e75243a26a6e
 rules:
   - apiGroups:
       - ""
@@ -362,6 +372,15 @@ rules:
       - org1-peer1-0
     verbs:
       - delete
+  - apiGroups:
+      - ""
+    resources:
+      - persistentvolumeclaims
+    resourceNames:
+      - data-org1-peer0-0
+      - data-org1-peer1-0
+    verbs:
+      - patch
   - apiGroups:
       - batch
     resources:
@@ -572,7 +591,7 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-d543e54c5601edacd6e0
+    checksum/manifest: sha256-8991a3ce9013c3613181
 spec:
   replicas: 1
   strategy:
@@ -645,10 +664,8 @@ spec:
           volumeMounts:
             - name: msp-1
               mountPath: /etc/fabkube/orderer-msp/msp
-              readOnly: true
             - name: tls-1
               mountPath: /etc/fabkube/orderer-msp/tls
-              readOnly: true
       volumes:
         - name: msp-1
           secret:
@@ -684,7 +701,7 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-2b446b26793ceb58289e
+    checksum/manifest: sha256-224736befae9621f5047
 spec:
   replicas: 1
   strategy:
@@ -757,10 +774,8 @@ spec:
           volumeMounts:
             - name: msp-1
               mountPath: /etc/fabkube/org1-msp/msp
-              readOnly: true
             - name: tls-1
               mountPath: /etc/fabkube/org1-msp/tls
-              readOnly: true
       volumes:
         - name: msp-1
           secret:

@@ -27,7 +27,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-e3e7c8ed1723b59839b9
+    checksum/manifest: sha256-a2054c3996641a054394
 rules:
   - apiGroups:
       - ""
@@ -126,6 +126,17 @@ rules:
     verbs:
       - delete
   - apiGroups:
+      - ""
+    resources:
+      - persistentvolumeclaims
+    resourceNames:
+      - data-orderer-orderer0-0
+      - data-org1-peer0-0
+      - data-org1-peer1-0
+      - data-org2-peer0-0
+    verbs:
+      - patch
+  - apiGroups:
       - batch
     resources:
       - jobs
@@ -176,7 +187,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-25717762ae4945d32140
+    checksum/manifest: sha256-1709bf1a6b9e4b19bfd8
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow
@@ -231,22 +242,16 @@ spec:
         volumeMounts:
           - name: msp-1
             mountPath: /etc/fabkube/orderer-msp/msp
-            readOnly: true
           - name: tls-1
             mountPath: /etc/fabkube/orderer-msp/tls
-            readOnly: true
           - name: msp-2
             mountPath: /etc/fabkube/org1-msp/msp
-            readOnly: true
           - name: tls-2
             mountPath: /etc/fabkube/org1-msp/tls
-            readOnly: true
           - name: msp-3
             mountPath: /etc/fabkube/org2-msp/msp
-            readOnly: true
           - name: tls-3
             mountPath: /etc/fabkube/org2-msp/tls
-            readOnly: true
       volumes:
         - name: msp-1
           secret:

@@ -97,6 +97,23 @@ fn image_is_built_once_and_loaded_into_kind() {
 }
 
 #[test]
+fn a_build_gets_ignored_files_only_through_the_dockerignore() {
+    let project = project();
+    project.write(".gitignore", ".env\n.npmrc\n*.jar\n");
+    for name in [".env", ".npmrc", "sub/.git/config", "app.jar"] {
+        project.write(&format!("code/{name}"), "");
+    }
+    let ran = build(&project, "kind-dev", "");
+    assert_contains!(ran, "Assets\nDockerfile\ngo.mod\nmain.go\ndocker save");
+
+    project.write("code/Dockerfile", "FROM scratch");
+    project.write("code/.dockerignore", "!app.jar");
+    let ran = build(&project, "kind-dev", "");
+    assert_contains!(ran, "\napp.jar\n");
+    assert_lacks!(ran, "\n.env\n");
+}
+
+#[test]
 fn a_build_gets_hidden_folders() {
     let project = project();
     project.write("code/.mvn/maven.config", "");

@@ -1,5 +1,6 @@
 //! Updates after which a channel would not work. See also `conformance::trial`.
 
+use crate::render::jobs::endorsers;
 use crate::support::{Project, Ran};
 
 const WRITERS: &str = r#"Writers: {Type: Signature, Rule: "OR('OrdererMSP.member')"}"#;
@@ -66,8 +67,10 @@ fn scripts_ask_two_peers_if_a_policy_needs_them() {
         "network.yaml",
         "  chaincodes: [{name: basic, image: a/b:1, channels: [mychannel]}]\n",
     );
-    let approval_and_commit = "|(@Org1MSP >1)|((@Org1MSP >1)+(@Org2MSP >0)>=2)|";
-    assert_contains!(project.stdout("render"), approval_and_commit);
+    assert_eq!(
+        endorsers(&project, "committers"),
+        ["org1-peer0", "org1-peer1", "org2-peer0"]
+    );
 }
 
 #[test]
@@ -78,7 +81,10 @@ fn scripts_get_exact_sets_if_gates_compete_for_signatures() {
         "  chaincodes: [{name: basic, image: a/b:1, initRequired: true, channels: [{name: \
          mychannel, policy: \"AND(OR('Org2MSP.peer', 'Org1MSP.peer'), 'Org1MSP.peer')\"}]}]\n",
     );
-    assert_contains!(project.stdout("render"), "|(@Org1MSP ==2)|");
+    assert_eq!(
+        endorsers(&project, "initializers"),
+        ["org1-peer0", "org1-peer1"]
+    );
 }
 
 #[test]

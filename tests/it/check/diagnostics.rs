@@ -37,6 +37,8 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::TrackedSecrets, "needs a git repository"),
     (Code::OtherManifests, "needs an earlier run"),
     (Code::KeysNotIgnored, "needs a git repository"),
+    (Code::UnreadableRepository, "needs a git repository"),
+    (Code::TrackedSourcesLeftOut, "needs a git repository"),
     (
         Code::ProjectLocked,
         "needs a concurrent run that lasts two minutes",

@@ -73,13 +73,13 @@ fn check_names_the_environment_and_so_do_remedies() {
     let project = stage_and_prod();
     project.ok("render -e prod");
     project.append("environments/stage/values.yaml", "peeer: {}\n");
-    project.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 7s");
-    let remedy = "`fabkube -e prod channel genesis --replace";
+    project.ok("check -e prod");
+    std::fs::remove_dir_all(project.join("environments/prod/channel-artifacts")).unwrap();
+    let remedy = "`fabkube -e prod render --new-network";
     let said = project.fabkube("check").wrong().stdout;
     assert_contains!(said, "error[FK0104]: stage: ");
     assert_contains!(said, remedy);
-    assert_contains!(project.stderr("render -e prod"), remedy);
-    project.ok("check -e prod");
+    assert_contains!(project.refusal("render -e prod"), remedy);
 }
 
 #[test]
@@ -88,6 +88,27 @@ fn a_broken_environment_keeps_its_namespace() {
     project.ok("render -e prod");
     project.write("environments/prod/values.yaml", "{");
     assert_contains!(project.refusal("render -e stage -n prod"), "FK1014");
+}
+
+#[test]
+fn a_user_gets_no_secret_in_the_namespace_of_another_environment() {
+    let project = stage_and_prod();
+    let user = "orgs: {org1.example.com: {users: {shop: {secretNamespace: prod}}}}\n";
+    project.append("environments/stage/values.yaml", user);
+    assert_count!(project.fabkube("check").wrong().stdout, "error[FK1014]", 1);
+}
+
+#[test]
+fn check_finds_any_object_that_two_environments_render() {
+    let project = stage_and_prod();
+    let dashboard = "monitoring: {dashboard: {enabled: true, namespace: grafana}}\n";
+    project.append("environments/prod/values.yaml", dashboard);
+    project.ok("check");
+    project.append("environments/stage/values.yaml", dashboard);
+    assert_contains!(
+        project.fabkube("check").wrong().stdout,
+        "`prod` and `stage` both render the ConfigMap `sample-dashboard` in `grafana`"
+    );
 }
 
 #[test]

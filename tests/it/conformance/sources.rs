@@ -207,7 +207,8 @@ fn is_packed_alike(language: &str, folder: &str, files: &[(&str, &str)]) {
     project.append("network.yaml", &format!("  chaincodes:\n{chaincode}"));
     project.write("own.yaml", "chaincode: {runtime: dind}\n");
     for path in STRAY_FILES {
-        project.write(&format!("{folder}/{path}"), path);
+        // As a comment, the text of the `.gitignore` excludes nothing.
+        project.write(&format!("{folder}/{path}"), &format!("# {path}"));
     }
     for path in INDEXES {
         project.write(

@@ -2,6 +2,8 @@
 
 use crate::support::Project;
 use fabkube_generate::{Certificate, MspFolder, Revocations};
+use ring::rand::SystemRandom;
+use ring::signature::{ECDSA_P256_SHA256_ASN1_SIGNING, EcdsaKeyPair};
 use serde_json::Value;
 use std::path::Path;
 
@@ -30,6 +32,41 @@ fn is_revoked(project: &Project, certificate: &Certificate) -> bool {
     Revocations::of(&msp(project)).has(certificate)
 }
 
+fn remove_old_certificates(project: &Project) {
+    for file in project.tree(ORG).into_keys() {
+        let file = format!("{ORG}/{}", file.display());
+        if file.contains("/renewed-") {
+            project.remove(&file);
+        }
+    }
+}
+
+/// Gives a user's key a certificate with another serial number, and keeps the old one.
+fn renew_with_another_tool(project: &Project, user: &str) {
+    let old = certificate(project, user);
+    let key = pem::parse(project.bytes(&format!("{ORG}/ca/priv_sk"))).unwrap();
+    let random = SystemRandom::new();
+    let key = EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_ASN1_SIGNING, key.contents(), &random);
+
+    // The signed part has a header of 4 bytes, and the algorithm after it has 12.
+    let length = 4 + usize::from(u16::from_be_bytes([old.der[6], old.der[7]]));
+    let mut content = old.der[4..][..length + 12].to_vec();
+    let within_serial = 16;
+    content[within_serial] ^= 1;
+    let signature = key.unwrap().sign(&random, &content[..length]).unwrap();
+    content.extend([3, u8::try_from(signature.as_ref().len() + 1).unwrap(), 0]);
+    content.extend_from_slice(signature.as_ref());
+    let [high, low] = u16::try_from(content.len()).unwrap().to_be_bytes();
+    let new = pem::Pem::new(
+        "CERTIFICATE",
+        [vec![0x30, 0x82, high, low], content].concat(),
+    );
+
+    let kept = format!("{ORG}/users/{user}/old/signcerts/cert.pem");
+    project.write(&kept, &project.read(&path(user)));
+    project.write(&path(user), &pem::encode(&new));
+}
+
 fn render(project: &Project, template: &str) -> String {
     project.stdout(&format!("render --show-only {template}"))
 }
@@ -46,6 +83,62 @@ fn revoking_covers_all_certificates_of_a_key() {
     let before = project.tree("");
     project.ok(&format!("crypto revoke {USER}"));
     assert!(project.tree("") == before);
+}
+
+#[test]
+fn revoking_covers_certificates_in_deleted_folders_and_on_other_branches() {
+    let [ours, theirs] = [Project::sample_with_stores(), Project::sample_with_stores()];
+    let mut all = vec![certificate(&ours, USER)];
+    for branch in [&ours, &theirs, &theirs] {
+        branch.ok(&format!("crypto renew --node {USER}"));
+        all.push(certificate(branch, USER));
+    }
+    remove_old_certificates(&ours);
+    assert!(!all.iter().any(|one| is_revoked(&ours, one)));
+
+    for command in ["crypto revoke", "crypto renew --new-key --node"] {
+        let clone = Project::copy_of(ours.path());
+        clone.ok(&format!("{command} {USER}"));
+        assert!(all.iter().all(|one| is_revoked(&clone, one)), "{command}");
+    }
+}
+
+#[test]
+fn a_planted_copy_does_not_prevent_a_revocation() {
+    let project = Project::sample_with_stores();
+    let real = certificate(&project, USER);
+    let mut der = real.der.clone();
+    *der.last_mut().unwrap() ^= 1;
+    let copy = pem::encode(&pem::Pem::new("CERTIFICATE", der));
+    project.write(&format!("{ORG}/users/{USER}/a/signcerts/a.pem"), &copy);
+    project.ok(&format!("crypto revoke {USER}"));
+    assert!(is_revoked(&project, &real));
+
+    project.write(&path(USER), &copy);
+    assert_contains!(project.stderr(&format!("crypto revoke {USER}")), "FK0372");
+}
+
+#[test]
+fn a_key_that_counts_twice_is_reported_until_it_is_replaced() {
+    let project = Project::sample();
+    project.write("values.yaml", "orgs: {Org1: {users: {bob: {role: admin}}}}");
+    project.replace(
+        "configtx.yaml",
+        "OR('Org1MSP.admin')",
+        "AND('Org1MSP.admin', 'Org1MSP.admin')",
+    );
+    assert_lacks!(project.stderr("render"), "FK0385");
+
+    let remedy = format!("crypto renew --new-key --node {ADMIN}");
+    let renewed = project.stderr(&format!("crypto renew --node {USER} --node {ADMIN}"));
+    assert_contains!(renewed, &format!("`fabkube {remedy}`"));
+    remove_old_certificates(&project);
+    assert_contains!(project.stdout("check"), "FK0385");
+    project.ok(&remedy);
+    assert_lacks!(project.stdout("check"), "FK0385");
+
+    renew_with_another_tool(&project, ADMIN);
+    assert_contains!(project.stdout("check"), "FK0385");
 }
 
 #[test]
@@ -261,7 +354,7 @@ fn mutual_tls_reaches_nodes_jobs_and_profiles() {
 fn a_valid_certificate_of_a_revoked_key_is_reported() {
     let renewed = Project::sample_with_stores();
     let revoked = Project::sample_with_stores();
-    renewed.ok(&format!("crypto renew --node {USER}"));
+    renew_with_another_tool(&renewed, USER);
     revoked.ok(&format!("crypto revoke {USER}"));
     let list = msp(&revoked).crls.remove(0).bytes;
     renewed.write(

@@ -128,10 +128,10 @@ fn a_certificate_that_only_names_the_ca_is_not_renewed() {
         .filter(|line| !line.starts_with('-'))
         .collect();
     let mut der = BASE64_STANDARD.decode(text).unwrap();
-    // ECDSA with SHA-512 instead of SHA-256, which fabkube cannot verify.
+    // ECDSA with SHA-224 instead of SHA-256, which fabkube cannot verify.
     for start in 0..der.len() {
         if der[start..].starts_with(b"\x2a\x86\x48\xce\x3d\x04\x03\x02") {
-            der[start + 7] = 4;
+            der[start + 7] = 1;
         }
     }
     let forged = BASE64_STANDARD.encode(der);

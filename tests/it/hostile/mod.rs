@@ -1,5 +1,6 @@
 //! Attacks on a project by partners, by pull requests, and by editors of ConfigMaps.
 
+mod blocks;
 mod cluster;
 mod keys;
 mod ledgers;

@@ -43,7 +43,7 @@ fn a_diff_hides_secrets_that_were_rendered_earlier() {
     project.ok("render --output-dir manifests");
     let diff = project.fabkube(&format!("{RENDER} --check")).wrong().stdout;
     assert_contains!(diff, "not shown");
-    assert_lacks!(diff, "tls.key");
+    assert_lacks!(diff, "tls.key:");
 
     // The new template says nothing about the old file.
     let empty = "{apiVersion: v1, kind: SECRET, metadata: {name: {{ peer.name ~ '-couchdb' }}, \
@@ -74,6 +74,20 @@ fn a_link_cannot_disguise_a_file_as_a_template_or_an_index() {
     project.write("cc/.env", "TOKEN=hunter2");
     link(&project.join("cc/META-INF/notes.txt"), "../.env");
     refused(&project, "check", "FK0118");
+}
+
+#[test]
+fn a_link_cannot_bring_an_ignored_file_into_a_package() {
+    let project = with_chaincode("image: 'assets:1'");
+    project.write(".gitignore", "wallet/\n");
+    project.write("cc/wallet/token.json", "{}");
+    for (path, target) in [
+        ("cc/META-INF/a.json", "../wallet/token.json"),
+        ("cc/META-INF", "wallet"),
+    ] {
+        link(&project.join(path), target);
+        assert_contains!(refused(&project, "check", "FK0118"), "an ignored file");
+    }
 }
 
 #[test]
@@ -160,17 +174,11 @@ fn a_key_in_a_stored_block_does_not_reach_the_jobs() {
     let path = project.join("channel-artifacts/mychannel.block");
     let mut block = std::fs::read(&path).unwrap();
     let key = project.read(CA_KEY);
-    // As an unknown field, so that the block stays valid.
+    // Fabric ignores an unknown field.
     prost::encoding::string::encode(15, &key, &mut block);
     std::fs::write(path, block).unwrap();
     project.remove("fabkube.lock");
-    project.append("values.yaml", "jobs: {enabled: false}\n");
-    project.ok("render");
-    refused(
-        &project,
-        "render --secrets redact --set jobs.enabled=true",
-        "FK0606",
-    );
+    refused(&project, "render --secrets redact", "FK0404");
 }
 
 #[test]

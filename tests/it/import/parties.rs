@@ -1,6 +1,7 @@
 //! Export and import between the parties of a consortium. `conformance::parties` tests them with
 //! real Fabric binaries.
 
+use crate::render::jobs::endorsers;
 use crate::render::values::{Objects, expect, parsed};
 use crate::schemas;
 use crate::support::{Project, root, unlines, without_lines};
@@ -197,6 +198,11 @@ fn import_rejects_a_different_genesis_block() {
     );
     mill.ok("import one.yaml");
     assert_eq!(mill.tree("channel-artifacts"), blocks);
+
+    let remedy = "crypto generate --new-network";
+    assert_contains!(mill.refusal("import other.yaml"), remedy);
+    mill.ok(remedy);
+    mill.ok("import other.yaml");
 }
 
 /// The addresses in a genesis block are permanent.
@@ -493,19 +499,12 @@ fn other_parties_endorse_when_the_policy_requires_it() {
     let harbor = Project::other_sample_with_stores("parties/harbor");
     harbor.replace("configtx.yaml", "Organizations: [*Harbor]", BOTH);
     let network = harbor.read("network.yaml");
-    for (policy, asked) in [
-        ("", "harbor ((@HarborMSP >0)+(@MillMSP >0)>=2)"),
-        (
-            ", policy: \"OR('HarborMSP.peer')\"",
-            "harbor (@HarborMSP >0)",
-        ),
-    ] {
+    for (policy, asked) in [("", 2), (", policy: \"OR('HarborMSP.peer')\"", 1)] {
         let chaincode = format!(
             "  chaincodes: [{{name: store, image: 'a/b:1', initRequired: true, channels: \
              [{{name: trade{policy}}}]}}]\n"
         );
         harbor.write("network.yaml", &(network.clone() + &chaincode));
-        let job = harbor.stdout("render");
-        assert!(job.contains(&format!("|{asked}|")), "{policy}: {job}");
+        assert_eq!(endorsers(&harbor, "initializers").len(), asked);
     }
 }

@@ -1,9 +1,15 @@
 //! What a dishonest or outdated partner can and cannot make a company accept.
 
 use crate::support::{Project, Ran, root};
+use base64::prelude::{BASE64_STANDARD, Engine};
 use fabkube_generate::{Current, Review, Signable, Standing};
 use fabkube_live::deploy::{self, Options};
 use fabkube_model::{Place, Problems};
+use fabric_proto::common::{Block, Envelope, Payload};
+use fabric_proto::configtx::ConfigEnvelope;
+use fabric_proto::msp::MspConfig;
+use prost::Message;
+use sha2::{Digest, Sha256};
 
 const MILL: &str = "crypto-config/peerOrganizations/mill.example.com";
 const HARBOR: &str = "crypto-config/peerOrganizations/harbor.example.com";
@@ -70,6 +76,89 @@ fn export_and_import_show_the_same_fingerprints() {
     assert!(
         lines.len() == 4 && lines.iter().all(|line| imported.contains(line)),
         "{imported}"
+    );
+}
+
+#[test]
+fn reviewers_see_the_fingerprint_that_export_prints() {
+    let project = Project::sample_with_stores();
+    let exported = project.stderr("export --same-cluster");
+    let (_, fingerprint) = exported.split_once("`ca.org1.example.com` (").unwrap();
+    let manifests = project.stdout("render --secrets redact");
+    assert_contains!(manifests, &format!("fingerprint: {}", &fingerprint[..71]));
+    // Channels show its first half.
+    assert_contains!(manifests, &format!("{}…", &fingerprint[..39]));
+}
+
+/// A genesis block in which Mill has one more root CA.
+fn with_root(block: &[u8], root: &str) -> Vec<u8> {
+    let mut block = Block::from_bytes(block).unwrap();
+    let mut config = block.config().unwrap();
+    let channel = config.channel_group.as_mut().unwrap();
+    for org in channel
+        .at_mut(&["Application"])
+        .unwrap()
+        .groups
+        .values_mut()
+    {
+        let mut value: MspConfig = org.value("MSP").unwrap();
+        let mut msp = value.fabric().unwrap();
+        if msp.name == "MillMSP" {
+            msp.root_certs.push(root.into());
+            value.config = msp.encode_to_vec();
+            org.replace_value("MSP", &value);
+        }
+    }
+    let transaction = &mut block.data.as_mut().unwrap().data[0];
+    let mut envelope = Envelope::decode(transaction.as_slice()).unwrap();
+    let mut payload = Payload::decode(envelope.payload.as_slice()).unwrap();
+    let content = ConfigEnvelope {
+        config: Some(config),
+        last_update: None,
+    };
+    payload.data = content.encode_to_vec();
+    envelope.payload = payload.encode_to_vec();
+    *transaction = envelope.encode_to_vec();
+    block.header.as_mut().unwrap().data_hash = Sha256::digest(transaction).to_vec();
+    block.to_bytes()
+}
+
+#[test]
+fn a_block_cannot_disguise_the_ca_of_the_founder() {
+    let Founders { harbor, mill, .. } = Founders::new();
+    harbor.ok("channel genesis --found");
+    let export = harbor.stdout("export");
+    let block = harbor.bytes(BLOCK);
+    let own = mill.read(&format!("{MILL}/ca/ca.mill.example.com-cert.pem"));
+    let body: String = own.lines().filter(|line| !line.starts_with('-')).collect();
+    // Go reads Harbor's CA whatever the label is, but lenient readers find Mill's in it.
+    let label = format!("CERTIFICATE-----{body}-----END CERTIFICATE");
+    let root = harbor.read(HARBOR_CA).replace("CERTIFICATE", &label);
+
+    let forged = BASE64_STANDARD.encode(with_root(&block, &root));
+    let mut export: serde_yaml::Value = serde_yaml::from_str(&export).unwrap();
+    export["channels"][0]["block"] = forged.into();
+    mill.write("export.yaml", &serde_yaml::to_string(&export).unwrap());
+    assert_contains!(
+        mill.refusal("import export.yaml"),
+        "`MillMSP` has the CA `unreadable`"
+    );
+}
+
+#[test]
+fn an_unused_certificate_needs_consent_to_become_a_ca() {
+    let Founders { harbor, mill, .. } = Founders::new();
+    harbor.ok("crypto generate");
+    let ca = harbor.read(HARBOR_CA);
+    mill.append(
+        &format!("{MILL}/msp/cacerts/ca.mill.example.com-cert.pem"),
+        &ca,
+    );
+    harbor.write(&format!("{MILL}/msp/cacerts/more.pem"), &ca);
+    harbor.ok("channel genesis --found");
+    assert_contains!(
+        send(&harbor, &mill, &[]).wrong().stderr,
+        "`MillMSP` has the CA `ca.harbor.example.com`"
     );
 }
 
@@ -246,6 +335,37 @@ fn a_proposal_counts_the_valid_signatures_of_administrators() {
 
     first.merge(&right);
     assert_eq!(review(&block, &first).missing(), None);
+}
+
+#[test]
+fn a_signer_who_only_names_the_ca_does_not_count() {
+    let mill = Project::other_sample_with_stores("founders/mill");
+    mill.ok("crypto revoke User1@mill.example.com");
+    mill.ok(&format!("channel update --from {BLOCK} -o update.pb"));
+    let admin = format!("{MILL}/users/Admin@mill.example.com/msp");
+    let real = mill.bytes(&format!(
+        "{admin}/signcerts/Admin@mill.example.com-cert.pem"
+    ));
+    let key = mill.read(&format!("{admin}/keystore/priv_sk"));
+    mill.write("signer/keystore/priv_sk", &key);
+
+    // The OID of the algorithm ends in 2 for the real SHA-256, 1 for SHA-224, and 4 for SHA-512.
+    for (hash, count) in [(2, 1), (1, 0), (4, 0)] {
+        let mut der = pem::parse(&real).unwrap().into_contents();
+        for start in 0..der.len() {
+            if der[start..].starts_with(b"\x2a\x86\x48\xce\x3d\x04\x03\x02") {
+                der[start + 7] = hash;
+            }
+        }
+        let certificate = pem::encode(&pem::Pem::new("CERTIFICATE", der));
+        mill.write("signer/signcerts/cert.pem", &certificate);
+        mill.ok(&format!(
+            "channel sign update.pb --msp-dir signer --msp-id MillMSP -o {hash}.pb"
+        ));
+        let signed = proposal(&mill.bytes(&format!("{hash}.pb")));
+        let signers = review(&mill.bytes(BLOCK), &signed).signers;
+        assert_eq!(signers.len(), count, "{hash}");
+    }
 }
 
 /// Whether a proposal differs from a company's files in a consenter.

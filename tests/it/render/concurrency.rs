@@ -231,7 +231,7 @@ fn a_killed_renewal_loses_nothing_and_can_be_resumed() {
     let before = project.tree("crypto-config");
     let copy = first();
     let mut whole = renew(0).stderr(Stdio::null()).spawn().unwrap();
-    while first() == copy {
+    while first() == copy && whole.try_wait().unwrap().is_none() {
         std::thread::sleep(Duration::from_micros(200));
     }
     let replacing = Instant::now();

@@ -85,7 +85,8 @@ fn a_mistake_in_the_last_stage_leaves_no_keys() {
 
 #[test]
 fn a_lock_file_from_before_the_first_release_gets_one_error() {
-    let project = Project::sample_with_stores();
+    let project = Project::sample();
+    project.ok("render");
     let old = "    volumes:\n      org2-peer0: data 10Gi\n# The end.";
     project.replace("fabkube.lock", "# The end.", old);
     let report = project.refusal("render");

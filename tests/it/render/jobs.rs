@@ -206,3 +206,28 @@ fn objects_of_a_large_network_stay_small() {
         .max();
     assert!(largest < Some(1024 * 1024), "{largest:?}");
 }
+
+/// Running networks have such digests in their records. Never update them to make this test pass.
+#[test]
+fn the_digests_of_settings_are_those_of_earlier_releases() {
+    let manifests = Project::sample_with_stores().stdout("render");
+    let consenter =
+        "Orderer consenter sha256:1200415ac91ad6212a16e386f7a924b525d5e38e3a27ff043dcdea086c06e930";
+    for (setting, digest) in [
+        ("Application/Org1MSP MSP", "e97343010566a3fc225b"),
+        ("Application/Org1MSP policy Admins", "800b34a50a575a8bac1f"),
+        ("Orderer/OrdererOrg MSP", "a67f2aedb943419a944b"),
+        (consenter, "9a7b4a9f2be25f11f91b"),
+    ] {
+        assert_contains!(manifests, &format!(r#""/Channel/{setting}":"{digest}""#));
+    }
+}
+
+/// The peers that the Job asks for one transaction of the first chaincode.
+pub fn endorsers(project: &Project, kind: &str) -> Vec<String> {
+    let channel = first_channel(&Cluster::read(&project.stdout("render")));
+    entries(&channel["chaincodes"][0][kind][0])
+        .filter_map(|peer| peer["address"].as_str()?.split('.').next())
+        .map(str::to_owned)
+        .collect()
+}

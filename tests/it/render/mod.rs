@@ -17,7 +17,7 @@ mod growth;
 mod helm;
 mod hosts_file;
 mod job_scripts;
-mod jobs;
+pub mod jobs;
 mod monitoring;
 mod namespaces;
 pub mod network_policies;

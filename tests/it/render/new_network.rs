@@ -153,6 +153,18 @@ fn only_the_block_and_the_keys_that_do_not_fit_are_replaced() {
 }
 
 #[test]
+fn volumes_recognize_a_replaced_block_but_not_a_new_network() {
+    let project = rendered();
+    let lock = project.read("fabkube.lock");
+    let mut lines = lock.lines();
+    let first = lines.find_map(|line| line.trim().strip_prefix("block: "));
+    let first = first.unwrap();
+    project.ok("channel genesis --replace");
+    assert!(project.stdout("render").contains(first));
+    assert!(!project.stdout(AGAIN).contains(first));
+}
+
+#[test]
 fn another_namespace_shares_no_ca() {
     let project = small();
     // After this preview, neither the lock file nor the block names the namespace.
@@ -260,6 +272,7 @@ fn an_interrupted_run_is_finished_by_the_next() {
 fn a_clone_without_private_keys_gets_its_own() {
     // It has only certificates from cryptogen.
     let project = Project::copy_of(&root().join("tests/fixtures/raft-two-orgs"));
+    assert_contains!(project.refusal("render"), "if the keys are lost");
     project.ok("render --new-network --secrets omit");
     project.ok("render --frozen");
 }

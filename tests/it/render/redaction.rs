@@ -36,8 +36,8 @@ fn a_small_edit_gives_a_small_diff_in_words() {
     assert_contains!(diff(&project), "OR('Org2MSP.member')");
     project.ok("crypto renew --node peer0.org1.example.com");
     let renewed = diff(&project);
-    assert_contains!(renewed, "fingerprint: sha256:");
-    assert_lacks!(renewed, "public key");
+    assert_contains!(renewed, "checksum: ");
+    assert_lacks!(renewed, "fingerprint");
 }
 
 #[test]

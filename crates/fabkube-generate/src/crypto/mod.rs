@@ -21,6 +21,7 @@ pub use rotate::{Choice, Holder, NewAuthorities, NewAuthority, NewKeys, Renewed,
 pub(crate) use rotate::{later, newer, renew, retire_admincerts, revoke, take_renewed};
 pub use store::ca_rotation::stage_in_cluster;
 pub use store::check::check_of_others;
+pub(crate) use store::check::counted_twice::warn_of_keys_counted_twice;
 pub use store::check::gitignore::warn_of_committable_keys;
 pub(crate) use store::check::orphans::note_orphans;
 pub(crate) use store::inventory::list;

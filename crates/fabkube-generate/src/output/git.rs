@@ -13,10 +13,20 @@ use std::path::{Path, PathBuf};
 const RULES: &str = "\n# Written by fabkube: private keys\n/.gitignore\n*.secret.yaml\n";
 
 /// Makes git ignore real Secrets. Call it before they are written. Fails if git tracks one of
-/// their files, because no rule applies to those.
+/// their files, because no rule applies to those, or if that is unknown.
 pub fn ignore_secrets(objects: &[Manifest], dir: &Dir) -> Result<(), Stop> {
     let secrets = secret_files(objects);
-    if let Some(file) = dir.tracked().iter().find(|file| secrets.contains(*file)) {
+    if secrets.is_empty() {
+        return Ok(());
+    }
+    let tracked = dir.tracked().map_err(|error| {
+        let help = "add `--secrets redact` if this folder is for reviews; for real Secrets, make \
+                    `git status` work, or choose an `--output-dir` outside of the repository";
+        Problem::new(Code::TrackedSecrets, error.to_string()).help(help)
+    })?;
+    // On macOS and Windows, a name in another case is the same file.
+    let is_secret = |file: &Path| secrets.contains(Path::new(&fs::slashed(file).to_lowercase()));
+    if let Some(file) = tracked.iter().find(|file| is_secret(file)) {
         let file = dir.path(file);
         let message = format!(
             "git tracks `{}`, so it would commit the real Secret",

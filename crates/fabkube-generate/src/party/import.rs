@@ -378,11 +378,16 @@ fn add(
     }
     if known.is_some() {
         let message = format!("a different `{}` already exists", file.display());
-        let help = "find out which file is right; if it is the imported one, move yours away, and \
-                    import again. If two companies created the same channel, one of them must give \
-                    it up (`fabkube explain parties`). If two different channels have the same \
-                    name, ask the sender to export only the shared channel: `fabkube export \
-                    --channel NAME`";
+        let help = if file.extension().is_some_and(|end| end == "block") {
+            "find out which block is right; if it is the imported one, and your network has never \
+             run, give up all your blocks with `fabkube crypto generate --new-network`, and import \
+             again. If two companies run the same channel, one of them must give it up (`fabkube \
+             explain parties`). If two different channels have the same name, ask the sender to \
+             export only the shared channel: `fabkube export --channel NAME`"
+        } else {
+            "find out which file is right; if it is the imported one, move yours away, and import \
+             again"
+        };
         let places = [&store.place(&file), place];
         problems.report_at_both(Code::ImportConflict, places, message, help);
     }

@@ -47,6 +47,7 @@ pub fn build(
         });
     }
     ignored::warn_of_ignored(options.project, network, templates, problems)?;
+    crypto::warn_of_keys_counted_twice(network, &stores.keys, problems)?;
     crypto::note_orphans(network, &stores.keys, problems)?;
     problems.stop_on_errors()?;
     Ok(build)
@@ -73,7 +74,7 @@ pub fn build_despite_faults(
             let descriptions = renderer
                 .scopes
                 .detached()
-                .descriptions(&content.descriptions(&generated));
+                .descriptions(&content.descriptions(&generated)?);
             let descriptions = renderer.scope(&descriptions, problems);
             Ok::<_, Stop>((content, faults, descriptions))
         },

@@ -85,9 +85,16 @@ pub fn renew(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::Renewed>, Stop> {
-    changing(project, problems, progress, |request, problems| {
+    let renewed = changing(project, problems, progress, |request, problems| {
         crypto::renew(request, choice, problems, progress)
-    })
+    })?;
+    // Mistakes in channels must not stop a renewal. `check` and `render` report them, and give this
+    // warning once they are fixed.
+    if let Ok(network) = load::network_for(project, Stage::Deployment, &mut Problems::new()) {
+        let store = Store::open(&project.crypto_store())?;
+        crypto::warn_of_keys_counted_twice(&network, &store, problems)?;
+    }
+    Ok(renewed)
 }
 
 /// Replaces keys, revokes the old ones, and updates the lock file.

@@ -5,7 +5,7 @@ use super::lock_file::{self, needs_ports};
 use super::{Options, Stores, generate};
 use crate::channel::{self, AddressForm, Encoding, LocalParts};
 use crate::crypto::Material;
-use fabkube_model::{Network, Problems, Project, Stage, Stop};
+use fabkube_model::{Code, Network, Problem, Problems, Project, Stage, Stop};
 
 /// The updates of one channel, in the order of sending, and the unsaved keys in them.
 pub struct ChannelUpdates {
@@ -68,8 +68,26 @@ pub fn channel_updates(
 }
 
 /// A channel as the files define it, if there is a project with this channel and its keys. Commands
-/// that work without one use it only for its identities.
-pub fn try_channel(project: &Project) -> Option<channel::Wanted> {
+/// that work without one use it only to try an update. Warns if the project has the channel, but
+/// cannot be read.
+pub fn try_channel(project: &Project, problems: &mut Problems) -> Option<channel::Wanted> {
+    let wanted = channel_of_files(project);
+    let name = &project.channel.as_ref()?.channel;
+    let is_unknown = || {
+        lock_file::load(project, &mut Problems::new())
+            .is_ok_and(|lock| !lock.channels.contains_key(name))
+    };
+    if wanted.is_none() && !is_unknown() {
+        let message =
+            format!("cannot read `{name}` from your files, so the update is not tried on them");
+        let help = "correct what `fabkube check` reports; `fabkube plan --proposal FILE` tries the \
+                    update on the running channel";
+        problems.push(Problem::new(Code::MayBreakChannel, message).help(help));
+    }
+    wanted
+}
+
+fn channel_of_files(project: &Project) -> Option<channel::Wanted> {
     let problems = &mut Problems::new();
     let network = load::network_for(project, Stage::Channels, problems).ok()?;
     let local = channel::local_parts(network.channels.clone(), None, problems).ok()?;

@@ -3,38 +3,52 @@
 
 use super::Generated;
 use super::bundle::{BundleContent, Packed};
+use crate::channel::{ChannelBlock, first_block};
 use crate::desired;
 use crate::render::Descriptions;
 use fabkube_model::yaml::{self, Mapping, Value};
 use fabkube_model::{Defined, defined};
-use fabkube_model::{Endorsement, Network, names};
+use fabkube_model::{Endorsement, Network, Stop, names};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl BundleContent {
-    /// A file of YAML for each channel and each chaincode.
-    pub(super) fn descriptions(&self, generated: &Generated) -> Descriptions {
+    /// A file of YAML for each channel, each genesis block and each chaincode.
+    pub(super) fn descriptions(&self, generated: &Generated) -> Result<Descriptions, Stop> {
         let network = &generated.network;
-        let channels = self
-            .desired
-            .channels
-            .iter()
-            .map(|channel| ("channel", &channel.name, self.channel(generated, channel)));
+        let mut config_maps = BTreeMap::<_, BTreeMap<_, _>>::new();
+        let mut add = |kind: &str, name: &str, suffix: &str, content: Value| {
+            // Names that differ only in a dot or in case share a ConfigMap.
+            let config_map = format!("{}-{kind}-{}-{suffix}", network.name, names::slug(name));
+            let text = without_lookalikes(&yaml::to_text(&content));
+            let files = config_maps.entry(config_map).or_default();
+            files.insert(format!("{name}.yaml"), text);
+        };
+        for channel in &self.desired.channels {
+            let name = &channel.name;
+            let mut blocks = generated.artifacts.blocks.iter();
+            let block = blocks.find(|block| block.channel == *name);
+            let mut content = self.channel(channel, block);
+            if let Some(block) = block {
+                let first = first_block(&block.bytes).map_err(Stop::Internal)?;
+                content.extend(first.other_rights_than(&self.payload.configs[name]));
+                add("channel", name, "block", first.in_words().into());
+            }
+            add("channel", name, "config", content.into());
+        }
         let chaincodes: BTreeSet<_> = network
             .installed_chaincodes()
             .map(|chaincode| &chaincode.name)
             .collect();
-        let chaincodes = chaincodes
-            .into_iter()
-            .map(|name| ("chaincode", name, self.chaincode(network, name)));
-
-        let mut config_maps = BTreeMap::<_, BTreeMap<_, _>>::new();
-        for (kind, name, content) in channels.chain(chaincodes) {
-            // Names that differ only in a dot or in case share a ConfigMap.
-            let config_map = format!("{}-{kind}-{}-config", network.name, names::slug(name));
-            let files = config_maps.entry(config_map).or_default();
-            files.insert(format!("{name}.yaml"), yaml::to_text(&content));
+        for name in chaincodes {
+            add(
+                "chaincode",
+                name,
+                "config",
+                self.chaincode(network, name).into(),
+            );
         }
+
         if let Some(key) = &self.desired.backup_key {
             let files = [("whoCanReadBackups".to_owned(), key.clone())];
             config_maps.insert(format!("{}-backup-config", network.name), files.into());
@@ -56,7 +70,7 @@ impl BundleContent {
                 );
             }
         }
-        Descriptions {
+        Ok(Descriptions {
             namespace: network
                 .orgs
                 .first()
@@ -64,15 +78,10 @@ impl BundleContent {
                 .unwrap_or_default(),
             labels: names::labels(&network.name, "fabric", names::DESCRIPTION, None),
             config_maps,
-        }
+        })
     }
 
-    fn channel(&self, generated: &Generated, channel: &desired::Channel) -> Value {
-        let block = generated
-            .artifacts
-            .blocks
-            .iter()
-            .find(|block| block.channel == channel.name);
+    fn channel(&self, channel: &desired::Channel, block: Option<&ChannelBlock>) -> Mapping {
         let members = self.desired.members(channel);
         map([
             (
@@ -92,7 +101,7 @@ impl BundleContent {
         ])
     }
 
-    fn chaincode(&self, network: &Network, name: &str) -> Value {
+    fn chaincode(&self, network: &Network, name: &str) -> Mapping {
         let versions: Vec<_> = network
             .installed_chaincodes()
             .filter(|chaincode| chaincode.name == name)
@@ -102,7 +111,7 @@ impl BundleContent {
             .map(|defined| {
                 (
                     defined.of.name.as_str().into(),
-                    definition(network, defined),
+                    definition(network, defined).into(),
                 )
             })
             .collect();
@@ -144,7 +153,7 @@ fn hide_passwords(settings: &mut Value) {
     }
 }
 
-fn definition(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Value {
+fn definition(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Mapping {
     let policy = match &of.endorsement {
         None => "the default of the channel".to_owned(),
         Some(Endorsement::Signature(policy)) => policy.to_string(),
@@ -188,11 +197,22 @@ fn definition(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Valu
     ])
 }
 
-fn map(entries: impl IntoIterator<Item = (&'static str, Value)>) -> Value {
-    Value::Mapping(
-        entries
-            .into_iter()
-            .map(|(key, value)| (key.into(), value))
-            .collect(),
-    )
+fn map(entries: impl IntoIterator<Item = (&'static str, Value)>) -> Mapping {
+    entries
+        .into_iter()
+        .map(|(key, value)| (key.into(), value))
+        .collect()
+}
+
+/// Spells out characters beyond ASCII, which can be invisible or make one name look like another.
+fn without_lookalikes(text: &str) -> String {
+    let mut plain = String::with_capacity(text.len());
+    for character in text.chars() {
+        if character.is_ascii() || character == '…' {
+            plain.push(character);
+        } else {
+            plain += &format!("<U+{:04X}>", u32::from(character));
+        }
+    }
+    plain
 }

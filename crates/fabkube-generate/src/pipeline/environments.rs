@@ -3,13 +3,14 @@
 
 use super::lock_file;
 use crate::crypto;
+use crate::render::Manifest;
 use fabkube_model::fs::{self, Dir};
 use fabkube_model::lock::{Lock, LockPolicy};
 use fabkube_model::{
     Code, HostPort, Network, Place, Problem, Problems, Project, Stage, StateDatabase, Stop,
     addresses, backup, environments,
 };
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 /// Fails if the selected environment has something that belongs to another one. A new network
@@ -43,11 +44,47 @@ pub(super) fn check_isolation(
             own.shared_key(&other)
                 .filter(|_| policy != LockPolicy::Replace)
                 .or_else(|| own.shared_namespace(&other))
+                .or_else(|| own.shared_secret_namespace(&other))
                 .or_else(|| own.foreign_address(network, &other)),
         );
         problems.extend(own.shared_backups(&other));
     }
     problems.stop_on_errors()
+}
+
+/// The objects of the environments that have been checked so far.
+#[derive(Default)]
+pub struct RenderedObjects {
+    /// The environment that renders each kind, namespace and name.
+    owners: BTreeMap<(String, Option<String>, String), String>,
+}
+
+impl RenderedObjects {
+    /// Adds those of an environment. Reports one for each template with objects that are taken.
+    pub fn add(&mut self, environment: &str, manifests: &[Manifest], problems: &mut Problems) {
+        let mut reported = BTreeSet::new();
+        for manifest in manifests {
+            let Manifest {
+                kind,
+                namespace,
+                name,
+                ..
+            } = manifest;
+            let key = (kind.clone(), namespace.clone(), name.clone());
+            if let Some(other) = self.owners.insert(key, environment.to_owned())
+                && reported.insert(&manifest.template)
+            {
+                let mut message = format!(
+                    "the environments `{other}` and `{environment}` both render the {kind} `{name}`"
+                );
+                message.extend(namespace.iter().map(|name| format!(" in `{name}`")));
+                let help = "in the values.yaml of each environment, give it another namespace, or \
+                            enable it in only one; in your own template, make the network's \
+                            namespace part of its name";
+                problems.report_at(Code::SharedNamespace, &manifest.place, message, help);
+            }
+        }
+    }
 }
 
 /// What only one environment may have.
@@ -57,6 +94,8 @@ struct Footprint {
     /// Public keys, or their fingerprints.
     keys: BTreeSet<String>,
     namespaces: BTreeSet<String>,
+    /// Where applications get the keys of users.
+    secret_namespaces: BTreeSet<String>,
     /// Of exposed nodes and external databases.
     addresses: BTreeSet<HostPort>,
     /// A URL or an absolute path, with `/` at its end.
@@ -80,9 +119,13 @@ impl Footprint {
     fn new(project: &Project, network: Option<&Network>, lock: &Lock) -> Self {
         let mut orgs: BTreeSet<_> = lock.orgs.keys().map(PathBuf::from).collect();
         let mut namespaces = BTreeSet::new();
+        let mut secret_namespaces = BTreeSet::new();
         for org in network.iter().flat_map(|network| &network.orgs) {
             orgs.insert(org.dir());
             namespaces.insert(org.namespace.clone());
+            for user in &org.users {
+                secret_namespaces.extend(user.secret_namespace().map(str::to_owned));
+            }
         }
         let mut keys = Dir::named(&project.crypto_store())
             .map(|dir| crypto::public_keys(&dir, &orgs))
@@ -96,6 +139,7 @@ impl Footprint {
             project: project.clone(),
             keys,
             namespaces,
+            secret_namespaces,
             addresses: network.map(outer_addresses).unwrap_or_default(),
             backups: network.and_then(|network| place_of_backups(project, network)),
         }
@@ -130,6 +174,20 @@ impl Footprint {
             "give the new one its own, even in another cluster: write `namespaces: {name: NAME}` \
              in its values.yaml, or `namespaces.of` with `mode: per-org`",
         ))
+    }
+
+    /// Even Secrets with different names cannot share a namespace, because `apply` deletes those
+    /// that its own files do not have.
+    fn shared_secret_namespace(&self, other: &Self) -> Option<Problem> {
+        let [own, theirs] = [self, other].map(|one| &one.namespaces | &one.secret_namespaces);
+        let name = own.intersection(&theirs).next()?;
+        let what = format!("namespace `{name}` for Secrets");
+        let help = "give each environment its own `secretNamespace`: write `orgs: {DOMAIN: \
+                    {users: {USER: {secretNamespace: NAME}}}}` in its values.yaml";
+        Some(
+            self.clash(other, Code::SharedNamespace, &what, "values.yaml")
+                .help(help),
+        )
     }
 
     fn foreign_address(&self, network: &Network, other: &Self) -> Option<Problem> {

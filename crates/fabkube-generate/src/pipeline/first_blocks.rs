@@ -150,7 +150,9 @@ pub fn replace_block(options: Options<'_>, problems: &mut Problems) -> Result<Sa
         block: channel::sha256(&bytes),
         unchecked: false,
     };
-    stores.new_lock.channels.insert(channel.name, entry);
+    if let Some(old) = stores.new_lock.channels.insert(channel.name, entry) {
+        stores.new_lock.replaced_blocks.insert(old.block);
+    }
 
     let saved = stores.save(problems)?;
     if let Some(kept) = kept {

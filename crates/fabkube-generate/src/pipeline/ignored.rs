@@ -3,7 +3,7 @@
 use crate::render::{Origin, Templates};
 use fabkube_model::fs::{self, Dir};
 use fabkube_model::{
-    Code, CreatedBy, MspSource, Network, Place, Problem, Problems, Project, Stop, count,
+    Code, CreatedBy, MspSource, Network, Place, Problem, Problems, Project, Stop, count, sources,
 };
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -18,22 +18,13 @@ pub fn warn_of_ignored(
 ) -> Result<(), Stop> {
     problems.retain(|problem| problem.code != Code::MissingInClone);
     let dir = Dir::named(&project.named(&project.dir))?;
-    let is_outside_git = |folder: &Path| {
-        Dir::named(&project.named(folder)).is_ok_and(|dir| dir.committable().is_empty())
-    };
-
-    let mut generated = dir.ignored_among(&generated_paths(project, network));
-    generated.retain(|file| is_public(file));
-    // Without any generated file, each clone has a network of its own, as for a sample.
-    if generated.iter().any(|file| file.ends_with("fabkube.lock"))
-        && is_outside_git(&project.crypto_store())
-        && is_outside_git(&project.artifacts_store())
-    {
-        generated.clear();
-    }
-    let mut ignored = dir.ignored_among(&input_files(project, network, templates));
-    ignored.append(&mut generated);
-    if ignored.is_empty() || is_outside_git(&project.env_path("")) {
+    let builds = network.built_servers().flat_map(|server| &server.build);
+    problems.extend(builds.filter_map(|build| build.sources.warning.clone()));
+    let mut ignored = ignored_files(&dir, project, network, templates).unwrap_or_else(|error| {
+        problems.push(error.into());
+        Vec::new()
+    });
+    if ignored.is_empty() {
         return Ok(());
     }
 
@@ -55,6 +46,34 @@ pub fn warn_of_ignored(
             .help(help),
     );
     Ok(())
+}
+
+fn ignored_files(
+    dir: &Dir,
+    project: &Project,
+    network: &Network,
+    templates: &Templates,
+) -> Result<Vec<PathBuf>, fs::GitError> {
+    let is_outside_git = |folder: &Path| {
+        Dir::named(&project.named(folder))
+            .is_ok_and(|dir| dir.committable().is_ok_and(|files| files.is_empty()))
+    };
+
+    let mut generated = dir.ignored_among(&generated_paths(project, network))?;
+    generated.retain(|file| is_public(file));
+    // Without any generated file, each clone has a network of its own, as for a sample.
+    if generated.iter().any(|file| file.ends_with("fabkube.lock"))
+        && is_outside_git(&project.crypto_store())
+        && is_outside_git(&project.artifacts_store())
+    {
+        generated.clear();
+    }
+    let mut ignored = dir.ignored_among(&input_files(project, network, templates))?;
+    ignored.append(&mut generated);
+    if !ignored.is_empty() && is_outside_git(&project.env_path("")) {
+        ignored.clear();
+    }
+    Ok(ignored)
 }
 
 /// The user's own files. Those of `-f` are left out, because they are often personal.
@@ -79,7 +98,9 @@ fn input_files(project: &Project, network: &Network, templates: &Templates) -> B
     files.extend(project.values_files());
     files.insert(project.network_file());
     let builds = network.built_servers().flat_map(|server| &server.build);
-    files.extend(builds.map(|build| build.sources.context.marker()));
+    for marker in builds.map(|build| build.sources.context.marker()) {
+        files.extend([marker.with_file_name(sources::DOCKERIGNORE), marker]);
+    }
     for template in templates.iter() {
         if let Origin::User(file) = &template.origin {
             files.insert(file.clone());

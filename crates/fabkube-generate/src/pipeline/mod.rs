@@ -34,6 +34,7 @@ pub use certificates::{
 };
 pub use channels::{ChannelUpdates, WantedOrg, channel_updates, organization, try_channel};
 pub use connect::{LocalUser, WantedUser};
+pub use environments::RenderedObjects;
 pub use first_blocks::{NewBlock, generate_blocks, new_block, replace_block};
 pub use flow::flow;
 pub use generate::{Generated, deployed_material, generate};

@@ -1,18 +1,18 @@
 //! Commands that build a network only to look at it. They open no private key, and save nothing.
 
 use super::{Generated, Options, build, network};
-use crate::render::{SecretsMode, Templates};
+use crate::render::{Manifest, SecretsMode, Templates};
 use crate::{crypto, output};
 use fabkube_model::{Content, Problems, Project, Stop, Store, fs};
 use std::collections::BTreeSet;
 
 /// Reports what `render` would, and whether a clone has the sealed keys to deploy. Returns the
-/// number of objects.
+/// redacted manifests.
 pub fn check(
     project: &Project,
     templates: &Templates,
     problems: &mut Problems,
-) -> Result<usize, Stop> {
+) -> Result<Vec<Manifest>, Stop> {
     let network = network(project, problems)?;
     let build = build(Options::for_review(project), network, templates, problems)?;
     let (
@@ -31,7 +31,7 @@ pub fn check(
     let on_disk = Store::open(&project.crypto_store())?;
     crypto::warn_of_undeployable(&network, &on_disk, &ungenerated, problems)?;
     problems.stop_on_errors()?;
-    Ok(manifests.len())
+    Ok(manifests)
 }
 
 /// All images of a network and of its Jobs, sorted and without duplicates.

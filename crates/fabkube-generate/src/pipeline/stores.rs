@@ -187,6 +187,8 @@ impl Stores {
     fn interim_lock(&self) -> Lock {
         let mut lock = self.old_lock.clone();
         lock.node_ports.clone_from(&self.new_lock.node_ports);
+        lock.replaced_blocks
+            .clone_from(&self.new_lock.replaced_blocks);
         let new = &self.new_lock.channels;
         lock.channels
             .retain(|name, old| new.get(name).is_some_and(|new| new.block == old.block));

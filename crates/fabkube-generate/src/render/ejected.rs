@@ -23,6 +23,14 @@ impl Template {
         }
     }
 
+    /// The text of a script, without the line that [`Self::ejected`] has added.
+    pub(crate) fn code(&self) -> &str {
+        match self.text.split_once('\n') {
+            Some((first, rest)) if first.starts_with(MARK) => rest,
+            _ => &self.text,
+        }
+    }
+
     fn digest(&self) -> String {
         hex::encode(&Sha256::digest(&self.text)[..6])
     }

@@ -28,7 +28,7 @@ pub struct Observed {
     pub nodes: BTreeMap<Key, Node>,
     /// The channels that at least one node has.
     pub channels: BTreeMap<String, Channel>,
-    /// The nodes that may restart, and whose Secrets have other certificates than the files.
+    /// The nodes that may restart, and whose Secrets are not known to match the files.
     pub other_secrets: BTreeSet<Key>,
     /// For the status, it has only [`Inventory::stopped`], the records and the claims.
     pub inventory: Inventory,
@@ -47,6 +47,8 @@ pub struct Activity {
     pub pods: BTreeMap<Key, Option<String>>,
     /// By namespace.
     pub jobs: BTreeMap<String, Job>,
+    /// Why the records or the volume claims of a namespace cannot be read, and the remedy.
+    pub unread: BTreeMap<String, (String, &'static str)>,
     /// If a record has revocations: those in the network's Secrets, by namespace and common name.
     pub certificates: BTreeMap<Key, Vec<Certificate>>,
 }
@@ -191,7 +193,7 @@ impl Observed {
 
     /// The version of Fabric that a node reports.
     pub fn version(&self, node: &desired::Node) -> Option<FabricVersion> {
-        self.nodes.get(&node.key)?.version.as_ref()?.parse().ok()
+        FabricVersion::observed(self.nodes.get(&node.key)?.version.as_ref()?)
     }
 
     /// A node's ledger of a channel, if it was seen.

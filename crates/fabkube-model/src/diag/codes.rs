@@ -190,6 +190,7 @@ codes! {
     FK0377 Error NoBackupKey
     FK0378 Error CaPartlyReplaced
     FK0379 Warning CaBeingReplaced
+    FK0385 Warning KeyCountsTwice
 
     // Channels.
     FK0401 Error BlocksElsewhere
@@ -364,6 +365,8 @@ codes! {
     FK1066 Warning MountWithoutVolume
     FK1067 Error UndeployableChaincode
     FK1068 Warning UnworkableChannel
+    FK1075 Warning UnreadableRepository
+    FK1076 Warning TrackedSourcesLeftOut
 }
 
 impl fmt::Display for Code {

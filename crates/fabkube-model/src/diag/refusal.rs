@@ -44,6 +44,13 @@ impl From<Refusal> for Problem {
                     .at(&place)
                     .help(help);
             }
+            Reason::Pattern { line } => {
+                let help = "write ranges in ascending order, such as `[a-z]`, and `**` only \
+                            between slashes";
+                return Problem::new(Code::UnbuildableSources, refusal.to_string())
+                    .at(&Place::new(&refusal.path, *line))
+                    .help(help);
+            }
             Reason::LinkAmongKeys => {
                 "remove it, and find out who added it; if it is your own link to a certificate, replace \
                  it with a copy; for keys on another disk, use `--crypto-dir`"
@@ -53,6 +60,14 @@ impl From<Refusal> for Problem {
         Problem::new(Code::UnsafePath, refusal.to_string())
             .at(&place)
             .help(help)
+    }
+}
+
+impl From<fs::GitError> for Problem {
+    fn from(error: fs::GitError) -> Self {
+        Problem::new(Code::UnreadableRepository, error.to_string())
+            .at(&Place::file(&error.tree))
+            .help("install git if it is missing, and make sure that `git status` works there")
     }
 }
 

@@ -251,7 +251,7 @@ impl Dir {
     }
 
     /// Like [`Dir::walk`], with links as they are.
-    fn entries(&self, below: &Path) -> Result<Vec<PathBuf>> {
+    pub(super) fn entries(&self, below: &Path) -> Result<Vec<PathBuf>> {
         let mut found = Vec::new();
         for name in self.list(below)? {
             let path = below.join(name);

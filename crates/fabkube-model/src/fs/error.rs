@@ -49,6 +49,8 @@ pub enum Reason {
     Conflict { line: u32 },
     #[error("has a merge conflict")]
     RenderedConflict,
+    #[error("has an unsupported pattern")]
+    Pattern { line: u32 },
 }
 
 impl Reason {

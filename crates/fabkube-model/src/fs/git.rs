@@ -1,75 +1,153 @@
-//! Asks git which files it would commit. Only git knows all ignore files, and what it tracks.
-//! Also adds to the rules of a clone, which no commit can change.
+//! Asks git which files it would commit, or reads the repository if git does not answer. Also adds
+//! to the rules of a clone, which no commit can change.
+//!
+//! Outside of a work tree, all lists are empty. Paths match in any case, as on macOS and Windows.
 
 use super::error::Result;
-use super::{Dir, Mode, slashed};
+use super::gitignore::GitRules;
+use super::{Dir, Mode, git_index, slashed};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Stdio};
+
+/// Neither git nor the files of the repository have answered.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot tell which files git would commit: {reason}")]
+pub struct GitError {
+    /// The root of the work tree.
+    pub tree: PathBuf,
+    reason: String,
+}
+
+type Listed = std::result::Result<Vec<PathBuf>, GitError>;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Listing {
+    Tracked,
+    Committable,
+    Ignored,
+}
 
 impl Dir {
-    /// The files in it that git tracks or does not ignore, sorted. None without git.
-    pub fn committable(&self) -> Vec<PathBuf> {
-        self.listed("--cached --others")
+    /// The files in it that git tracks or does not ignore, sorted.
+    pub fn committable(&self) -> Listed {
+        self.listed(Listing::Committable)
     }
 
-    /// The files in it that git tracks, sorted. None without git.
-    pub fn tracked(&self) -> Vec<PathBuf> {
-        self.listed("--cached")
+    /// The files in it that git tracks, sorted.
+    pub fn tracked(&self) -> Listed {
+        self.listed(Listing::Tracked)
     }
 
-    /// The files in it that git ignores, sorted. None without git.
-    pub fn ignored(&self) -> Vec<PathBuf> {
-        self.listed("--ignored --others")
+    /// The files in it that git ignores, sorted.
+    pub fn ignored(&self) -> Listed {
+        self.listed(Listing::Ignored)
     }
 
     /// The files at or below these paths that git ignores, as absolute paths. The paths are not
     /// relative to it, and those outside of its work tree are skipped.
-    pub fn ignored_among(&self, paths: &BTreeSet<PathBuf>) -> Vec<PathBuf> {
+    pub fn ignored_among(&self, paths: &BTreeSet<PathBuf>) -> Listed {
         let Some(tree) = self.work_tree() else {
-            return Vec::new();
+            return Ok(Vec::new());
         };
-        let mut real: Vec<_> = paths
+        let below: Vec<_> = paths
             .iter()
-            .filter_map(|path| path.canonicalize().ok())
+            .filter_map(|path| {
+                Some(
+                    path.canonicalize()
+                        .ok()?
+                        .strip_prefix(tree)
+                        .ok()?
+                        .to_owned(),
+                )
+            })
             .collect();
-        real.retain(|path| path.starts_with(tree));
-        if real.is_empty() {
-            return Vec::new();
-        }
-        let files = self.ls_files("--ignored --others", &real);
-        files.iter().map(|file| tree.join(file)).collect()
+        let files = self.ls_files(Listing::Ignored, &below)?;
+        Ok(files.iter().map(|file| tree.join(file)).collect())
     }
 
-    fn listed(&self, options: &str) -> Vec<PathBuf> {
+    fn listed(&self, listing: Listing) -> Listed {
         let Some(prefix) = self.below_work_tree() else {
-            return Vec::new();
+            return Ok(Vec::new());
         };
-        self.ls_files(options, &[self.real().to_owned()])
+        let depth = prefix.iter().count();
+        let files = self.ls_files(listing, &[prefix.to_owned()])?;
+        Ok(files
             .iter()
-            .filter_map(|file| Some(file.strip_prefix(prefix).ok()?.to_owned()))
-            .collect()
+            .map(|file| file.iter().skip(depth).collect::<PathBuf>())
+            .collect())
     }
 
-    /// The result is relative to the work tree.
-    fn ls_files(&self, options: &str, paths: &[PathBuf]) -> Vec<PathBuf> {
-        let arguments = &format!("--literal-pathspecs ls-files -z {options} --exclude-standard");
-        let listed = self.git(arguments, paths);
-        let names = listed.map(|ended| ended.stdout).unwrap_or_default();
-        let names = String::from_utf8_lossy(&names);
-        let mut files: Vec<_> = names.split_terminator('\0').map(PathBuf::from).collect();
-        files.sort();
-        files.dedup();
-        files
+    /// The paths and the result are relative to the work tree.
+    fn ls_files(&self, listing: Listing, paths: &[PathBuf]) -> Listed {
+        let Some(tree) = self.work_tree().filter(|_| !paths.is_empty()) else {
+            return Ok(Vec::new());
+        };
+        let options = match listing {
+            Listing::Tracked => "--cached",
+            Listing::Committable => "--cached --others",
+            Listing::Ignored => "--ignored --others",
+        };
+        let arguments = format!("ls-files -z {options} --exclude-standard");
+        let files: BTreeSet<PathBuf> = match git(tree, &arguments, paths) {
+            Ok(names) => names.split_terminator('\0').map(PathBuf::from).collect(),
+            Err(error) => self.list_without_git(listing, paths).ok_or(error)?,
+        };
+        Ok(files.into_iter().collect())
+    }
+
+    /// `None` if anything cannot be read. This does not know the user's global rules.
+    fn list_without_git(&self, listing: Listing, paths: &[PathBuf]) -> Option<BTreeSet<PathBuf>> {
+        let tree = Dir::anywhere(self.work_tree()?).ok()?;
+        let git_dir = Dir::anywhere(&self.git_dir()?).ok()?;
+        let mut tracked = BTreeSet::new();
+        // A new repository has no index.
+        if let Some(index) = git_dir.read(Path::new("index")).ok()? {
+            let lower = |path: &Path| PathBuf::from(path.as_os_str().to_ascii_lowercase());
+            let mut names = git_index::names(&index)?;
+            names.retain(|file| {
+                paths
+                    .iter()
+                    .any(|path| lower(file).starts_with(lower(path)))
+            });
+            tracked.extend(names);
+        }
+        if listing == Listing::Tracked {
+            return Some(tracked);
+        }
+
+        let mut rules = GitRules::new(tree.real()).ok()?;
+        if let Some(repository) = self.repository() {
+            rules.add_excludes(&repository).ok()?;
+        }
+        let mut existing = Vec::new();
+        for path in paths {
+            if tree.is_dir(path).ok()? {
+                existing.extend(tree.entries(path).ok()?);
+            } else if tree.exists(path).ok()? {
+                existing.push(path.clone());
+            }
+        }
+        let mut committable = tracked;
+        let mut ignored = BTreeSet::new();
+        for file in existing {
+            let real = tree.real().join(&file);
+            if !committable.contains(&file) && rules.ignores(&real, tree.real()).ok()? {
+                ignored.insert(file);
+            } else {
+                committable.insert(file);
+            }
+        }
+        Some(if listing == Listing::Ignored {
+            ignored
+        } else {
+            committable
+        })
     }
 
     /// The short ID of the commit that is checked out; `None` without git.
     pub fn commit(&self) -> Option<String> {
-        let ended = self.git("rev-parse --short HEAD", &[PathBuf::from(".")])?;
-        if !ended.status.success() {
-            return None;
-        }
-        let text = String::from_utf8(ended.stdout).ok()?;
+        let text = git(self.work_tree()?, "rev-parse --short HEAD", &[]).ok()?;
         text.lines().next().map(str::to_owned)
     }
 
@@ -102,34 +180,64 @@ impl Dir {
 
     /// The folder `.git`. Submodules and further work trees have files that lead to it
     /// (gitrepository-layout(5)).
-    fn repository(&self) -> Option<Dir> {
-        let line = |dir: &Path, name: &str| {
-            let bytes = Dir::anywhere(dir).ok()?.read(name.as_ref()).ok()??;
-            Some(str::from_utf8(&bytes).ok()?.trim_end().to_owned())
-        };
+    fn git_dir(&self) -> Option<PathBuf> {
         let tree = self.work_tree()?;
         let mut dir = tree.join(".git");
         if dir.is_file() {
-            dir = tree.join(line(tree, ".git")?.strip_prefix("gitdir: ")?);
+            dir = tree.join(read_line(tree, ".git")?.strip_prefix("gitdir: ")?);
         }
-        dir.extend(line(&dir, "commondir"));
-        line(&dir, "HEAD")?;
+        dir.canonicalize().ok()
+    }
+
+    /// The part of it that all work trees share.
+    fn repository(&self) -> Option<Dir> {
+        let mut dir = self.git_dir()?;
+        dir.extend(read_line(&dir, "commondir"));
+        read_line(&dir, "HEAD")?;
         Dir::anywhere(&dir.canonicalize().ok()?).ok()
     }
 
     fn below_work_tree(&self) -> Option<&Path> {
         self.real().strip_prefix(self.work_tree()?).ok()
     }
+}
 
-    /// git runs at the root of the work tree. Anywhere below, a pull request could have added a
-    /// bare repository, whose configuration starts programs. An archive can even contain a `.git`,
-    /// so git may neither start a monitor nor fetch missing objects.
-    fn git(&self, arguments: &str, paths: &[PathBuf]) -> Option<Output> {
-        let mut command = Command::new("git");
-        command.arg("-C").arg(self.work_tree()?);
-        command.args(["-c", "core.fsmonitor="]);
-        command.env("GIT_ALLOW_PROTOCOL", "");
-        command.args(arguments.split(' ')).arg("--").args(paths);
-        command.stdin(Stdio::null()).output().ok()
+fn read_line(dir: &Path, name: &str) -> Option<String> {
+    let bytes = Dir::anywhere(dir).ok()?.read(name.as_ref()).ok()??;
+    Some(str::from_utf8(&bytes).ok()?.trim_end().to_owned())
+}
+
+/// git runs at the root of the work tree. Anywhere below, a pull request could have added a bare
+/// repository, whose configuration starts programs. An archive can even contain a `.git`, so git
+/// may neither start a monitor nor fetch missing objects.
+fn git(tree: &Path, arguments: &str, paths: &[PathBuf]) -> std::result::Result<String, GitError> {
+    let mut command = Command::new("git");
+    command.arg("-C").arg(tree);
+    command.args(["-c", "core.fsmonitor="]);
+    command.env("GIT_ALLOW_PROTOCOL", "");
+    // A hook inherits these. With them, git could answer for another repository, or find nothing.
+    for name in [
+        "GIT_DIR",
+        "GIT_WORK_TREE",
+        "GIT_INDEX_FILE",
+        "GIT_LITERAL_PATHSPECS",
+    ] {
+        command.env_remove(name);
     }
+    command.args(arguments.split(' ')).arg("--");
+    for path in paths {
+        command.arg(format!(":(icase,literal){}", slashed(path)));
+    }
+    let reason = match command.stdin(Stdio::null()).output() {
+        Ok(ended) if ended.status.success() => {
+            return Ok(String::from_utf8_lossy(&ended.stdout).into_owned());
+        }
+        Ok(ended) => {
+            let said = String::from_utf8_lossy(&ended.stderr);
+            said.lines().next().unwrap_or("git has failed").to_owned()
+        }
+        Err(error) => format!("cannot run git: {error}"),
+    };
+    let tree = tree.to_owned();
+    Err(GitError { tree, reason })
 }

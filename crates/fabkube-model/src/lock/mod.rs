@@ -39,6 +39,10 @@ pub struct Lock {
     pub replacing: Replacements,
     /// By channel name.
     pub channels: BTreeMap<String, ChannelLock>,
+    /// The blocks that `channel genesis --replace` has replaced. Volumes are marked before their
+    /// nodes join a channel, so they may know the network only by these.
+    #[serde(rename = "replacedBlocks", skip_serializing_if = "BTreeSet::is_empty")]
+    pub replaced_blocks: BTreeSet<String>,
     /// Orgs with rendered nodes, by namespace and short name: `fabric/org1`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub deployed: DeployedOrgs,
@@ -246,8 +250,8 @@ impl Lock {
 
     /// See [`ChannelLock::block`]. Channels stay in the lock file when they leave the other files.
     pub fn first_blocks(&self) -> BTreeSet<String> {
-        let channels = self.channels.values();
-        channels.map(|channel| channel.block.clone()).collect()
+        let current = self.channels.values().map(|channel| &channel.block);
+        current.chain(&self.replaced_blocks).cloned().collect()
     }
 
     /// The namespace of each org with rendered nodes.

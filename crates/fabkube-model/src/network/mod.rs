@@ -230,6 +230,32 @@ impl Network {
         own.chain(self.members().map(|member| member.msp_id.as_str()))
     }
 
+    /// The signature policies of all channels, chaincodes and collections, with repetitions.
+    pub fn signature_rules(&self) -> Vec<&Rule> {
+        let mut lists: Vec<_> = self.members().map(|member| &member.policies).collect();
+        for Channel { config, .. } in &self.channels {
+            lists.push(&config.policies);
+            lists.extend(config.orderer.iter().map(|section| &section.policies));
+            lists.extend(config.application.iter().map(|section| &section.policies));
+        }
+        let mut rules = Vec::new();
+        for (_, policy) in lists.into_iter().flatten() {
+            if let Policy::Signature(rule) = policy {
+                rules.push(rule);
+            }
+        }
+        for chaincode in &self.chaincodes {
+            let of_channels = chaincode.channels.iter().map(|one| &one.endorsement);
+            let of_collections = chaincode.collections.iter().map(|one| &one.endorsement);
+            for endorsement in of_channels.chain(of_collections) {
+                if let Some(Endorsement::Signature(Policy::Signature(rule))) = endorsement {
+                    rules.push(rule);
+                }
+            }
+        }
+        rules
+    }
+
     /// The organizations of all channels, with repetitions.
     fn members(&self) -> impl Iterator<Item = &MemberOrg> {
         self.channels

@@ -15,7 +15,7 @@ use crate::input::{self, Inputs};
 use crate::lock::Lock;
 use crate::project::{AddressForm, Assignment, ChannelChoice, Project};
 use crate::yaml::SetKind;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The lock file of a new network.
 pub const NO_LOCK: &Lock = &Lock {
@@ -27,6 +27,7 @@ pub const NO_LOCK: &Lock = &Lock {
     deployed: BTreeMap::new(),
     immutable: BTreeMap::new(),
     guessed_channels: BTreeMap::new(),
+    replaced_blocks: BTreeSet::new(),
     node_ports: BTreeMap::new(),
     chaincodes: BTreeMap::new(),
     external_nodes: BTreeMap::new(),

@@ -63,13 +63,18 @@ impl Args {
             return Ok(());
         }
         if volumes == Volumes::Delete {
+            // A script that deletes its own network must not delete another one in the wrong cluster.
+            let answer = match teardown.other_network {
+                Some(_) => format!("other/{name}"),
+                None => name.clone(),
+            };
             let question = format!(
-                "This deletes {objects} and {claims}, with all ledgers. Type `{name}` to \
+                "This deletes {objects} and {claims}, with all ledgers. Type `{answer}` to \
                  continue: "
             );
-            if self.confirm.clone().map_or_else(|| ask(&question), Ok)? != *name {
+            if self.confirm.clone().map_or_else(|| ask(&question), Ok)? != answer {
                 let problem = Problem::new(Code::NoConsent, "the network's name was not confirmed");
-                let help = format!("to delete all ledgers of `{name}`, add `--confirm {name}`");
+                let help = format!("to delete all ledgers of `{name}`, add `--confirm {answer}`");
                 return Err(refuse(args, &[problem.help(help)]));
             }
         } else if !self.yes {

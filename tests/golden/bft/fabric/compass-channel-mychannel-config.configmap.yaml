@@ -12,7 +12,7 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: compass
   annotations:
-    checksum/manifest: sha256-6e068c592e11813b5513
+    checksum/manifest: sha256-cde61c6d88083b92772f
 data:
   mychannel.yaml: |
     FirstBlock: sha256:b626134523a6c75631c76f2634fdea3bd637adb86c2c4572b8ef3babdbccb817
@@ -48,9 +48,9 @@ data:
               - blue-peer0.fabric.svc.cluster.local:7051
             MSP:
               - ID BlueMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.blue.example.com (expires 2036-11-17, sha256:0fccd281270171223f5f5cd53af11371…)
-              - cacerts ca.blue.example.com (expires 2036-11-17, sha256:0fccd281270171223f5f5cd53af11371…)
-              - tlscacerts tlsca.blue.example.com (expires 2036-11-17, sha256:d54f1b29918c1bbb94c222f03adf2d7c…)
+              - NodeOUs client, peer, admin, orderer issued by ca.blue.example.com (expires 2036-11-17, sha256:3e353b1bcfc5f1203cb6855292272ae9…, checksum 0fccd281270171223f5f5cd53af11371)
+              - cacerts ca.blue.example.com (expires 2036-11-17, sha256:3e353b1bcfc5f1203cb6855292272ae9…, checksum 0fccd281270171223f5f5cd53af11371)
+              - tlscacerts tlsca.blue.example.com (expires 2036-11-17, sha256:aa24e75d3a1c7f544b1628648f1c8692…, checksum d54f1b29918c1bbb94c222f03adf2d7c)
             Policies:
               /Channel/Application/BlueMSP/Admins: OR('BlueMSP.admin')
               /Channel/Application/BlueMSP/Endorsement: OR('BlueMSP.peer')
@@ -61,9 +61,9 @@ data:
               - red-peer0.fabric.svc.cluster.local:7051
             MSP:
               - ID RedMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.red.example.com (expires 2036-11-17, sha256:6be2d3eb0647c8402f066c23b0f9d526…)
-              - cacerts ca.red.example.com (expires 2036-11-17, sha256:6be2d3eb0647c8402f066c23b0f9d526…)
-              - tlscacerts tlsca.red.example.com (expires 2036-11-17, sha256:26b6e0e3a4450b63c095781a9e301adc…)
+              - NodeOUs client, peer, admin, orderer issued by ca.red.example.com (expires 2036-11-17, sha256:4dcd27bb0e8b862b0afbd6363a25d298…, checksum 6be2d3eb0647c8402f066c23b0f9d526)
+              - cacerts ca.red.example.com (expires 2036-11-17, sha256:4dcd27bb0e8b862b0afbd6363a25d298…, checksum 6be2d3eb0647c8402f066c23b0f9d526)
+              - tlscacerts tlsca.red.example.com (expires 2036-11-17, sha256:1502071782234769bd2dcba9ffe05d0e…, checksum 26b6e0e3a4450b63c095781a9e301adc)
             Policies:
               /Channel/Application/RedMSP/Admins: OR('RedMSP.admin')
               /Channel/Application/RedMSP/Endorsement: OR('RedMSP.peer')
@@ -101,25 +101,25 @@ data:
           type: BFT
         Orderers:
           consenter 1:
-            - north-orderer.fabric.svc.cluster.local:7050, NorthMSP, identity orderer.north.example.com (expires 2036-11-17, sha256:4853829a9291a23c9e093e4c124f1111…)
-            - TLS orderer.north.example.com (expires 2036-11-17, sha256:279980513a3ec5f27fddee2b879cbb5f…)
+            - north-orderer.fabric.svc.cluster.local:7050, NorthMSP, identity orderer.north.example.com (expires 2036-11-17, sha256:27540c992b77fa60be2221f014767bb6…, checksum 4853829a9291a23c9e093e4c124f1111)
+            - TLS orderer.north.example.com (expires 2036-11-17, sha256:04f36e4de2751c4d8ff10f281340ef0a…, checksum 279980513a3ec5f27fddee2b879cbb5f)
           consenter 2:
-            - east-orderer.fabric.svc.cluster.local:7050, EastMSP, identity orderer.east.example.com (expires 2036-11-17, sha256:33ba0ff5b0f5a6bed4d9613cc16e34a8…)
-            - TLS orderer.east.example.com (expires 2036-11-17, sha256:2d125cdb236bc73868122994ca6623bd…)
+            - east-orderer.fabric.svc.cluster.local:7050, EastMSP, identity orderer.east.example.com (expires 2036-11-17, sha256:6cd606973d1c90046d1ae9b905e9bded…, checksum 33ba0ff5b0f5a6bed4d9613cc16e34a8)
+            - TLS orderer.east.example.com (expires 2036-11-17, sha256:892b24b7a2c1346f1202498dd4894ce0…, checksum 2d125cdb236bc73868122994ca6623bd)
           consenter 3:
-            - south-orderer.fabric.svc.cluster.local:7050, SouthMSP, identity orderer.south.example.com (expires 2036-11-17, sha256:838407bcef800bc42ca635b1ad392e04…)
-            - TLS orderer.south.example.com (expires 2036-11-17, sha256:fbcb47ac45db1c3d53888da107a8d4e9…)
+            - south-orderer.fabric.svc.cluster.local:7050, SouthMSP, identity orderer.south.example.com (expires 2036-11-17, sha256:90fa8e7c729ecc8ef17019dd87ef9540…, checksum 838407bcef800bc42ca635b1ad392e04)
+            - TLS orderer.south.example.com (expires 2036-11-17, sha256:55e501fb38512ad3bed9ac790ee90151…, checksum fbcb47ac45db1c3d53888da107a8d4e9)
           consenter 4:
-            - west-orderer.fabric.svc.cluster.local:7050, WestMSP, identity orderer.west.example.com (expires 2036-11-17, sha256:cef6e0abdee38ee02f7a7228d98f3472…)
-            - TLS orderer.west.example.com (expires 2036-11-17, sha256:ce6b34027c7bd5db8a63488ba8861de0…)
+            - west-orderer.fabric.svc.cluster.local:7050, WestMSP, identity orderer.west.example.com (expires 2036-11-17, sha256:620efbf693b4c3064961b7dad336dba4…, checksum cef6e0abdee38ee02f7a7228d98f3472)
+            - TLS orderer.west.example.com (expires 2036-11-17, sha256:e7bbf526bd117e23bd8e2750b78908bb…, checksum ce6b34027c7bd5db8a63488ba8861de0)
         Policies:
           /Channel/Orderer/Admins: MAJORITY Admins
           /Channel/Orderer/BlockValidation: |
             OutOf(3,
-            'NorthMSP orderer.north.example.com (sha256:4853829a9291a23c9e093e4c124f1111…)',
-            'EastMSP orderer.east.example.com (sha256:33ba0ff5b0f5a6bed4d9613cc16e34a8…)',
-            'SouthMSP orderer.south.example.com (sha256:838407bcef800bc42ca635b1ad392e04…)',
-            'WestMSP orderer.west.example.com (sha256:cef6e0abdee38ee02f7a7228d98f3472…)')
+            'NorthMSP orderer.north.example.com (sha256:27540c992b77fa60be2221f014767bb6…, checksum 4853829a9291a23c9e093e4c124f1111)',
+            'EastMSP orderer.east.example.com (sha256:6cd606973d1c90046d1ae9b905e9bded…, checksum 33ba0ff5b0f5a6bed4d9613cc16e34a8)',
+            'SouthMSP orderer.south.example.com (sha256:90fa8e7c729ecc8ef17019dd87ef9540…, checksum 838407bcef800bc42ca635b1ad392e04)',
+            'WestMSP orderer.west.example.com (sha256:620efbf693b4c3064961b7dad336dba4…, checksum cef6e0abdee38ee02f7a7228d98f3472)')
           /Channel/Orderer/Readers: ANY Readers
           /Channel/Orderer/Writers: ANY Writers
         Members:
@@ -128,9 +128,9 @@ data:
               - east-orderer.fabric.svc.cluster.local:7050
             MSP:
               - ID EastMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.east.example.com (expires 2036-11-17, sha256:ea1416cd285b3900191700abb870fd3c…)
-              - cacerts ca.east.example.com (expires 2036-11-17, sha256:ea1416cd285b3900191700abb870fd3c…)
-              - tlscacerts tlsca.east.example.com (expires 2036-11-17, sha256:5ddb4370ff04f12a5fcaeb83c8580bea…)
+              - NodeOUs client, peer, admin, orderer issued by ca.east.example.com (expires 2036-11-17, sha256:42a374da95670b967892688c1bd7b445…, checksum ea1416cd285b3900191700abb870fd3c)
+              - cacerts ca.east.example.com (expires 2036-11-17, sha256:42a374da95670b967892688c1bd7b445…, checksum ea1416cd285b3900191700abb870fd3c)
+              - tlscacerts tlsca.east.example.com (expires 2036-11-17, sha256:2294f35fc9c0c2967f708c65d2f9c49f…, checksum 5ddb4370ff04f12a5fcaeb83c8580bea)
             Policies:
               /Channel/Orderer/EastMSP/Admins: OR('EastMSP.admin')
               /Channel/Orderer/EastMSP/Readers: OR('EastMSP.member')
@@ -140,9 +140,9 @@ data:
               - north-orderer.fabric.svc.cluster.local:7050
             MSP:
               - ID NorthMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.north.example.com (expires 2036-11-17, sha256:f577c0b6d6fcef11afc4f2eefad633fc…)
-              - cacerts ca.north.example.com (expires 2036-11-17, sha256:f577c0b6d6fcef11afc4f2eefad633fc…)
-              - tlscacerts tlsca.north.example.com (expires 2036-11-17, sha256:1a019f74c6196a1a7868310f01c737e7…)
+              - NodeOUs client, peer, admin, orderer issued by ca.north.example.com (expires 2036-11-17, sha256:d2afcdcf5198d5447cc662dba2bb00fb…, checksum f577c0b6d6fcef11afc4f2eefad633fc)
+              - cacerts ca.north.example.com (expires 2036-11-17, sha256:d2afcdcf5198d5447cc662dba2bb00fb…, checksum f577c0b6d6fcef11afc4f2eefad633fc)
+              - tlscacerts tlsca.north.example.com (expires 2036-11-17, sha256:f391041b1313ec07f2ec48b9876cb327…, checksum 1a019f74c6196a1a7868310f01c737e7)
             Policies:
               /Channel/Orderer/NorthMSP/Admins: OR('NorthMSP.admin')
               /Channel/Orderer/NorthMSP/Readers: OR('NorthMSP.member')
@@ -152,9 +152,9 @@ data:
               - south-orderer.fabric.svc.cluster.local:7050
             MSP:
               - ID SouthMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.south.example.com (expires 2036-11-17, sha256:8e78282e32f039974d37f3b15c9214c3…)
-              - cacerts ca.south.example.com (expires 2036-11-17, sha256:8e78282e32f039974d37f3b15c9214c3…)
-              - tlscacerts tlsca.south.example.com (expires 2036-11-17, sha256:95e1dfc7677093f39593d31beca3e4f5…)
+              - NodeOUs client, peer, admin, orderer issued by ca.south.example.com (expires 2036-11-17, sha256:a03fe5dda6c564dfae86605e9b7771c7…, checksum 8e78282e32f039974d37f3b15c9214c3)
+              - cacerts ca.south.example.com (expires 2036-11-17, sha256:a03fe5dda6c564dfae86605e9b7771c7…, checksum 8e78282e32f039974d37f3b15c9214c3)
+              - tlscacerts tlsca.south.example.com (expires 2036-11-17, sha256:aaa4c0c59726f42cd180b4843237351b…, checksum 95e1dfc7677093f39593d31beca3e4f5)
             Policies:
               /Channel/Orderer/SouthMSP/Admins: OR('SouthMSP.admin')
               /Channel/Orderer/SouthMSP/Readers: OR('SouthMSP.member')
@@ -164,9 +164,9 @@ data:
               - west-orderer.fabric.svc.cluster.local:7050
             MSP:
               - ID WestMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.west.example.com (expires 2036-11-17, sha256:44da060a5ded6982599e1f7f28734942…)
-              - cacerts ca.west.example.com (expires 2036-11-17, sha256:44da060a5ded6982599e1f7f28734942…)
-              - tlscacerts tlsca.west.example.com (expires 2036-11-17, sha256:dbba09ecfc0262086ef1922c0ffd11f9…)
+              - NodeOUs client, peer, admin, orderer issued by ca.west.example.com (expires 2036-11-17, sha256:36bd7cb93f6aa3bc29177aee6e482625…, checksum 44da060a5ded6982599e1f7f28734942)
+              - cacerts ca.west.example.com (expires 2036-11-17, sha256:36bd7cb93f6aa3bc29177aee6e482625…, checksum 44da060a5ded6982599e1f7f28734942)
+              - tlscacerts tlsca.west.example.com (expires 2036-11-17, sha256:6f26bb7fa30d7a63a2951dab51b558eb…, checksum dbba09ecfc0262086ef1922c0ffd11f9)
             Policies:
               /Channel/Orderer/WestMSP/Admins: OR('WestMSP.admin')
               /Channel/Orderer/WestMSP/Readers: OR('WestMSP.member')

@@ -12,7 +12,7 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-f203c8efd7f585fa5f28
+    checksum/manifest: sha256-fda59372e3c5022bfc93
 data:
   mychannel.yaml: |
     FirstBlock: sha256:e0830716df0713bf379eed2017c924b26762cd3e0fb8ec22e07217c477a0fc08
@@ -45,9 +45,9 @@ data:
               - org1-peer0.fabric.svc.cluster.local:7051
             MSP:
               - ID Org1MSP
-              - NodeOUs client, peer, admin, orderer issued by ca.org1.example.com (expires 2036-11-26, sha256:a249f9592b8093170e4572a620c0721f…)
-              - cacerts ca.org1.example.com (expires 2036-11-26, sha256:a249f9592b8093170e4572a620c0721f…)
-              - tlscacerts tlsca.org1.example.com (expires 2036-11-26, sha256:989310f2334fa7920a83a84121e47277…)
+              - NodeOUs client, peer, admin, orderer issued by ca.org1.example.com (expires 2036-11-26, sha256:af524dbd49a69458eabcc0eb89e95150…, checksum a249f9592b8093170e4572a620c0721f)
+              - cacerts ca.org1.example.com (expires 2036-11-26, sha256:af524dbd49a69458eabcc0eb89e95150…, checksum a249f9592b8093170e4572a620c0721f)
+              - tlscacerts tlsca.org1.example.com (expires 2036-11-26, sha256:d090cbe47c9600305811568840eaa51e…, checksum 989310f2334fa7920a83a84121e47277)
             Policies:
               /Channel/Application/Org1MSP/Admins: OR('Org1MSP.admin')
               /Channel/Application/Org1MSP/Endorsement: OR('Org1MSP.peer')
@@ -58,9 +58,9 @@ data:
               - org2-peer0.fabric.svc.cluster.local:7051
             MSP:
               - ID Org2MSP
-              - NodeOUs client, peer, admin, orderer issued by ca.org2.example.com (expires 2036-11-26, sha256:345d22eadd04e2bd011ca3bbe45614aa…)
-              - cacerts ca.org2.example.com (expires 2036-11-26, sha256:345d22eadd04e2bd011ca3bbe45614aa…)
-              - tlscacerts tlsca.org2.example.com (expires 2036-11-26, sha256:6d55f4a04ff22a53dbb7b814f8e34a32…)
+              - NodeOUs client, peer, admin, orderer issued by ca.org2.example.com (expires 2036-11-26, sha256:65138ba3accfdae6166ce88af0b46f72…, checksum 345d22eadd04e2bd011ca3bbe45614aa)
+              - cacerts ca.org2.example.com (expires 2036-11-26, sha256:65138ba3accfdae6166ce88af0b46f72…, checksum 345d22eadd04e2bd011ca3bbe45614aa)
+              - tlscacerts tlsca.org2.example.com (expires 2036-11-26, sha256:884e8c4b80514e66a9aefb403b68f421…, checksum 6d55f4a04ff22a53dbb7b814f8e34a32)
             Policies:
               /Channel/Application/Org2MSP/Admins: OR('Org2MSP.admin')
               /Channel/Application/Org2MSP/Endorsement: OR('Org2MSP.peer')
@@ -82,7 +82,7 @@ data:
           SnapshotIntervalSize: 16777216
           TickInterval: 500ms
           consenter orderer-orderer0.fabric.svc.cluster.local:7050:
-            - orderer0.example.com (expires 2036-11-26, sha256:d86245d447cf603881f4bf660b3e022b…)
+            - orderer0.example.com (expires 2036-11-26, sha256:f0f5de92b1b1c2605918b596a9f23164…, checksum d86245d447cf603881f4bf660b3e022b)
           state: NORMAL
           type: etcdraft
         Policies:
@@ -96,9 +96,9 @@ data:
               - orderer-orderer0.fabric.svc.cluster.local:7050
             MSP:
               - ID OrdererMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.example.com (expires 2036-11-26, sha256:ba8073508b4cb2a1d842be5bd3bc03dd…)
-              - cacerts ca.example.com (expires 2036-11-26, sha256:ba8073508b4cb2a1d842be5bd3bc03dd…)
-              - tlscacerts tlsca.example.com (expires 2036-11-26, sha256:3400694907ddfb99cce778a27b4be482…)
+              - NodeOUs client, peer, admin, orderer issued by ca.example.com (expires 2036-11-26, sha256:6a8e1bc07416a789b5bd1ea18bfd5210…, checksum ba8073508b4cb2a1d842be5bd3bc03dd)
+              - cacerts ca.example.com (expires 2036-11-26, sha256:6a8e1bc07416a789b5bd1ea18bfd5210…, checksum ba8073508b4cb2a1d842be5bd3bc03dd)
+              - tlscacerts tlsca.example.com (expires 2036-11-26, sha256:8101c50e6cdea05cad4a38a8e2d7ec6c…, checksum 3400694907ddfb99cce778a27b4be482)
             Policies:
               /Channel/Orderer/OrdererOrg/Admins: OR('OrdererMSP.admin')
               /Channel/Orderer/OrdererOrg/Readers: OR('OrdererMSP.member')

@@ -12,7 +12,7 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: workshop
   annotations:
-    checksum/manifest: sha256-6406409539b48bee4e3d
+    checksum/manifest: sha256-c67422fc777c62a509ef
 data:
   mychannel.yaml: |
     FirstBlock: sha256:571d3ba29bedbf1cf00b58b8632a3ee0aa2136b8edacb4ff834a2f5d37b0e5db
@@ -45,9 +45,9 @@ data:
               - org1-peer0.fabric.svc.cluster.local:7051
             MSP:
               - ID Org1MSP
-              - NodeOUs client, peer, admin, orderer issued by ca.org1.example.com (expires 2036-12-14, sha256:390e58b8b17e31bb87e16502e15d53b1…)
-              - cacerts ca.org1.example.com (expires 2036-12-14, sha256:390e58b8b17e31bb87e16502e15d53b1…)
-              - tlscacerts tlsca.org1.example.com (expires 2036-12-14, sha256:3f5bc17aa70b2d1b88b955df26491602…)
+              - NodeOUs client, peer, admin, orderer issued by ca.org1.example.com (expires 2036-12-14, sha256:01ba4e29f72757d90ef9b6bc8b9a92ad…, checksum 390e58b8b17e31bb87e16502e15d53b1)
+              - cacerts ca.org1.example.com (expires 2036-12-14, sha256:01ba4e29f72757d90ef9b6bc8b9a92ad…, checksum 390e58b8b17e31bb87e16502e15d53b1)
+              - tlscacerts tlsca.org1.example.com (expires 2036-12-14, sha256:a6a1cb15704d1cfa04d4d46793df2c84…, checksum 3f5bc17aa70b2d1b88b955df26491602)
             Policies:
               /Channel/Application/Org1MSP/Admins: OR('Org1MSP.admin')
               /Channel/Application/Org1MSP/Endorsement: OR('Org1MSP.peer')
@@ -58,9 +58,9 @@ data:
               - org2-peer0.fabric.svc.cluster.local:7051
             MSP:
               - ID Org2MSP
-              - NodeOUs client, peer, admin, orderer issued by ca.org2.example.com (expires 2036-12-14, sha256:6081a9df7f0b9b690c9da6003de37b08…)
-              - cacerts ca.org2.example.com (expires 2036-12-14, sha256:6081a9df7f0b9b690c9da6003de37b08…)
-              - tlscacerts tlsca.org2.example.com (expires 2036-12-14, sha256:c1f98929cf67078692318fb189502432…)
+              - NodeOUs client, peer, admin, orderer issued by ca.org2.example.com (expires 2036-12-14, sha256:376016f0809b15374da09bd10ee09f04…, checksum 6081a9df7f0b9b690c9da6003de37b08)
+              - cacerts ca.org2.example.com (expires 2036-12-14, sha256:376016f0809b15374da09bd10ee09f04…, checksum 6081a9df7f0b9b690c9da6003de37b08)
+              - tlscacerts tlsca.org2.example.com (expires 2036-12-14, sha256:caab0c83363061e3a23b5247db511876…, checksum c1f98929cf67078692318fb189502432)
             Policies:
               /Channel/Application/Org2MSP/Admins: OR('Org2MSP.admin')
               /Channel/Application/Org2MSP/Endorsement: OR('Org2MSP.peer')
@@ -71,9 +71,9 @@ data:
               - org3-peer0.fabric.svc.cluster.local:7051
             MSP:
               - ID Org3MSP
-              - NodeOUs client, peer, admin, orderer issued by ca.org3.example.com (expires 2036-12-14, sha256:ab5e1b7cfab996a60314f11170342995…)
-              - cacerts ca.org3.example.com (expires 2036-12-14, sha256:ab5e1b7cfab996a60314f11170342995…)
-              - tlscacerts tlsca.org3.example.com (expires 2036-12-14, sha256:7ccd982bbea341c56315868f0e03d425…)
+              - NodeOUs client, peer, admin, orderer issued by ca.org3.example.com (expires 2036-12-14, sha256:ed5d1dd6ec9d7f52266de532b6287482…, checksum ab5e1b7cfab996a60314f11170342995)
+              - cacerts ca.org3.example.com (expires 2036-12-14, sha256:ed5d1dd6ec9d7f52266de532b6287482…, checksum ab5e1b7cfab996a60314f11170342995)
+              - tlscacerts tlsca.org3.example.com (expires 2036-12-14, sha256:39462f222c961adf45570426d231f372…, checksum 7ccd982bbea341c56315868f0e03d425)
             Policies:
               /Channel/Application/Org3MSP/Admins: OR('Org3MSP.admin')
               /Channel/Application/Org3MSP/Endorsement: OR('Org3MSP.peer')
@@ -95,7 +95,7 @@ data:
           SnapshotIntervalSize: 16777216
           TickInterval: 500ms
           consenter orderer-orderer0.fabric.svc.cluster.local:7050:
-            - orderer0.example.com (expires 2036-12-14, sha256:441ef2c80e119b62a8b0f89405ca3446…)
+            - orderer0.example.com (expires 2036-12-14, sha256:09373166d2f219aaafaf3c5476a6054e…, checksum 441ef2c80e119b62a8b0f89405ca3446)
           state: NORMAL
           type: etcdraft
         Policies:
@@ -109,9 +109,9 @@ data:
               - orderer-orderer0.fabric.svc.cluster.local:7050
             MSP:
               - ID OrdererMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.example.com (expires 2036-12-14, sha256:e88968ac9b63a9de2adb7dbcd64c82ed…)
-              - cacerts ca.example.com (expires 2036-12-14, sha256:e88968ac9b63a9de2adb7dbcd64c82ed…)
-              - tlscacerts tlsca.example.com (expires 2036-12-14, sha256:2613206e499e4b7fcc58f053988bdca2…)
+              - NodeOUs client, peer, admin, orderer issued by ca.example.com (expires 2036-12-14, sha256:7a79f23f2ef5ac86188a8637b7d240c3…, checksum e88968ac9b63a9de2adb7dbcd64c82ed)
+              - cacerts ca.example.com (expires 2036-12-14, sha256:7a79f23f2ef5ac86188a8637b7d240c3…, checksum e88968ac9b63a9de2adb7dbcd64c82ed)
+              - tlscacerts tlsca.example.com (expires 2036-12-14, sha256:eb8173fe9af7d99acb06ab4d1cc27c9b…, checksum 2613206e499e4b7fcc58f053988bdca2)
             Policies:
               /Channel/Orderer/OrdererOrg/Admins: OR('OrdererMSP.admin')
               /Channel/Orderer/OrdererOrg/Readers: OR('OrdererMSP.member')

@@ -12,7 +12,7 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: jobs
   annotations:
-    checksum/manifest: sha256-ceea87e1ea2478ac33ad
+    checksum/manifest: sha256-e943a30b2483dba34943
 data:
   mychannel.yaml: |
     FirstBlock: sha256:17957fc071d16fea527763c6fe84605f7b64e64ae219496acbc819456b5f8e19
@@ -44,9 +44,9 @@ data:
               - org1-peer0.fabric.svc.cluster.local:7051
             MSP:
               - ID Org1MSP
-              - NodeOUs client, peer, admin, orderer issued by ca.org1.example.com (expires 2036-12-14, sha256:fbafd1ae2922493729f033743f14467f…)
-              - cacerts ca.org1.example.com (expires 2036-12-14, sha256:fbafd1ae2922493729f033743f14467f…)
-              - tlscacerts tlsca.org1.example.com (expires 2036-12-14, sha256:d65936556b04fa3abbb9235cebb85d33…)
+              - NodeOUs client, peer, admin, orderer issued by ca.org1.example.com (expires 2036-12-14, sha256:6f3c2d68a492d113a6a3cb246bf5a69d…, checksum fbafd1ae2922493729f033743f14467f)
+              - cacerts ca.org1.example.com (expires 2036-12-14, sha256:6f3c2d68a492d113a6a3cb246bf5a69d…, checksum fbafd1ae2922493729f033743f14467f)
+              - tlscacerts tlsca.org1.example.com (expires 2036-12-14, sha256:c26391202b1b0d0eb2396cd64b4a0b94…, checksum d65936556b04fa3abbb9235cebb85d33)
             Policies:
               /Channel/Application/Org1MSP/Admins: OR('Org1MSP.admin')
               /Channel/Application/Org1MSP/Endorsement: OR('Org1MSP.peer')
@@ -68,7 +68,7 @@ data:
           SnapshotIntervalSize: 16777216
           TickInterval: 500ms
           consenter orderer-orderer0.fabric.svc.cluster.local:7050:
-            - orderer0.example.com (expires 2036-12-14, sha256:c5d2e689fee2645068fc864a0621c880…)
+            - orderer0.example.com (expires 2036-12-14, sha256:80f87501a4b247e7168afe3087cbb89e…, checksum c5d2e689fee2645068fc864a0621c880)
           state: NORMAL
           type: etcdraft
         Policies:
@@ -82,9 +82,9 @@ data:
               - orderer-orderer0.fabric.svc.cluster.local:7050
             MSP:
               - ID OrdererMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.example.com (expires 2036-12-14, sha256:13e10d51b54040b82a5bee2712f35630…)
-              - cacerts ca.example.com (expires 2036-12-14, sha256:13e10d51b54040b82a5bee2712f35630…)
-              - tlscacerts tlsca.example.com (expires 2036-12-14, sha256:4295acf17e33c67c4f168b1b50fd8197…)
+              - NodeOUs client, peer, admin, orderer issued by ca.example.com (expires 2036-12-14, sha256:d0abaa5019774cf8232b3e31ee9fac5b…, checksum 13e10d51b54040b82a5bee2712f35630)
+              - cacerts ca.example.com (expires 2036-12-14, sha256:d0abaa5019774cf8232b3e31ee9fac5b…, checksum 13e10d51b54040b82a5bee2712f35630)
+              - tlscacerts tlsca.example.com (expires 2036-12-14, sha256:672def73009f48dfc7fb9ce6ed376622…, checksum 4295acf17e33c67c4f168b1b50fd8197)
             Policies:
               /Channel/Orderer/OrdererOrg/Admins: OR('OrdererMSP.admin')
               /Channel/Orderer/OrdererOrg/Readers: OR('OrdererMSP.member')

@@ -12,7 +12,7 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-402f2ea272f81e41d003
+    checksum/manifest: sha256-dbbebd293cbd80fca552
 data:
   mychannel.yaml: |
     FirstBlock: created by the orderers
@@ -46,9 +46,9 @@ data:
               - org1-peer0.org1.svc.cluster.local:7051
             MSP:
               - ID Org1MSP
-              - NodeOUs client, peer, admin, orderer issued by ca.org1.example.com (expires 2036-11-17, sha256:c55031f703b7ad9003719ffaf417d9e8…)
-              - cacerts ca.org1.example.com (expires 2036-11-17, sha256:c55031f703b7ad9003719ffaf417d9e8…)
-              - tlscacerts tlsca.org1.example.com (expires 2036-11-17, sha256:3fd4827b05431152d1afb4d96d60ad74…)
+              - NodeOUs client, peer, admin, orderer issued by ca.org1.example.com (expires 2036-11-17, sha256:32ff5fcd2169b2bc889c9c81ccea0ff5…, checksum c55031f703b7ad9003719ffaf417d9e8)
+              - cacerts ca.org1.example.com (expires 2036-11-17, sha256:32ff5fcd2169b2bc889c9c81ccea0ff5…, checksum c55031f703b7ad9003719ffaf417d9e8)
+              - tlscacerts tlsca.org1.example.com (expires 2036-11-17, sha256:aefcab8bda6474c536125a229d428c3c…, checksum 3fd4827b05431152d1afb4d96d60ad74)
             Policies:
               /Channel/Application/Org1MSP/Admins: OR('Org1MSP.admin')
               /Channel/Application/Org1MSP/Readers: OR('Org1MSP.admin', 'Org1MSP.peer', 'Org1MSP.client')
@@ -78,9 +78,9 @@ data:
           OrdererOrg:
             MSP:
               - ID OrdererMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.example.com (expires 2036-11-17, sha256:6929b73acb7c27ea76706ea12aa9c796…)
-              - cacerts ca.example.com (expires 2036-11-17, sha256:6929b73acb7c27ea76706ea12aa9c796…)
-              - tlscacerts tlsca.example.com (expires 2036-11-17, sha256:3f1efdd71aef8580c4ada7ef2e604ba4…)
+              - NodeOUs client, peer, admin, orderer issued by ca.example.com (expires 2036-11-17, sha256:662cac56ea53d58485024cdf276b8f39…, checksum 6929b73acb7c27ea76706ea12aa9c796)
+              - cacerts ca.example.com (expires 2036-11-17, sha256:662cac56ea53d58485024cdf276b8f39…, checksum 6929b73acb7c27ea76706ea12aa9c796)
+              - tlscacerts tlsca.example.com (expires 2036-11-17, sha256:00fd2b6b1171b2882a6a24cd8fe7afd8…, checksum 3f1efdd71aef8580c4ada7ef2e604ba4)
             Policies:
               /Channel/Orderer/OrdererOrg/Admins: OR('OrdererMSP.admin')
               /Channel/Orderer/OrdererOrg/Readers: OR('OrdererMSP.member')

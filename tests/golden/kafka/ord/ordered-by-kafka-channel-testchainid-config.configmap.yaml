@@ -12,7 +12,7 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-9e70c62cf74c5b32da1d
+    checksum/manifest: sha256-aca28576049a465d517c
 data:
   testchainid.yaml: |
     FirstBlock: sha256:d5562b3a239598331857fa9090ad606191ef42675dcadce368795a6f8a4ce316
@@ -42,9 +42,9 @@ data:
               Org1MSP:
                 MSP:
                   - ID Org1MSP
-                  - NodeOUs client, peer, admin, orderer issued by ca.org1.example.com (expires 2036-11-17, sha256:c55031f703b7ad9003719ffaf417d9e8…)
-                  - cacerts ca.org1.example.com (expires 2036-11-17, sha256:c55031f703b7ad9003719ffaf417d9e8…)
-                  - tlscacerts tlsca.org1.example.com (expires 2036-11-17, sha256:3fd4827b05431152d1afb4d96d60ad74…)
+                  - NodeOUs client, peer, admin, orderer issued by ca.org1.example.com (expires 2036-11-17, sha256:32ff5fcd2169b2bc889c9c81ccea0ff5…, checksum c55031f703b7ad9003719ffaf417d9e8)
+                  - cacerts ca.org1.example.com (expires 2036-11-17, sha256:32ff5fcd2169b2bc889c9c81ccea0ff5…, checksum c55031f703b7ad9003719ffaf417d9e8)
+                  - tlscacerts tlsca.org1.example.com (expires 2036-11-17, sha256:aefcab8bda6474c536125a229d428c3c…, checksum 3fd4827b05431152d1afb4d96d60ad74)
                 Policies:
                   /Channel/Consortiums/SampleConsortium/Org1MSP/Admins: OR('Org1MSP.admin')
                   /Channel/Consortiums/SampleConsortium/Org1MSP/Readers: OR('Org1MSP.admin', 'Org1MSP.peer', 'Org1MSP.client')
@@ -74,9 +74,9 @@ data:
           OrdererOrg:
             MSP:
               - ID OrdererMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.example.com (expires 2036-11-17, sha256:6929b73acb7c27ea76706ea12aa9c796…)
-              - cacerts ca.example.com (expires 2036-11-17, sha256:6929b73acb7c27ea76706ea12aa9c796…)
-              - tlscacerts tlsca.example.com (expires 2036-11-17, sha256:3f1efdd71aef8580c4ada7ef2e604ba4…)
+              - NodeOUs client, peer, admin, orderer issued by ca.example.com (expires 2036-11-17, sha256:662cac56ea53d58485024cdf276b8f39…, checksum 6929b73acb7c27ea76706ea12aa9c796)
+              - cacerts ca.example.com (expires 2036-11-17, sha256:662cac56ea53d58485024cdf276b8f39…, checksum 6929b73acb7c27ea76706ea12aa9c796)
+              - tlscacerts tlsca.example.com (expires 2036-11-17, sha256:00fd2b6b1171b2882a6a24cd8fe7afd8…, checksum 3f1efdd71aef8580c4ada7ef2e604ba4)
             Policies:
               /Channel/Orderer/OrdererOrg/Admins: OR('OrdererMSP.admin')
               /Channel/Orderer/OrdererOrg/Readers: OR('OrdererMSP.member')

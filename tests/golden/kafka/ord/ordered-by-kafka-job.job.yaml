@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-6e2b4f8a4f
+  name: ordered-by-kafka-job-0dd909a3bf
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -61,7 +61,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "bcec6669bc606dd5552fa42f7d525a6fabe7e51b5dccaedbc4a9bdd761918631"
+            - "db7ca3016b6205bcc5aec37135f1d9c5dd4c36a1963732e31cf9cbec47673156"
           env:
             - name: NAMESPACE
               value: ord

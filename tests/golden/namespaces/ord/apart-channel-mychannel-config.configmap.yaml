@@ -12,7 +12,7 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-cbadd9249b3df7f90440
+    checksum/manifest: sha256-e76c9c9806d5b1f19a38
 data:
   mychannel.yaml: |
     FirstBlock: sha256:231af82c0c133e1f3d5189b2b9ba0c8df114ea25cf091759066af61f69c8a047
@@ -46,9 +46,9 @@ data:
               - org1-peer0.org1.svc.cluster.local:7051
             MSP:
               - ID Org1MSP
-              - NodeOUs client, peer, admin, orderer issued by ca.org1.example.com (expires 2036-11-17, sha256:4db1e8a6b1307708a410718b93671b54…)
-              - cacerts ca.org1.example.com (expires 2036-11-17, sha256:4db1e8a6b1307708a410718b93671b54…)
-              - tlscacerts tlsca.org1.example.com (expires 2036-11-17, sha256:079d7f8dc4f4fde3fa593f5610f3aa58…)
+              - NodeOUs client, peer, admin, orderer issued by ca.org1.example.com (expires 2036-11-17, sha256:464245257b693bce965ac6f6a0800b1b…, checksum 4db1e8a6b1307708a410718b93671b54)
+              - cacerts ca.org1.example.com (expires 2036-11-17, sha256:464245257b693bce965ac6f6a0800b1b…, checksum 4db1e8a6b1307708a410718b93671b54)
+              - tlscacerts tlsca.org1.example.com (expires 2036-11-17, sha256:76a06116a965adfdb2c6b9ccc83b186b…, checksum 079d7f8dc4f4fde3fa593f5610f3aa58)
             Policies:
               /Channel/Application/Org1MSP/Admins: OR('Org1MSP.admin')
               /Channel/Application/Org1MSP/Endorsement: OR('Org1MSP.peer')
@@ -70,11 +70,11 @@ data:
           SnapshotIntervalSize: 16777216
           TickInterval: 500ms
           consenter orderer-orderer0.ord.svc.cluster.local:7050:
-            - orderer0.example.com (expires 2036-11-17, sha256:9f99c8455d3375ed5f3efe5d70ed9637…)
+            - orderer0.example.com (expires 2036-11-17, sha256:3bf5893dd676ab8b4a66cc28134e0c38…, checksum 9f99c8455d3375ed5f3efe5d70ed9637)
           consenter orderer-orderer1.ord.svc.cluster.local:7050:
-            - orderer1.example.com (expires 2036-11-17, sha256:8f3e5e38fcf9c4b31756e62c8cac11ce…)
+            - orderer1.example.com (expires 2036-11-17, sha256:8b5fe166b8c1c73df4976f424b6e8c06…, checksum 8f3e5e38fcf9c4b31756e62c8cac11ce)
           consenter orderer-orderer2.ord.svc.cluster.local:7050:
-            - orderer2.example.com (expires 2036-11-17, sha256:929428bb614a7b6c1b374c95eae8759f…)
+            - orderer2.example.com (expires 2036-11-17, sha256:13631bd679e1c75b8981d6c262bb2957…, checksum 929428bb614a7b6c1b374c95eae8759f)
           state: NORMAL
           type: etcdraft
         Policies:
@@ -90,9 +90,9 @@ data:
               - orderer-orderer2.ord.svc.cluster.local:7050
             MSP:
               - ID OrdererMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.example.com (expires 2036-11-17, sha256:ca765de77a344348f49f0dca43bf5999…)
-              - cacerts ca.example.com (expires 2036-11-17, sha256:ca765de77a344348f49f0dca43bf5999…)
-              - tlscacerts tlsca.example.com (expires 2036-11-17, sha256:f5b26e20f0900d923a449707588a94d1…)
+              - NodeOUs client, peer, admin, orderer issued by ca.example.com (expires 2036-11-17, sha256:58d93486fabe2d4efc69a25b0156cecb…, checksum ca765de77a344348f49f0dca43bf5999)
+              - cacerts ca.example.com (expires 2036-11-17, sha256:58d93486fabe2d4efc69a25b0156cecb…, checksum ca765de77a344348f49f0dca43bf5999)
+              - tlscacerts tlsca.example.com (expires 2036-11-17, sha256:01635ee616459e761d1d90998ea0549f…, checksum f5b26e20f0900d923a449707588a94d1)
             Policies:
               /Channel/Orderer/OrdererOrg/Admins: OR('OrdererMSP.admin')
               /Channel/Orderer/OrdererOrg/Readers: OR('OrdererMSP.member')

@@ -12,7 +12,7 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: trade
   annotations:
-    checksum/manifest: sha256-606c3bec49327e4e5ab4
+    checksum/manifest: sha256-9dc5685624629bbaccc6
 data:
   mychannel.yaml: |
     FirstBlock: sha256:5f977260477b4a64bad3d3a6d7c8a922ea0cc5a56693762e0e2094aedf41ec7b
@@ -48,9 +48,9 @@ data:
               - org1-peer0.trade.example.org:7051
             MSP:
               - ID Org1MSP
-              - NodeOUs client, peer, admin, orderer issued by ca.org1.example.com (expires 2036-11-17, sha256:9a5dfea55cef2f901ae8f20ca0da5e11…)
-              - cacerts ca.org1.example.com (expires 2036-11-17, sha256:9a5dfea55cef2f901ae8f20ca0da5e11…)
-              - tlscacerts tlsca.org1.example.com (expires 2036-11-17, sha256:7ba4abc12a59c50b5b1ab9c57a0bc537…)
+              - NodeOUs client, peer, admin, orderer issued by ca.org1.example.com (expires 2036-11-17, sha256:6fbcbca0adc4b4ec953e6ced6101023b…, checksum 9a5dfea55cef2f901ae8f20ca0da5e11)
+              - cacerts ca.org1.example.com (expires 2036-11-17, sha256:6fbcbca0adc4b4ec953e6ced6101023b…, checksum 9a5dfea55cef2f901ae8f20ca0da5e11)
+              - tlscacerts tlsca.org1.example.com (expires 2036-11-17, sha256:8675f0d81ea2116f22c1f06d12bdff87…, checksum 7ba4abc12a59c50b5b1ab9c57a0bc537)
             Policies:
               /Channel/Application/Org1MSP/Admins: OR('Org1MSP.admin')
               /Channel/Application/Org1MSP/Endorsement: OR('Org1MSP.peer')
@@ -61,9 +61,9 @@ data:
               - org2-peer0.trade.example.org:443
             MSP:
               - ID Org2MSP
-              - NodeOUs client, peer, admin, orderer issued by ca.org2.example.com (expires 2036-11-17, sha256:de0e8e0d572943d1d13b2343e96e1d4b…)
-              - cacerts ca.org2.example.com (expires 2036-11-17, sha256:de0e8e0d572943d1d13b2343e96e1d4b…)
-              - tlscacerts tlsca.org2.example.com (expires 2036-11-17, sha256:e379464436703879df89c664333c52aa…)
+              - NodeOUs client, peer, admin, orderer issued by ca.org2.example.com (expires 2036-11-17, sha256:b8c93216a266b0d1471d8e992909b169…, checksum de0e8e0d572943d1d13b2343e96e1d4b)
+              - cacerts ca.org2.example.com (expires 2036-11-17, sha256:b8c93216a266b0d1471d8e992909b169…, checksum de0e8e0d572943d1d13b2343e96e1d4b)
+              - tlscacerts tlsca.org2.example.com (expires 2036-11-17, sha256:d60739bd25e5c45a0c026a1f25364720…, checksum e379464436703879df89c664333c52aa)
             Policies:
               /Channel/Application/Org2MSP/Admins: OR('Org2MSP.admin')
               /Channel/Application/Org2MSP/Endorsement: OR('Org2MSP.peer')
@@ -85,11 +85,11 @@ data:
           SnapshotIntervalSize: 16777216
           TickInterval: 500ms
           consenter orderer-orderer0.trade.example.org:31050:
-            - orderer0.example.com (expires 2036-11-17, sha256:50b6bf0bb09909e568ce31c7bbaeba3d…)
+            - orderer0.example.com (expires 2036-11-17, sha256:3d3a9600fffd231f33edbf931fd9b2d1…, checksum 50b6bf0bb09909e568ce31c7bbaeba3d)
           consenter orderer-orderer1.trade.example.org:31000:
-            - orderer1.example.com (expires 2036-11-17, sha256:78e2be40c4fecb3957f7adba8d6b38c4…)
+            - orderer1.example.com (expires 2036-11-17, sha256:ea2b2220d8f77123c277c1346ee32381…, checksum 78e2be40c4fecb3957f7adba8d6b38c4)
           consenter orderer-orderer2.trade.example.org:31001:
-            - orderer2.example.com (expires 2036-11-17, sha256:0cb37c80d6e73deb517add9f6b7d24fc…)
+            - orderer2.example.com (expires 2036-11-17, sha256:4fc23897d0ecac76ff4c923b235c51a5…, checksum 0cb37c80d6e73deb517add9f6b7d24fc)
           state: NORMAL
           type: etcdraft
         Policies:
@@ -105,9 +105,9 @@ data:
               - orderer-orderer2.trade.example.org:31001
             MSP:
               - ID OrdererMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.example.com (expires 2036-11-17, sha256:4013331d8fcaf3843142e4c8faa217db…)
-              - cacerts ca.example.com (expires 2036-11-17, sha256:4013331d8fcaf3843142e4c8faa217db…)
-              - tlscacerts tlsca.example.com (expires 2036-11-17, sha256:caa9fa9ae13bb28d39f20a29672b83ee…)
+              - NodeOUs client, peer, admin, orderer issued by ca.example.com (expires 2036-11-17, sha256:26723c5dc66b5c55df09f9b8e12e6c81…, checksum 4013331d8fcaf3843142e4c8faa217db)
+              - cacerts ca.example.com (expires 2036-11-17, sha256:26723c5dc66b5c55df09f9b8e12e6c81…, checksum 4013331d8fcaf3843142e4c8faa217db)
+              - tlscacerts tlsca.example.com (expires 2036-11-17, sha256:7bdb602b498bcbbaabe1aebb1172a056…, checksum caa9fa9ae13bb28d39f20a29672b83ee)
             Policies:
               /Channel/Orderer/OrdererOrg/Admins: OR('OrdererMSP.admin')
               /Channel/Orderer/OrdererOrg/Readers: OR('OrdererMSP.member')

@@ -381,7 +381,8 @@ data:
     newest_block() {
       local peer_log=$work/newest.$BASHPID
       fetch_block newest /dev/null
-      sed -n 's/.*Received block: \([0-9]*\)$/\1/p' "$peer_log" | head -n 1
+      sed -n 's/.*Received block: \([0-9]*\)$/\1/p' "$peer_log" | grep --max-count 1 . ||
+        fail "\`peer\` has logged no block"
     }
 
     # A new peer is ready before it has all blocks. It may take any time, as long as it gets on.
@@ -483,8 +484,11 @@ data:
         '"$1" "$files/network.json"
     }
 
+    # A failure of jq does not mean "no".
     holds() {
-      [[ $(get "$@") == true ]]
+      local answer
+      answer=$(get "$@") || exit
+      [[ $answer == true ]]
     }
 
     for_each_channel() {

@@ -12,7 +12,7 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: solo
   annotations:
-    checksum/manifest: sha256-814ff1ceed17f3d74b04
+    checksum/manifest: sha256-8385348b45c049a9609e
 data:
   system.yaml: |
     FirstBlock: sha256:31a69ea1b7abd5f6d4f0623c601a52f96c9dd8be6e8b6623effc9f261c7f8ddb
@@ -40,9 +40,9 @@ data:
               Org1MSP:
                 MSP:
                   - ID Org1MSP
-                  - NodeOUs client, peer, admin, orderer issued by ca.org1.example.com (expires 2036-11-17, sha256:e93c64fcde39492cdc86fd012d55b6e5…)
-                  - cacerts ca.org1.example.com (expires 2036-11-17, sha256:e93c64fcde39492cdc86fd012d55b6e5…)
-                  - tlscacerts tlsca.org1.example.com (expires 2036-11-17, sha256:6c77244af4c025ab3755473cc69f1b45…)
+                  - NodeOUs client, peer, admin, orderer issued by ca.org1.example.com (expires 2036-11-17, sha256:f5d40697ddcf8ede80ca303caf2a0034…, checksum e93c64fcde39492cdc86fd012d55b6e5)
+                  - cacerts ca.org1.example.com (expires 2036-11-17, sha256:f5d40697ddcf8ede80ca303caf2a0034…, checksum e93c64fcde39492cdc86fd012d55b6e5)
+                  - tlscacerts tlsca.org1.example.com (expires 2036-11-17, sha256:6170bd99fb04df0d8e638058bd9f9b24…, checksum 6c77244af4c025ab3755473cc69f1b45)
                 Policies:
                   /Channel/Consortiums/Everybody/Org1MSP/Admins: OR('Org1MSP.admin')
                   /Channel/Consortiums/Everybody/Org1MSP/Readers: OR('Org1MSP.admin', 'Org1MSP.peer', 'Org1MSP.client')
@@ -50,9 +50,9 @@ data:
               Org2MSP:
                 MSP:
                   - ID Org2MSP
-                  - NodeOUs client, peer, admin, orderer issued by ca.org2.example.com (expires 2036-11-17, sha256:1c0a35cf415ce06ed8f1becd128a0a82…)
-                  - cacerts ca.org2.example.com (expires 2036-11-17, sha256:1c0a35cf415ce06ed8f1becd128a0a82…)
-                  - tlscacerts tlsca.org2.example.com (expires 2036-11-17, sha256:c241081f344b4920f92befcd951a0e02…)
+                  - NodeOUs client, peer, admin, orderer issued by ca.org2.example.com (expires 2036-11-17, sha256:60d838c621548b9880e540c9b3a3c6ee…, checksum 1c0a35cf415ce06ed8f1becd128a0a82)
+                  - cacerts ca.org2.example.com (expires 2036-11-17, sha256:60d838c621548b9880e540c9b3a3c6ee…, checksum 1c0a35cf415ce06ed8f1becd128a0a82)
+                  - tlscacerts tlsca.org2.example.com (expires 2036-11-17, sha256:fc3a51ba06c6191927b0384b12e6bcc9…, checksum c241081f344b4920f92befcd951a0e02)
                 Policies:
                   /Channel/Consortiums/Everybody/Org2MSP/Admins: OR('Org2MSP.admin')
                   /Channel/Consortiums/Everybody/Org2MSP/Readers: OR('Org2MSP.admin', 'Org2MSP.peer', 'Org2MSP.client')
@@ -78,9 +78,9 @@ data:
           OrdererMSP:
             MSP:
               - ID OrdererMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.example.com (expires 2036-11-17, sha256:5a897d460a09175a14415cd590f9205d…)
-              - cacerts ca.example.com (expires 2036-11-17, sha256:5a897d460a09175a14415cd590f9205d…)
-              - tlscacerts tlsca.example.com (expires 2036-11-17, sha256:50e4f415759559e89c11cd8363f7fca6…)
+              - NodeOUs client, peer, admin, orderer issued by ca.example.com (expires 2036-11-17, sha256:1582d77c175f16a0b2c1798034499baa…, checksum 5a897d460a09175a14415cd590f9205d)
+              - cacerts ca.example.com (expires 2036-11-17, sha256:1582d77c175f16a0b2c1798034499baa…, checksum 5a897d460a09175a14415cd590f9205d)
+              - tlscacerts tlsca.example.com (expires 2036-11-17, sha256:e2b305d50de5152461075e799671775e…, checksum 50e4f415759559e89c11cd8363f7fca6)
             Policies:
               /Channel/Orderer/OrdererMSP/Admins: OR('OrdererMSP.admin')
               /Channel/Orderer/OrdererMSP/Readers: OR('OrdererMSP.member')

@@ -1,5 +1,6 @@
 //! Git moves certificates between branches, and leaves private keys where they are.
 
+mod guards;
 mod histories;
 
 use crate::support::{Project, Ran, read, root, words};

@@ -1,10 +1,11 @@
 //! Selects the files of a chaincode's folder for its package, as Fabric's own packager does.
+//! Unlike that, it leaves out ignored files, because our packages are part of the manifests.
 
 mod go_module;
 mod index;
 
 use fabkube_model::fs::{Dir, is_in_key_tree, slashed};
-use fabkube_model::sources::Folder;
+use fabkube_model::sources::{Filter, Folder};
 use fabkube_model::{Code, Language, Lifecycle, Place, Problem, Problems, Stop};
 use go_module::{module, unnamed};
 use std::path::{Path, PathBuf};
@@ -37,7 +38,8 @@ pub(super) fn indexes(folder: &Folder, problems: &mut Problems) -> Result<Vec<Fi
         dir.sub(root)?.check_no_links()?;
     }
     let mut files = Vec::new();
-    for path in walk(dir, root, |_| false, problems)? {
+    let filter = Filter::for_indexes(dir, folder)?;
+    for path in walk(dir, root, filter, |_| false, problems)? {
         // Fabric's packager skips hidden files.
         if path
             .file_name()
@@ -87,10 +89,14 @@ pub(super) fn read(
         }
         (Language::Node | Language::Java, _) => None,
     };
+    let build_files: &[&str] = match language {
+        Language::Golang => &["go.mod"],
+        Language::Node => &["package.json"],
+        Language::Java => builds(lifecycle),
+    };
     let is_buildable = match language {
         Language::Golang => module.is_some(),
-        Language::Node => has_any(dir, &["package.json"])?,
-        Language::Java => has_any(dir, builds(lifecycle))?,
+        Language::Node | Language::Java => has_any(dir, build_files)?,
     };
     if !is_buildable {
         problems.push(no_build_file(language, folder).at(place));
@@ -107,7 +113,8 @@ pub(super) fn read(
     let is_left_out =
         |path: &Path| is_ignored_folder(path, language) || root.real().join(path) == metadata;
     let mut files = indexes(folder, problems)?;
-    let packed = walk(root, Path::new(""), is_left_out, problems)?;
+    let filter = Filter::new(root, folder)?;
+    let packed = walk(root, Path::new(""), filter, is_left_out, problems)?;
     if let Some(key) = packed.iter().find(|path| is_in_key_tree(path)) {
         let excess = format!("keys or certificates of a network: `{}`", key.display());
         problems.push(packs_too_much(&excess, language).at(place));
@@ -115,6 +122,14 @@ pub(super) fn read(
     }
     if contains_project(root, folder)? {
         problems.push(packs_too_much("the whole project", language).at(place));
+        return Ok(None);
+    }
+    let is_packed = |name: &&str| packed.iter().any(|path| path == Path::new(name));
+    if has_any(root, build_files)? && !build_files.iter().any(is_packed) {
+        let message = format!("the chaincode's {} is ignored", build_files.join(" or "));
+        let help = "remove the rule from its `.dockerignore`, or from the `.gitignore` that `git \
+                    check-ignore -v --no-index FILE` names";
+        problems.report_at(Code::UnbuildableSources, place, message, help);
         return Ok(None);
     }
 
@@ -219,11 +234,12 @@ fn has_any(dir: &Dir, names: &[&str]) -> Result<bool, Stop> {
     Ok(false)
 }
 
-/// The files below a folder, sorted, without excluded folders. Links to folders are not followed,
-/// because they could form a loop.
+/// The files below a folder, sorted, without ignored ones and excluded folders. Links to folders
+/// are not followed, because they could form a loop.
 fn walk(
     root: &Dir,
     start: &Path,
+    mut filter: Filter,
     is_left_out: impl Fn(&Path) -> bool,
     problems: &mut Problems,
 ) -> Result<Vec<PathBuf>, Stop> {
@@ -233,10 +249,11 @@ fn walk(
         for name in root.list(&below)? {
             let path = below.join(name);
             // `node_modules` is often a link to a folder elsewhere.
-            if is_left_out(&path) && root.real().join(&path).is_dir() {
+            if is_left_out(&path) && root.real().join(&path).is_dir() || filter.skips(&path)? {
                 continue;
             }
             if !root.is_dir(&path)? {
+                filter.check_target(&path)?;
                 found.push(path);
             } else if root.link_text(&path).is_none() {
                 pending.push(path);
@@ -249,6 +266,7 @@ fn walk(
             }
         }
     }
+    problems.extend(filter.warning());
     found.sort();
     Ok(found)
 }

@@ -254,3 +254,35 @@ fn a_link_to_a_folder_is_not_followed() {
         [Code::LinkInSources]
     );
 }
+
+#[test]
+fn ignored_files_stay_out_unless_the_dockerignore_includes_them() {
+    let rules = "\u{feff}.env\r\n.*ignore\n*.log\nvendor/\n/cc/out\n*.{js,ts}\nbin\\\n";
+    let dir = folder(&[
+        (".git/info/exclude", "index.js"),
+        (".gitignore", rules),
+        ("cc/.dockerignore", "!vendor/a\nnotes\nMETA-INF"),
+        ("cc/lib/.gitignore", "!kept.log"),
+        ("cc/out/.gitignore", "!*"),
+    ]);
+    let names = ".env META-INF/a META-INF/b.log index.js lib/.git lib/kept.log lib/other.log \
+                 lib/out lib/vendor notes out/a package.json vendor/a/a vendor/b";
+    let chaincode = dir.path().join("cc");
+    for name in names.split(' ') {
+        fs::testing::write(&chaincode.join(name), b"").unwrap();
+    }
+    assert_eq!(
+        packed(Language::Node, &chaincode).files.join(" "),
+        "META-INF/a src/index.js src/lib/kept.log src/lib/out src/lib/vendor src/package.json \
+         src/vendor/a/a"
+    );
+}
+
+#[test]
+fn an_ignored_build_file_is_reported() {
+    let dir = folder(&[("package.json", "{}"), (".gitignore", "*")]);
+    assert_eq!(
+        packed(Language::Node, dir.path()).codes,
+        [Code::UnbuildableSources]
+    );
+}

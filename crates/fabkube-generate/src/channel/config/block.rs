@@ -1,6 +1,7 @@
 //! Creates and reads genesis blocks: envelope, hashes, nonce and time (fabric `common/genesis`).
 //! `encode` creates the configuration inside.
 
+use super::strict;
 use fabkube_model::{FabricVersion, Stop};
 use fabric_proto::common::{
     Block, BlockData, BlockHeader, BlockMetadata, ChannelHeader, Envelope, HEADER_TYPE_CONFIG,
@@ -131,12 +132,8 @@ pub(crate) fn genesis(
     .encode_to_vec();
     let mut metadata = vec![Vec::new(); METADATA_ENTRIES];
     if version.is_from(2, 0) {
-        let last_config = OrdererBlockMetadata {
-            last_config: Some(LastConfig { index: 0 }),
-            consenter_metadata: Vec::new(),
-        };
         metadata[0] = Metadata {
-            value: last_config.encode_to_vec(),
+            value: initial_state(),
             signatures: Vec::new(),
         }
         .encode_to_vec();
@@ -160,15 +157,47 @@ pub(crate) fn genesis(
 pub(crate) struct ConfigBlock {
     pub number: u64,
     pub channel_id: String,
+    /// The number of updates that have led to this configuration.
+    pub sequence: u64,
     pub group: ConfigGroup,
 }
 
 /// Reads a genesis block, or returns why the bytes are not one.
 pub(crate) fn read(bytes: &[u8]) -> Result<ConfigBlock, String> {
-    match read_config(bytes)? {
-        first if first.number == 0 => Ok(first),
-        ConfigBlock { number, .. } => Err(format!("it is block {number} of its channel")),
+    let first = read_config(bytes)?;
+    if first.number != 0 {
+        return Err(format!("it is block {} of its channel", first.number));
     }
+    strict::check(bytes)?;
+    check_no_history(decoded(bytes, "content")?)?;
+    Ok(first)
+}
+
+/// Orderers take their state from the metadata, such as the IDs of Raft's nodes. Only its first two
+/// entries are deployed (see [`Block::remove_additions`]), and early releases write only four.
+fn check_no_history(block: Block) -> Result<(), String> {
+    let entries = block.metadata.unwrap_or_default().metadata;
+    let [of_orderer, last_config, _, _, ..] = entries.as_slice() else {
+        return Err("its metadata is incomplete".into());
+    };
+    let value = |entry: &[u8]| decoded::<Metadata>(entry, "metadata").map(|entry| entry.value);
+    if [Vec::new(), initial_state()].contains(&value(of_orderer)?)
+        && value(last_config)?.is_empty()
+        && block.header.unwrap_or_default().previous_hash.is_empty()
+    {
+        Ok(())
+    } else {
+        Err("its header or metadata refers to other blocks".into())
+    }
+}
+
+/// What orderers know when a channel begins.
+fn initial_state() -> Vec<u8> {
+    OrdererBlockMetadata {
+        last_config: Some(LastConfig { index: 0 }),
+        consenter_metadata: Vec::new(),
+    }
+    .encode_to_vec()
 }
 
 /// Reads a config block, or returns why the bytes are not one.
@@ -207,6 +236,7 @@ pub(crate) fn read_config(bytes: &[u8]) -> Result<ConfigBlock, String> {
     Ok(ConfigBlock {
         number: header.number,
         channel_id: channel_header.channel_id,
+        sequence: config.sequence,
         group,
     })
 }

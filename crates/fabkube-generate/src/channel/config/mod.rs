@@ -9,5 +9,6 @@ pub(super) mod orgs;
 pub(super) mod outline;
 pub(super) mod policy;
 pub(super) mod signatures;
+mod strict;
 pub(super) mod trial;
 pub(super) mod update_file;

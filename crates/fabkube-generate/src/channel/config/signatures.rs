@@ -6,7 +6,6 @@ use fabric_proto::BlockTransaction;
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::configuration::Capabilities;
 use fabric_proto::msp::SerializedIdentity;
-use memchr::memmem;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -42,8 +41,11 @@ pub fn verdicts(transaction: &BlockTransaction, config: &Config) -> Vec<Verdict>
         let msp = msps.get(&signature.signer.mspid);
         let message = transaction.message_of(signature);
         *verdict = match verify(&signature.signer, &message, &signature.bytes, root) {
-            Ok(signer) if msp.is_some_and(|msp| !msp.roles(&signer).is_empty()) => Verdict::Valid,
-            Ok(_) => Verdict::Invalid,
+            Ok(signer) => match msp.filter(|msp| !msp.roles(&signer).is_empty()) {
+                Some(msp) if msp.vouches_for(&signer) => Verdict::Valid,
+                Some(_) => Verdict::Unverified,
+                None => Verdict::Invalid,
+            },
             Err(verdict) => verdict,
         };
     }
@@ -74,19 +76,7 @@ pub(crate) fn verify(
     }
 }
 
-/// The certificate of an identity. Fabric takes the first PEM block that Go can read, whatever its
-/// label. So of several blocks, the first must be plain, or it could be a decoy.
+/// The certificate of an identity, if it is readable.
 pub fn certificate_of(identity: &SerializedIdentity) -> Option<Certificate> {
-    const BEGIN: &[u8] = b"-----BEGIN CERTIFICATE-----\n";
-    const END: &[u8] = b"\n-----END CERTIFICATE-----\n";
-
-    let mut pem = &identity.id_bytes[..];
-    if let Some(second) = memmem::find_iter(pem, "-----BEGIN").nth(1) {
-        pem = &pem[..second];
-        let mut body = pem.strip_prefix(BEGIN)?.strip_suffix(END)?.iter();
-        if !body.all(|byte| byte.is_ascii_alphanumeric() || b"+/=\n".contains(byte)) {
-            return None;
-        }
-    }
-    Certificate::parse(pem).ok()
+    Certificate::parse(&identity.id_bytes).ok()
 }

@@ -32,6 +32,17 @@ pub(super) const ANCHOR_PEERS: &str = "AnchorPeers";
 /// The policy that controls everything that belongs to the ordering service, in every group.
 const ORDERER_ADMINS: &str = "/Channel/Orderer/Admins";
 
+/// The `mod_policy` that this module gives to a value of the group at `path`, or else to that group
+/// and its policies.
+pub(crate) fn usual_mod_policy(path: &[&str], value: Option<&str>) -> &'static str {
+    match (path, value) {
+        ([], Some("OrdererAddresses")) | (["Consortiums"] | ["Consortiums", _], _) => {
+            ORDERER_ADMINS
+        }
+        _ => ADMINS,
+    }
+}
+
 /// The root: `/Channel`.
 pub(crate) fn new_channel_group(
     channel: &Channel,

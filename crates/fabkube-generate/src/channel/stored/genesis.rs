@@ -22,13 +22,17 @@ pub struct FirstBlock {
     pub channel: String,
     pub addresses: Vec<HostPort>,
     pub orgs: Vec<KnownRoots>,
+    pub(super) sequence: u64,
     pub(super) group: ConfigGroup,
 }
 
 /// Reads a genesis block, or returns why the bytes are not one.
 pub fn first_block(bytes: &[u8]) -> Result<FirstBlock, String> {
     let block::ConfigBlock {
-        channel_id, group, ..
+        channel_id,
+        sequence,
+        group,
+        ..
     } = block::read(bytes)?;
     check_channel_name(&channel_id)?;
     let msps = all_orgs(&group).filter_map(msp_of);
@@ -36,6 +40,7 @@ pub fn first_block(bytes: &[u8]) -> Result<FirstBlock, String> {
         channel: channel_id,
         addresses: addresses::addresses(&group),
         orgs: msps.map(KnownRoots::of).collect(),
+        sequence,
         group,
     })
 }

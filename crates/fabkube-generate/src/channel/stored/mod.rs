@@ -7,6 +7,7 @@ pub(super) mod genesis;
 pub(super) mod history;
 mod imported;
 mod brokers;
+mod description;
 mod drift;
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 //! sign. `summary` formats values; `delta` computes the update.
 
 use super::normalize::is_same_policy;
+use crate::channel::config::policy::{new_policy, read_policy};
 use crate::channel::inspect::json;
 use crate::channel::inspect::summary::{self, ADMINS, Facts, digest};
 use fabric_proto::configtx::{ConfigGroup, ConfigPolicy, ConfigValue};
@@ -199,8 +200,8 @@ impl Changes<'_> {
             return;
         }
         let element = Element::Policy(key.to_owned());
-        let before = old.map(|old| described(old.policy.as_ref(), summary::whole_policy));
-        let after = new.map(|new| described(new.policy.as_ref(), summary::whole_policy));
+        let before = old.map(|old| whole_policy(old.policy.as_ref()));
+        let after = new.map(|new| whole_policy(new.policy.as_ref()));
         self.compare_text(element.clone(), before.as_ref(), after.as_ref());
 
         let Some(new) = new else { return };
@@ -241,7 +242,7 @@ impl Changes<'_> {
 }
 
 /// The facts of a value. An unknown or unreadable value is shown by its digest.
-pub(super) fn facts(group: &[&str], key: &str, value: &[u8]) -> Facts {
+pub(crate) fn facts(group: &[&str], key: &str, value: &[u8]) -> Facts {
     json::decode_value(value, group, key).map_or_else(
         || Facts::from([(String::new(), digest(value))]),
         |decoded| summary::facts(key, &decoded.value),
@@ -265,6 +266,17 @@ fn all_facts(group: &[&str], key: &str, value: &[u8]) -> Facts {
 /// A policy as configtx.yaml has it, or its digest.
 pub(super) fn policy(policy: Option<&Policy>) -> String {
     described(policy, summary::policy)
+}
+
+/// Like [`policy`], with the fields that its notation omits.
+pub(crate) fn whole_policy(policy: Option<&Policy>) -> String {
+    // The search for such fields is slow, and there are none if the notation gives the same bytes.
+    let again = policy.and_then(read_policy).map(|read| new_policy(&read));
+    if again.as_ref() == policy {
+        described(policy, summary::policy)
+    } else {
+        described(policy, summary::whole_policy)
+    }
 }
 
 fn described(policy: Option<&Policy>, describe: fn(&serde_json::Value) -> String) -> String {

@@ -14,7 +14,7 @@ mod foreign;
 pub(super) mod parts;
 pub(super) mod start;
 pub(super) mod order;
-mod words;
+pub(super) mod words;
 
 #[cfg(test)]
 mod tests;

@@ -9,7 +9,7 @@ use crate::channel::config::consensus::{
 use crate::channel::config::orgs::key_of;
 use crate::channel::config::policy::read_policy;
 use crate::channel::inspect::json;
-use crate::crypto::Certificate;
+use crate::crypto::{Certificate, Trusted};
 use fabric_proto::configtx::{ConfigGroup, ConfigPolicy};
 use fabric_proto::msp::MspConfig;
 use fabric_proto::orderer::ConsensusType;
@@ -112,7 +112,10 @@ fn msp(known: &MspConfig, fresh: &MspConfig, renewed: &[String]) -> Option<MspCo
         }
         for (certificate, added) in fresh.iter_mut().zip(added) {
             if !added && !known.contains(certificate) {
-                keep(known, certificate);
+                let wanted = keys_in(certificate);
+                if let Some(same) = known.iter().find(|pem| keys_in(pem) == wanted) {
+                    certificate.clone_from(same);
+                }
             }
         }
     }
@@ -127,8 +130,14 @@ fn msp(known: &MspConfig, fresh: &MspConfig, renewed: &[String]) -> Option<MspCo
     })
 }
 
-fn keys(certificates: &[Vec<u8>]) -> BTreeSet<Vec<u8>> {
-    certificates.iter().map(|pem| key_of(pem)).collect()
+fn keys(certificates: &[Vec<u8>]) -> BTreeSet<Vec<String>> {
+    certificates.iter().map(|pem| keys_in(pem)).collect()
+}
+
+/// All keys in an entry of an MSP, so that a TLS CA cannot hide behind a known one.
+fn keys_in(pem: &[u8]) -> Vec<String> {
+    let all = Trusted::all("", pem).into_iter();
+    all.map(|trusted| trusted.fingerprint).collect()
 }
 
 /// Whether a certificate is newer than all known ones with the same key. It may expire on the same

@@ -102,15 +102,25 @@ impl Current {
         })
     }
 
-    /// Whether a certificate is that of an administrator of a member.
+    /// Whether one of our own certificates is that of an administrator of a member.
     pub fn accepts(&self, msp_id: &str, certificate: &Certificate) -> bool {
+        self.has_msp(msp_id, |msp| {
+            msp.roles(certificate).contains(&PrincipalRole::Admin)
+        })
+    }
+
+    /// The same for a certificate that anybody may have written.
+    pub(super) fn certainly_accepts(&self, msp_id: &str, certificate: &Certificate) -> bool {
+        self.has_msp(msp_id, |msp| {
+            msp.roles(certificate).contains(&PrincipalRole::Admin) && msp.vouches_for(certificate)
+        })
+    }
+
+    fn has_msp(&self, msp_id: &str, fits: impl Fn(&ChannelMsp<'_>) -> bool) -> bool {
         all_orgs(&self.group)
             .filter_map(msp_of)
             .filter(|msp| msp.name == msp_id)
-            .any(|msp| {
-                let roles = ChannelMsp::new(&msp, msp_version(&self.group)).roles(certificate);
-                roles.contains(&PrincipalRole::Admin)
-            })
+            .any(|msp| fits(&ChannelMsp::new(&msp, msp_version(&self.group))))
     }
 }
 

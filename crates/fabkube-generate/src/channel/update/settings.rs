@@ -8,7 +8,8 @@ use crate::channel::config::consensus::{self, consenters, is_bft};
 use crate::channel::config::membership::Membership;
 use crate::channel::config::orgs::msp_of;
 use crate::channel::config::policy::{commit_policy, implicit_collection_policies, required};
-use crate::channel::inspect::summary::{Facts, REVOKED, digest, is_revocation};
+use crate::channel::inspect::json;
+use crate::channel::inspect::summary::{Facts, REVOKED, digest, is_revocation, recorded_msp};
 use crate::crypto::{MspFolder, Revocations, Trusted, key_fingerprint};
 use fabkube_model::{Code, Problem, Problems, Rule};
 use fabric_proto::configtx::ConfigGroup;
@@ -42,7 +43,7 @@ pub enum Part {
 pub struct Setting {
     /// Its parts by name, as `channel inspect --summary` shows them.
     pub facts: Facts,
-    /// Equal for equal facts.
+    /// Equal for equal content. Records and hazard IDs contain it, so no release may change it.
     pub digest: String,
     /// For an MSP, the fingerprints of the keys of its root CAs.
     pub roots: BTreeSet<String>,
@@ -149,12 +150,8 @@ pub enum SettingHazard {
 impl Setting {
     /// A setting without root CAs.
     pub fn new(facts: Facts, guard: Rule) -> Self {
-        let text: String = facts
-            .iter()
-            .flat_map(|(name, value)| [name, "\0", value, "\0"])
-            .collect();
         Self {
-            digest: digest(text.as_bytes()),
+            digest: digest_of(&facts),
             facts,
             roots: BTreeSet::new(),
             revokers: BTreeMap::new(),
@@ -212,6 +209,14 @@ impl Setting {
     pub fn fact(&self, name: &str) -> &str {
         self.facts.get(name).map_or("", String::as_str)
     }
+}
+
+fn digest_of(facts: &Facts) -> String {
+    let text: String = facts
+        .iter()
+        .flat_map(|(name, value)| [name, "\0", value, "\0"])
+        .collect();
+    digest(text.as_bytes())
 }
 
 impl Comparison {
@@ -364,9 +369,20 @@ fn add_group(root: &ConfigGroup, path: &[&str], all: &mut Settings) {
         if key == "MSP"
             && let Some(msp) = msp_of(group)
         {
-            let roots = msp.root_certs.iter().chain(&msp.tls_root_certs);
+            if let Some(decoded) = json::decode_value(&value.value, path, key) {
+                setting.digest = digest_of(&recorded_msp(&decoded.value));
+            }
+            // An MSP reads only the first certificate of each entry, and TLS reads all.
+            let roots = msp
+                .root_certs
+                .iter()
+                .filter_map(|pem| Trusted::all("", pem).into_iter().next());
+            let tls_roots = msp
+                .tls_root_certs
+                .iter()
+                .flat_map(|pem| Trusted::all("", pem));
             setting.roots = roots
-                .flat_map(|pem| Trusted::all("", pem))
+                .chain(tls_roots)
                 .map(|trusted| trusted.fingerprint)
                 .collect();
             let revocations = Revocations::of(&MspFolder::of_channel(&msp));

@@ -242,7 +242,7 @@ pub(super) fn valid_signer(
     let message = [signature.signature_header.as_slice(), update].concat();
     let certificate = verify(&signer, &message, &signature.signature, &channel.group).ok()?;
     channel
-        .accepts(&signer.mspid, &certificate)
+        .certainly_accepts(&signer.mspid, &certificate)
         .then(|| ValidSigner {
             msp_id: signer.mspid,
             key: certificate.key_fingerprint.clone(),

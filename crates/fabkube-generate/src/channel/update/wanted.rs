@@ -197,7 +197,7 @@ impl Wanted {
     }
 
     /// The group `/Channel`.
-    pub(super) fn group(&self) -> &ConfigGroup {
+    pub(crate) fn group(&self) -> &ConfigGroup {
         &self.content.group
     }
 

@@ -7,7 +7,7 @@ use fabric_proto::configtx::ConfigGroup;
 
 /// A group at this path below `/Channel`: its values, its `Policies`, and the groups in it. It has
 /// the same facts that a plan compares.
-pub(super) fn of_group(group: &ConfigGroup, path: &[&str]) -> Mapping {
+pub(crate) fn of_group(group: &ConfigGroup, path: &[&str]) -> Mapping {
     let mut all = Mapping::new();
     for (key, value) in &group.values {
         let facts = changes::facts(path, key, &value.value);
@@ -21,7 +21,7 @@ pub(super) fn of_group(group: &ConfigGroup, path: &[&str]) -> Mapping {
             let key = [&["/Channel"], path, &[name]].concat().join("/");
             (
                 key.into(),
-                wrapped(changes::policy(policy.policy.as_ref())).into(),
+                wrapped(changes::whole_policy(policy.policy.as_ref())).into(),
             )
         })
         .collect();

@@ -59,7 +59,7 @@ impl Authorities {
         }
         let mut walk = Walk {
             authorities: self,
-            at: certificate.not_before + Duration::SECOND,
+            at: certificate.not_before.saturating_add(Duration::SECOND),
             signatures: 0,
             found: Vec::new(),
             fault: Fault::Stranger,

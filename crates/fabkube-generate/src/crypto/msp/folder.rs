@@ -1,12 +1,12 @@
 //! Reads an MSP folder as Fabric does (`fabric/msp/configbuilder.go`): every file that contains a
 //! PEM block, sorted by name.
 
-use crate::crypto::x509::armor;
 use crate::crypto::x509::certificate::{self, Certificate};
 use crate::crypto::x509::key::PrivateKey;
 use crate::crypto::x509::profile::Usage;
 use fabkube_model::fs::{self, Dir, SecretBytes};
 use fabkube_model::{Code, Problem, Problems, Stop, Store, guard};
+use fabric_proto::pem;
 use std::ffi::OsStr;
 use std::fmt;
 use std::path::{Component, Path};
@@ -52,7 +52,9 @@ impl PemFile {
             return;
         }
         let endings = [".pem", ".crt", ".cer", ".cert"];
-        let problem = if endings.iter().any(|ending| name.ends_with(ending)) {
+        let problem = if let Err(reason) = pem::read(&self.bytes) {
+            unreadable(reason)
+        } else if endings.iter().any(|ending| name.ends_with(ending)) {
             Problem::new(
                 Code::UnreadableCertificate,
                 format!("`{name}` contains no certificate"),
@@ -65,6 +67,13 @@ impl PemFile {
         };
         problems.push(problem.at(&store.place(&path)));
     }
+}
+
+/// The problem of a file that [`Certificate::parse`] refuses.
+pub(crate) fn unreadable(reason: &str) -> Problem {
+    let message = format!("the certificate cannot be read: {reason}");
+    Problem::new(Code::UnreadableCertificate, message)
+        .help("restore the file from a backup, or ask its CA for a new one")
 }
 
 impl PartialEq for PemFile {
@@ -130,7 +139,18 @@ impl MspFolder {
                 .filter_map(|file| Some(PemFile::new(file.name, only_certificates(file.bytes)?)))
                 .collect();
         }
+        msp.check_readable(&store, Path::new(""), problems);
         Ok(msp)
+    }
+
+    /// Reports unreadable certificates of CAs and administrators. `dir` is its path in the store.
+    pub(crate) fn check_readable(&self, store: &Store, dir: &Path, problems: &mut Problems) {
+        for (folder, file) in self.certificates() {
+            if let Err(reason) = file.certificate() {
+                let place = store.place(&dir.join(folder).join(&file.name));
+                problems.push(unreadable(reason).at(&place));
+            }
+        }
     }
 
     /// Like [`MspFolder::read`], but without reporting problems.
@@ -312,11 +332,11 @@ impl MspFolder {
 /// The certificates and revocation lists of a PEM file; `None` if it has none. A file that contains
 /// nothing else keeps its bytes, as with configtxgen.
 pub(crate) fn only_certificates(bytes: Vec<u8>) -> Option<Vec<u8>> {
-    let blocks = pem::parse_many(&bytes).ok()?;
+    let blocks = pem::read(&bytes).ok()?;
     let public: String = blocks
         .iter()
-        .filter(|block| ["CERTIFICATE", "X509 CRL"].contains(&block.tag()))
-        .map(|block| armor::write(block.tag(), block.contents()))
+        .filter(|block| ["CERTIFICATE", "X509 CRL"].contains(&block.label))
+        .map(|block| pem::write(block.label, &block.der))
         .collect();
     if public.is_empty() {
         None
@@ -334,8 +354,7 @@ fn visible(bytes: &[u8]) -> impl Iterator<Item = &u8> {
 /// Splits a file into one file per certificate, because Fabric reads only the first certificate of
 /// each file.
 pub(crate) fn split(path: &Path, bytes: &[u8]) -> Vec<PemFile> {
-    let mut blocks = pem::parse_many(bytes).unwrap_or_default();
-    blocks.retain(|block| block.tag() == "CERTIFICATE");
+    let blocks = pem::certificates(bytes).unwrap_or_default();
     let stem = path.file_stem().unwrap_or_default().to_string_lossy();
     let mut files = Vec::new();
     for (number, block) in (1..).zip(&blocks) {
@@ -343,7 +362,7 @@ pub(crate) fn split(path: &Path, bytes: &[u8]) -> Vec<PemFile> {
             1 => format!("{stem}.pem"),
             _ => format!("{stem}-{number}.pem"),
         };
-        let text = armor::write("CERTIFICATE", block.contents());
+        let text = pem::write("CERTIFICATE", &block.der);
         files.push(PemFile::new(name, text.into_bytes()));
     }
     files

@@ -1,60 +1,12 @@
-//! Reads revocation lists (CRLs) as Fabric does (`fabric/msp/mspimplvalidate.go`,
+//! Applies revocation lists (CRLs) as Fabric does (`fabric/msp/mspimplvalidate.go`,
 //! `validateCertAgainstChain`).
 
 use super::folder::MspFolder;
-use crate::crypto::x509::certificate::signature::{Signature, Signed};
-use crate::crypto::x509::certificate::{Certificate, without_zeros};
+use crate::crypto::x509::certificate::Certificate;
+use crate::crypto::x509::certificate::signature::Signed;
 use crate::crypto::x509::profile::Usage;
+use crate::crypto::x509::revocation_list::List;
 use std::collections::BTreeMap;
-use x509_parser::extensions::ParsedExtension;
-use x509_parser::prelude::{CertificateRevocationList, FromDer};
-
-/// One revocation list.
-pub(crate) struct List {
-    authority_key_id: Vec<u8>,
-    serials: Vec<Vec<u8>>,
-    signature: Signature,
-}
-
-impl List {
-    /// Fails with the reason why Fabric would refuse the MSP, or all its members.
-    pub(crate) fn parse(bytes: &[u8]) -> Result<Self, &'static str> {
-        let der = if bytes.starts_with(b"-----BEGIN X509 CRL") {
-            pem::parse(bytes).map_err(|_| "is damaged")?.into_contents()
-        } else {
-            bytes.to_vec()
-        };
-        let (_, list) = CertificateRevocationList::from_der(&der)
-            .map_err(|_| "is damaged, or does not begin with `-----BEGIN X509 CRL-----`")?;
-        let id =
-            list.extensions()
-                .iter()
-                .find_map(|extension| match extension.parsed_extension() {
-                    ParsedExtension::AuthorityKeyIdentifier(id) => id.key_identifier.as_ref(),
-                    _ => None,
-                });
-        let revoked = list.iter_revoked_certificates();
-        Ok(Self {
-            authority_key_id: id.ok_or("has no authority key identifier")?.0.to_vec(),
-            serials: revoked
-                .map(|entry| without_zeros(entry.raw_serial()).to_vec())
-                .collect(),
-            signature: Signature::new(
-                list.tbs_cert_list.as_ref(),
-                &list.signature_algorithm,
-                &list.signature_value.data,
-            ),
-        })
-    }
-
-    /// Whether this CA has issued it.
-    pub(crate) fn is_from(&self, authority: &Certificate) -> Signed {
-        if authority.subject_key_id.as_ref() != Some(&self.authority_key_id) {
-            return Signed::No;
-        }
-        self.signature.made_by(authority)
-    }
-}
 
 /// The certificates that an MSP has revoked. All its lists add up.
 #[derive(Clone, Debug, Default)]

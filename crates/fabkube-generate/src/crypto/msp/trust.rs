@@ -3,6 +3,7 @@
 use super::chains::Authorities;
 use super::folder::{MspFolder, PemFile};
 use super::revocations::Revocations;
+use crate::crypto::x509::certificate::signature::Signed;
 use crate::crypto::x509::certificate::{Certificate, fingerprint, key_fingerprint};
 use crate::crypto::x509::profile::Usage;
 use fabkube_model::{MspVersion, PrincipalRole};
@@ -39,9 +40,8 @@ impl Trusted {
                 fingerprint: certificate.key_fingerprint.clone(),
             })
             .collect();
-        // Go may be able to read the blocks that fabkube cannot.
-        let blocks = memchr::memmem::find_iter(bytes, "-----BEGIN").count();
-        if all.is_empty() || blocks > all.len() {
+        // Go may be able to read what fabkube refuses.
+        if all.is_empty() {
             all.push(Self::file(kind, "unreadable", bytes));
         }
         all
@@ -88,7 +88,14 @@ impl MspFolder {
         let mut trusted = Vec::new();
         for (kind, files) in kinds {
             for file in files {
-                trusted.extend(Trusted::all(kind, &file.bytes));
+                let mut all = Trusted::all(kind, &file.bytes);
+                // Only TLS reads further certificates. Moving one to the front gives it new rights.
+                if !kind.ends_with("TLS CA") {
+                    for further in all.iter_mut().skip(1) {
+                        further.kind = "unused certificate";
+                    }
+                }
+                trusted.extend(all);
             }
         }
         trusted
@@ -162,6 +169,15 @@ impl<'a> ChannelMsp<'a> {
         self.node_ous.iter().any(|(other, _)| *other == role)
     }
 
+    /// Whether one of its CAs has certainly signed a certificate, or `admincerts` lists it. If
+    /// fabkube cannot verify the algorithm, [`Self::roles`] believes the name of the issuer, which
+    /// anybody can claim.
+    pub(crate) fn vouches_for(&self, certificate: &Certificate) -> bool {
+        let mut authorities = self.authorities.all();
+        authorities.any(|ca| certificate.signed_by(ca) == Signed::Yes)
+            || self.folder.lists_admin(certificate)
+    }
+
     /// The roles of a certificate; none if it is invalid here.
     pub(crate) fn roles(&self, certificate: &Certificate) -> BTreeSet<PrincipalRole> {
         let chain = self.authorities.chain(certificate).unwrap_or_default();
@@ -170,8 +186,9 @@ impl<'a> ChannelMsp<'a> {
         };
         let is_in = |unit: &FabricOuIdentifier| {
             let is_certifier = |pem: &[u8]| {
-                pem == issuer.pem
-                    || key_fingerprint(pem).is_none_or(|key| key == issuer.key_fingerprint)
+                pem.is_empty()
+                    || pem == issuer.pem
+                    || key_fingerprint(pem).is_some_and(|key| key == issuer.key_fingerprint)
             };
             certificate
                 .units

@@ -3,7 +3,7 @@
 
 use super::checks::unknown;
 use super::pairs::{Holder, NewPair};
-use super::revoke::{Revocation, Revoked, open};
+use super::revoke::{Revocation, Revoked, open, possible_forgery};
 use crate::crypto::store::check::lock_file;
 use crate::crypto::store::reader::{self, Issued, StoredOrg};
 use crate::crypto::store::request::Request;
@@ -168,6 +168,7 @@ impl<'a> Issuing<'a> {
                         crypto revoke FILE`";
             problems.report_at(Code::OldKeyNotRevoked, &org.place, message, help);
         }
+        problems.extend(possible_forgery(org, self.found, name));
         let revocation = Revocation::new(org, self.found, name, old, &self.signing);
         let Ok(revocation) = revocation.map_err(|problem| problems.push(problem)) else {
             return Ok(None);

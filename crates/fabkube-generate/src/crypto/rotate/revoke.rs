@@ -2,7 +2,7 @@
 //! Fabric CA add up without conflicts.
 
 use super::checks::unknown;
-use super::issuer;
+use super::{has_certified, issuer};
 use crate::crypto::msp::folder::PemFile;
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::store::layout;
@@ -146,6 +146,31 @@ impl<'a> Revocation<'a> {
     }
 }
 
+/// A pull request can replace a certificate with a forgery that has another serial number.
+/// Revoking that one would leave the real certificate valid.
+pub(super) fn possible_forgery(org: &Org, found: &StoredOrg, holder: &str) -> Option<Problem> {
+    let (_, files) = found
+        .members_of(org)
+        .find(|(member, _)| member.is_called(holder))?;
+    let current = files.identity.certificate()?;
+    if found
+        .msp
+        .issuers(Usage::Identity)
+        .any(|ca| has_certified(ca, current))
+    {
+        return None;
+    }
+    let message =
+        format!("the certificate of `{holder}` cannot be verified, so its real one may stay valid");
+    let help = "if the history of git has another certificate in its `signcerts`, revoke that one \
+                too: `fabkube crypto revoke FILE`";
+    Some(
+        Problem::new(Code::OldKeyNotRevoked, message)
+            .at(&org.place)
+            .help(help),
+    )
+}
+
 /// Opens a CA that has to sign, or says why it cannot.
 pub(super) fn open(
     store: &Store,
@@ -198,6 +223,7 @@ pub(crate) fn revoke(
             if certificates.is_empty() {
                 continue;
             }
+            problems.extend(possible_forgery(org, found, name));
             is_known = true;
             let certificates = issued.with_same_keys(certificates);
             let revocation = check(org, found, &certificates)

@@ -108,6 +108,12 @@ pub(crate) fn is_kept(name: &str) -> bool {
         .is_some_and(|rest| rest.starts_with('-'))
 }
 
+/// Whether a folder with this name can have keys, although a clone works without it.
+pub(crate) fn is_folder_of_keys(name: &str) -> bool {
+    let is_dated = (is_kept(name) || is_replaced(Path::new(name))) && !name.contains('.');
+    is_dated || ["keystore", UNUSED].contains(&name)
+}
+
 /// Whether whoever deploys may have the key at this path: it belongs to a member, or to backups.
 pub(crate) fn is_deployed(key: &Path) -> bool {
     let section = key.iter().nth(2).and_then(|section| section.to_str());

@@ -145,7 +145,7 @@ fn store_from_another_tool_is_read_unchanged() {
     let path = format!("{PEER}/tls/server.key");
     let text = String::from_utf8(case.read(&path)).unwrap();
     let key = <p256::SecretKey as p256::pkcs8::DecodePrivateKey>::from_pkcs8_pem(&text).unwrap();
-    let sec1 = armor::write("EC PRIVATE KEY", &key.to_sec1_der().unwrap());
+    let sec1 = pem::write("EC PRIVATE KEY", &key.to_sec1_der().unwrap());
     case.overwrite(&path, sec1.as_bytes());
 
     let before = case.files();

@@ -4,7 +4,6 @@ mod generating;
 mod refusing;
 mod renewing;
 
-use super::x509::armor;
 use super::x509::key::signer;
 use super::*;
 use fabkube_model::fs::testing::plain_path;
@@ -12,6 +11,7 @@ use fabkube_model::lock::Lock;
 use fabkube_model::{
     Code, Network, NodeId, NodeOus, Place, Problems, Silent, Stop, Store, fs, sample,
 };
+use fabric_proto::pem;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;

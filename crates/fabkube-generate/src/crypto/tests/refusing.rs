@@ -137,5 +137,5 @@ fn damage_signature(case: &Case, file: &str) {
     let certificate = Certificate::parse(&case.read(file)).unwrap();
     let mut der = certificate.der.clone();
     *der.last_mut().unwrap() ^= 1;
-    case.overwrite(file, armor::write("CERTIFICATE", &der).as_bytes());
+    case.overwrite(file, pem::write("CERTIFICATE", &der).as_bytes());
 }

@@ -1,9 +1,7 @@
 //! Finds and replaces certificates in files with several of them, such as chains.
 
 use super::certificate::Certificate;
-
-const BEGIN: &str = "-----BEGIN CERTIFICATE-----";
-const END: &str = "-----END CERTIFICATE-----";
+use fabric_proto::pem;
 
 /// Whether a file contains one of these certificates.
 pub(crate) fn holds(file: &[u8], is_meant: impl Fn(&Certificate) -> bool) -> bool {
@@ -17,29 +15,16 @@ pub(crate) fn with_replaced(
     is_meant: impl Fn(&Certificate) -> bool,
     new: &[u8],
 ) -> Vec<u8> {
-    let text = String::from_utf8_lossy(file);
     let mut whole = Vec::new();
-    let mut rest: &str = &text;
-    while let Some(begin) = rest.find(BEGIN) {
-        let Some(length) = rest[begin..].find(END).map(|at| at + END.len()) else {
-            break;
-        };
-        let (before, from_block) = rest.split_at(begin);
-        let (block, after) = from_block.split_at(length);
-        whole.extend(before.as_bytes());
-        if Certificate::parse(block.as_bytes()).is_ok_and(|certificate| is_meant(&certificate)) {
-            // The new block ends with a newline.
-            whole.extend(new);
-            rest = after
-                .strip_prefix("\r\n")
-                .or(after.strip_prefix('\n'))
-                .unwrap_or(after);
-        } else {
-            whole.extend(block.as_bytes());
-            rest = after;
+    let mut done = 0;
+    for block in pem::read(file).unwrap_or_default() {
+        if holds(&file[block.range.clone()], &is_meant) {
+            whole.extend_from_slice(&file[done..block.range.start]);
+            whole.extend_from_slice(new);
+            done = block.range.end;
         }
     }
-    whole.extend(rest.as_bytes());
+    whole.extend_from_slice(&file[done..]);
     whole
 }
 

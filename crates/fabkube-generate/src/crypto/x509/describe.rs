@@ -1,42 +1,60 @@
 //! Certificates and revocation lists in words, for reviewers.
 
-use super::certificate::{Certificate, without_zeros};
-use sha2::{Digest, Sha256};
-use x509_parser::prelude::{CertificateRevocationList, FromDer, X509Name};
+use super::certificate::{Certificate, fingerprint};
+use super::name::Name;
+use super::revocation_list::List;
+use fabkube_model::guard;
+use fabric_proto::pem;
 
 /// Some lines for each block of a PEM file. `None` if the bytes are anything else.
 pub(crate) fn describe(bytes: &[u8]) -> Option<String> {
-    if !bytes.trim_ascii().starts_with(b"-----BEGIN ") || !bytes.trim_ascii().ends_with(b"-----") {
-        return None;
-    }
-    let mut texts = Vec::new();
-    for block in pem::parse_many(bytes).ok()? {
-        let mut lines = match block.tag() {
-            "CERTIFICATE" => {
-                certificate(&Certificate::parse(pem::encode(&block).as_bytes()).ok()?)?
+    let text = str::from_utf8(bytes).ok()?;
+    let blocks = pem::read(bytes).ok().filter(|blocks| !blocks.is_empty())?;
+    let mut lines = Vec::new();
+    let mut done = 0;
+    for block in blocks {
+        if done > 0 {
+            lines.push(String::new());
+        }
+        lines.extend(comments(&text[done..block.range.start]));
+        done = block.range.end;
+        if let Ok(read) = Certificate::parse(&bytes[block.range.clone()]) {
+            lines.extend(certificate(&read)?);
+            continue;
+        }
+        // Fabric reads a list only at the start of a file.
+        if block.range.start == 0
+            && let Ok(list) = List::parse(bytes)
+        {
+            lines.push(format!("issuer: {}", list.issuer));
+            for serial in list.serials {
+                lines.push(format!("revokes serial: {}", hex::encode(serial)));
             }
-            "X509 CRL" => revocations(block.contents())?,
-            other => vec![format!("type: {other}")],
-        };
-        lines.push(format!(
-            "fingerprint: sha256:{}",
-            hex::encode(Sha256::digest(block.contents()))
-        ));
-        // A name must not be able to add lines.
-        let text: String = lines
-            .iter()
-            .map(|line| line.replace(char::is_control, "?") + "\n")
-            .collect();
-        texts.push(text);
+        } else {
+            lines.push(format!("type: {}", block.label));
+        }
+        lines.push(format!("fingerprint: {}", fingerprint(&block.der)));
     }
-    (!texts.is_empty()).then(|| texts.join("\n"))
+    lines.extend(comments(&text[done..]));
+    // A name must not be able to add lines.
+    let lines = lines
+        .iter()
+        .map(|line| line.replace(char::is_control, "?") + "\n");
+    Some(lines.collect())
+}
+
+/// Marks the text around blocks, so that it cannot pose as their description.
+fn comments(text: &str) -> Vec<String> {
+    let text = guard::redact(text.trim());
+    text.lines()
+        .map(|line| format!("comment: {line}"))
+        .collect()
 }
 
 fn certificate(certificate: &Certificate) -> Option<Vec<String>> {
-    let (_, issuer) = X509Name::from_der(&certificate.issuer).ok()?;
     let mut lines = vec![
         format!("subject: {}", certificate.subject_text),
-        format!("issuer: {issuer}"),
+        format!("issuer: {}", Name::parse(&certificate.issuer)?),
     ];
     lines.extend(
         certificate
@@ -47,21 +65,10 @@ fn certificate(certificate: &Certificate) -> Option<Vec<String>> {
     for (name, value) in &certificate.attributes {
         lines.push(format!("attribute: {name}={value}"));
     }
-    lines.push(format!("public key: {}", certificate.key_fingerprint));
+    lines.push(format!("fingerprint: {}", certificate.key_fingerprint));
     lines.push(format!("serial: {}", hex::encode(&certificate.serial)));
     lines.push(format!("valid from: {}", certificate.not_before.date()));
     lines.push(format!("expires: {}", certificate.not_after.date()));
-    Some(lines)
-}
-
-fn revocations(der: &[u8]) -> Option<Vec<String>> {
-    let (_, list) = CertificateRevocationList::from_der(der).ok()?;
-    let mut lines = vec![format!("issuer: {}", list.issuer())];
-    for entry in list.iter_revoked_certificates() {
-        lines.push(format!(
-            "revokes serial: {}",
-            hex::encode(without_zeros(entry.raw_serial()))
-        ));
-    }
+    lines.push(format!("checksum: {}", certificate.checksum()));
     Some(lines)
 }

@@ -1,8 +1,9 @@
 //! Certificates and private keys: parsing, verifying and issuing them. It reads no files.
 
 pub(super) mod der;
-pub(super) mod armor;
+mod name;
 pub(super) mod certificate;
+pub(super) mod revocation_list;
 pub(super) mod secret;
 pub(super) mod key;
 pub(super) mod profile;
@@ -10,3 +11,6 @@ pub(super) mod issue;
 pub(super) mod reissue;
 pub(super) mod bundle;
 pub(super) mod describe;
+
+#[cfg(test)]
+mod agreement;

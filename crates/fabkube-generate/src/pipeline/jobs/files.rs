@@ -165,7 +165,7 @@ fn code(templates: &Templates) -> Files {
         if let Some(name) = script.name.strip_prefix("job/")
             && name != "_start.sh"
         {
-            all.insert(name.to_owned(), script.text.clone().into());
+            all.insert(name.to_owned(), script.code().into());
         }
     }
     all

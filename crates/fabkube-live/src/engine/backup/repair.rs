@@ -18,9 +18,23 @@ const DISCARD: &str = r#"cd /volume; rm -rf .discarded; [ $# != 0 ] || set -- * 
     done
     sync; rm -rf .discarded"#;
 
+/// A script that runs in the folder `$1` of the volume, if that exists. It fails if a folder on the
+/// way cannot be listed, because the blocks in it would seem to be missing, and be deleted.
+macro_rules! in_folder {
+    ($script:literal) => {
+        concat!(
+            r#"cd /volume; set -f; IFS=/
+            for part in $1; do [ -d "$part" ] || exit 0; cd "./$part"; ls >/dev/null; done
+            set +f; "#,
+            $script
+        )
+    };
+}
+
 /// Prints the last two block files in a folder. The last one can be empty.
-const LAST_FILES: &str = r#"cd "/volume/$1" 2>/dev/null || exit 0; set -- blockfile_*
-    [ $# -lt 3 ] || shift $(($# - 2)); [ ! -e "$1" ] || cat "$@""#;
+const LAST_FILES: &str = in_folder!(
+    r#"set -- blockfile_*; [ $# -lt 3 ] || shift $(($# - 2)); [ ! -e "$1" ] || cat "$@""#
+);
 
 /// Packs those of its arguments that exist.
 const SEND: &str = r#"cd /volume
@@ -108,7 +122,7 @@ impl Run<'_> {
                 self.discard(set, pod, &[ORDERER_INDEX]).await?;
                 return Ok(Cured::Yes);
             }
-            let list = r#"ls "/volume/$1"/*/bootstrappingSnapshot.info 2>/dev/null || true"#;
+            let list = in_folder!("find . -name bootstrappingSnapshot.info");
             let snapshots = self.exec(pod, list, &[chains(node.role)]).await?;
             if !snapshots.is_empty() {
                 return Ok(Cured::LacksBlocks);
@@ -121,7 +135,7 @@ impl Run<'_> {
 
     async fn empty(&self, node: &Node, set: &StatefulSet, all: &[Cure<'_>]) -> Result<(), Error> {
         self.with_volume(set, "data", 0, async |pod: &Key| {
-            let list = r#"ls "/volume/$1" 2>/dev/null || true"#;
+            let list = in_folder!("ls");
             let channels = self.exec(pod, list, &[chains(node.role)]).await?;
             for channel in channels.lines() {
                 if let Some((number, header)) = self.last_block(pod, node.role, channel).await?

@@ -146,8 +146,7 @@ async fn find_other_secrets(live: &Live, observed: &mut Observed) -> Result<(), 
         for (name, wanted) in &node.secrets {
             let secret = Key::new(&node.key.namespace, name);
             let files = match live.cluster.secret(&secret).await {
-                Err(cluster::Error::Forbidden(_)) => continue,
-                Err(cluster::Error::NotFound(_)) => BTreeMap::new(),
+                Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => BTreeMap::new(),
                 files => files?,
             };
             if !files.values().any(|file| digest(file) == *wanted) {

@@ -394,7 +394,7 @@ async fn has_other_key(live: &Live, node: &desired::Node, pod: &Pod) -> bool {
     };
     let is_other = match endpoint.certificate().await {
         Ok(Some(der)) => {
-            let text = pem::encode(&pem::Pem::new("CERTIFICATE", der));
+            let text = fabric_proto::pem::write("CERTIFICATE", &der);
             key_fingerprint(text.as_bytes()) != node.tls_key
         }
         // All nodes get new keys with a new CA.

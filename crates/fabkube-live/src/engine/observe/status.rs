@@ -103,6 +103,13 @@ impl Live {
         for (namespace, (holder, history, pods, notes, job, claims)) in concurrently(answers).await
         {
             let activity = &mut observed.activity;
+            // A hidden namespace has a finding of its own.
+            if let Some(error) = notes.as_ref().err().or(claims.as_ref().err())
+                && !observed.hidden.contains_key(&namespace)
+            {
+                let reason = (error.to_string(), error.help());
+                activity.unread.insert(namespace.clone(), reason);
+            }
             if let Some(holder) = optional(holder)? {
                 activity.holders.insert(namespace.clone(), holder);
             }

@@ -27,7 +27,7 @@ impl Index {
         let goes_back = super::has_orderers(desired, self);
         // Only peers of Fabric 2 can skip the stages of an upgrade.
         let wanted = desired.version;
-        if let Ok(saved) = self.fabric_version.parse::<FabricVersion>()
+        if let Some(saved) = FabricVersion::observed(&self.fabric_version)
             && ((saved.major, saved.minor) > (wanted.major, wanted.minor)
                 || saved.major < wanted.major && (goes_back || saved.major < 2))
         {

@@ -6,7 +6,7 @@ use crate::reconcile::observed::Object;
 use crate::reconcile::owner::{Owner, remedy};
 use crate::reconcile::status::Commands;
 use fabkube_generate::desired::{Desired, Node};
-use fabkube_model::{Code, Problem, Role};
+use fabkube_model::{Code, FabricVersion, Problem, Role};
 use fabric_client::Error;
 use std::collections::BTreeSet;
 
@@ -151,7 +151,7 @@ impl Planner<'_> {
         let wanted = self.desired.version;
         let records = self.observed.inventory.records.values();
         let recorded = records
-            .filter_map(|record| record.fabric_version.as_ref()?.parse().ok())
+            .filter_map(|record| FabricVersion::observed(record.fabric_version.as_ref()?))
             .max();
         self.managed_nodes().find_map(|node| {
             // After `destroy`, only the volumes and the record are left.

@@ -194,7 +194,7 @@ impl<'a> Planner<'a> {
         let wait = Wait::Network(format!("{}: restarting", node.key));
         let other_secrets = self.observed.other_secrets.get(&node.key).map(|key| {
             Wait::Network(format!(
-                "{key}: its Secrets have other certificates than your files"
+                "{key}: its Secrets have other certificates than your files, or cannot be read"
             ))
         });
         step.later_if(reasons.is_early)

@@ -18,6 +18,12 @@ impl<'a> Diagnosis<'a> {
             self.report(namespace, Cause::Changing.finding(message, help));
         }
 
+        for (namespace, (reason, help)) in &activity.unread {
+            let message = "cannot see whether older files or another network were deployed";
+            let finding = Cause::NoAccess.finding(message, *help).into_warning();
+            self.report(namespace, finding.with_details(slice::from_ref(reason)));
+        }
+
         let operated = desired.operated_namespaces();
         for namespace in &operated {
             self.operator(namespace);

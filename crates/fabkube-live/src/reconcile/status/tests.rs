@@ -338,6 +338,13 @@ fn older_secrets_are_an_error_and_older_files_alone_a_warning() {
 }
 
 #[test]
+fn unreadable_records_are_a_warning() {
+    let mut case = healthy();
+    case.observed.activity.unread = [("fabric".into(), ("damaged".into(), "delete it"))].into();
+    case.expect("Healthy; NoAccess fabric");
+}
+
+#[test]
 fn an_expired_certificate_is_reported_once() {
     let mut case = healthy();
     let expires = NOW + time::Duration::DAY;

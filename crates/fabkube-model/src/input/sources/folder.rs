@@ -1,6 +1,6 @@
 //! The folder that network.yaml names for a chaincode, and the files that may leave it.
 
-use super::ignore::Ignored;
+use super::dockerignore::DockerRules;
 use crate::diag::{Code, Place, Problem, Stop};
 use crate::fs::{self, Dir, NamedPath};
 use crate::guard;
@@ -86,11 +86,11 @@ impl Folder {
             return Ok(bytes);
         }
 
-        let listed = Ignored::new(&self.test_keys.join("\n"));
+        let listed = DockerRules::parse(&self.test_keys.join("\n"));
         let (whose, help) = if self.is_project_key(&bytes)? {
             let help = "remove the file: other organizations get the chaincode's files";
             ("a private key of this network", help.to_owned())
-        } else if listed.is_ok_and(|listed| listed.contains(file)) {
+        } else if listed.is_ok_and(|listed| listed.excludes(file)) {
             return Ok(bytes);
         } else {
             let help = format!(
@@ -110,7 +110,11 @@ impl Folder {
     fn is_project_key(&self, bytes: &[u8]) -> Result<bool, fs::Error> {
         let store = Dir::named(&self.keys)?;
         for file in store.walk(Path::new(""))? {
-            let known = store.read(&file).ok().flatten();
+            let known = match store.read(&file) {
+                // Private keys stay unopened. Other refusals are reported with the certificates.
+                Err(fs::Error::Refused(_)) => None,
+                read => read?,
+            };
             if known.is_some_and(|known| guard::is_certified(bytes, &known)) {
                 return Ok(true);
             }

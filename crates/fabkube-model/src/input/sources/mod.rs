@@ -1,14 +1,16 @@
 //! The folder of a chaincode from which fabkube builds an image. The builder gets exactly the files
 //! that the image's tag is computed from, so the same tag always means the same sources.
 
+mod dockerignore;
+mod filter;
 mod folder;
-mod ignore;
 
+pub use filter::Filter;
 pub use folder::{Folder, misplaced};
 
 use crate::diag::{Problem, Stop};
 use crate::fs::{self, Dir, slashed};
-use ignore::Ignored;
+use dockerignore::DockerRules;
 use sha2::{Digest, Sha256};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -16,11 +18,14 @@ use std::path::{Path, PathBuf};
 /// The name under which a builder finds its instructions.
 pub const DOCKERFILE: &str = "Dockerfile";
 
+/// The file that overrides the `.gitignore` files.
+pub const DOCKERIGNORE: &str = ".dockerignore";
+
 /// How many hex digits of the digest become the tag.
 const TAG_DIGITS: usize = 12;
 
 /// No build needs these, and some change all the time. The last two contain private keys.
-const ALWAYS_IGNORED: &str = "**/.git\n.idea\n.vscode\n**/.DS_Store\n**/.*.sw?\n**/*~\n\
+const ALWAYS_IGNORED: &str = ".idea\n.vscode\n**/.DS_Store\n**/.*.sw?\n**/*~\n\
                               **/__debug_bin*\n**/peerOrganizations\n**/ordererOrganizations";
 
 /// A folder with one of these has the files of a network.
@@ -90,8 +95,6 @@ pub enum Error {
     IsProject,
     #[error("cannot be read: {0}")]
     Unreadable(String),
-    #[error("ignores files with the unsupported pattern `{0}`")]
-    Pattern(String),
     #[error("has changed meanwhile")]
     Changed,
     #[error("cannot be used: {}", .0.message)]
@@ -137,6 +140,8 @@ pub struct Sources {
     pub tag: String,
     /// Whether the folder has `META-INF`, with CouchDB indexes.
     pub has_indexes: bool,
+    /// See [`Filter::warning`].
+    pub warning: Option<Problem>,
 }
 
 impl Context {
@@ -147,6 +152,10 @@ impl Context {
 
     /// Lists the files in a folder, except ignored ones and those of networks.
     pub fn list(folder: &Folder) -> Result<Self, Error> {
+        Ok(Self::list_with_filter(folder)?.0)
+    }
+
+    fn list_with_filter(folder: &Folder) -> Result<(Self, Filter), Error> {
         let dir = folder.open()?;
         let project = folder.project()?;
         if !dir.is_dir(Path::new(""))? {
@@ -159,9 +168,9 @@ impl Context {
             .iter()
             .find(|recipe| dir.path(recipe.marker.as_ref()).is_file())
             .ok_or(Error::NoRecipe)?;
-        let always = Ignored::new(&format!("{ALWAYS_IGNORED}\n{}", recipe.ignored))
-            .map_err(Error::Pattern)?;
-        let own = ignored_by_user(&dir, recipe)?;
+        let always = DockerRules::parse(&format!("{ALWAYS_IGNORED}\n{}", recipe.ignored))
+            .map_err(|line| Stop::Internal(format!("the built-in pattern {line} is invalid")))?;
+        let mut filter = Filter::new(&dir, folder)?;
 
         let mut files = Vec::new();
         let mut pending = vec![PathBuf::new()];
@@ -174,24 +183,27 @@ impl Context {
                     && (whole == project.real()
                         || folder.is_among_keys(&whole)?
                         || OF_PROJECTS.iter().any(|marker| whole.join(marker).exists()));
-                if always.contains(&path) || is_project {
+                // A broken link named `Dockerfile` would replace the standard one.
+                let is_left_out =
+                    is_project || path == Path::new(DOCKERFILE) || always.excludes(&path);
+                if path != Path::new(recipe.marker) && (is_left_out || filter.skips(&path)?) {
                     continue;
                 }
-                let is_needed = !own.contains(&path) || path == Path::new(recipe.marker);
-                if kind.is_dir() && (is_needed || own.has_exceptions()) {
+                if kind.is_dir() {
                     pending.push(path);
-                } else if is_needed && (kind.is_file() || kind.is_symlink()) {
+                } else if kind.is_file() || kind.is_symlink() {
                     files.push(path);
                 }
             }
         }
         files.sort();
-        Ok(Self {
+        let context = Self {
             folder: folder.clone(),
             dir,
             files,
             recipe,
-        })
+        };
+        Ok((context, filter))
     }
 
     /// Writes the files and the Dockerfile as a tar archive, without times and owners.
@@ -226,19 +238,6 @@ impl Context {
     }
 }
 
-/// The patterns of a folder's `.dockerignore`, or else of its `.gitignore`: files that git ignores
-/// are often secret, and other machines lack them. But the user's own Dockerfile may need them.
-fn ignored_by_user(dir: &Dir, recipe: &Recipe) -> Result<Ignored, Error> {
-    let dockerignore = dir.read(Path::new(".dockerignore"))?;
-    let ignored = if dockerignore.is_none() && recipe.dockerfile.is_some() {
-        let gitignore = dir.read(Path::new(".gitignore"))?;
-        Ignored::of_git(&String::from_utf8_lossy(&gitignore.unwrap_or_default()))
-    } else {
-        Ignored::new(&String::from_utf8_lossy(&dockerignore.unwrap_or_default()))
-    };
-    ignored.map_err(Error::Pattern)
-}
-
 fn header(mode: u32, size: usize) -> tar::Header {
     let mut header = tar::Header::new_gnu();
     header.set_mode(mode);
@@ -249,10 +248,11 @@ fn header(mode: u32, size: usize) -> tar::Header {
 impl Sources {
     /// Reads the files of [`Context::list`].
     pub fn read(folder: &Folder) -> Result<Self, Error> {
-        let context = Context::list(folder)?;
+        let (context, filter) = Context::list_with_filter(folder)?;
         let tag = tag(context.archive(Sha256::new())?);
         Ok(Self {
             has_indexes: context.dir.is_dir(Path::new("META-INF"))?,
+            warning: filter.warning(),
             context,
             tag,
         })

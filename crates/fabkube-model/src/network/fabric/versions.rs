@@ -99,6 +99,16 @@ fn parse_digits(text: &str) -> Option<u32> {
 }
 
 impl FabricVersion {
+    /// The version of a node, a record or a backup. Unlike `parse`, this accepts lines that only a
+    /// newer fabkube knows, so that the checks against downgrades see them.
+    pub fn observed(text: &str) -> Option<Self> {
+        let parts = text.trim_start_matches('v').split('.').map(parse_digits);
+        match parts.collect::<Option<Vec<_>>>()?[..] {
+            [major, minor, patch] => Some(Self::new(major, minor, patch)),
+            _ => text.parse().ok(),
+        }
+    }
+
     /// The newest known patch release of its line, if this version is newer.
     pub fn known_before(self) -> Option<Self> {
         newest_patch(self.major, self.minor).filter(|newest| *newest < self)
@@ -338,6 +348,12 @@ pub(crate) const DEFAULT: FabricVersion = FabricVersion::new(2, 5, 16);
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_observed_version_can_be_of_an_unknown_line() {
+        let found = FabricVersion::observed("v9.1.2");
+        assert_eq!(found, Some(FabricVersion::new(9, 1, 2)));
+    }
 
     #[test]
     fn release_line_resolves_to_its_latest_patch() {

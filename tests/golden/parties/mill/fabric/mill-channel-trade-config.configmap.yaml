@@ -12,7 +12,7 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: mill
   annotations:
-    checksum/manifest: sha256-d83c7ffaecb7165c30eb
+    checksum/manifest: sha256-7dd3fc625a3b70a4b92e
 data:
   trade.yaml: |
     FirstBlock: sha256:352dc37f46b96136c517628dcca32ba106e1897360068e7caeeec4ab5905e346
@@ -43,9 +43,9 @@ data:
               - harbor-peer0.harbor.example.com:7051
             MSP:
               - ID HarborMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.harbor.example.com (expires 2036-12-15, sha256:393b700ece49fd420984a0e0e0471cc1…)
-              - cacerts ca.harbor.example.com (expires 2036-12-15, sha256:393b700ece49fd420984a0e0e0471cc1…)
-              - tlscacerts tlsca.harbor.example.com (expires 2036-12-15, sha256:26687a78a3a6368eef56c01c99470259…)
+              - NodeOUs client, peer, admin, orderer issued by ca.harbor.example.com (expires 2036-12-15, sha256:b5514ab1c2d1d7fbf4e40526fad10211…, checksum 393b700ece49fd420984a0e0e0471cc1)
+              - cacerts ca.harbor.example.com (expires 2036-12-15, sha256:b5514ab1c2d1d7fbf4e40526fad10211…, checksum 393b700ece49fd420984a0e0e0471cc1)
+              - tlscacerts tlsca.harbor.example.com (expires 2036-12-15, sha256:5f01ad9acca8d20529e78fa87bdf82ae…, checksum 26687a78a3a6368eef56c01c99470259)
             Policies:
               /Channel/Application/HarborMSP/Admins: OR('HarborMSP.admin')
               /Channel/Application/HarborMSP/Endorsement: OR('HarborMSP.peer')
@@ -56,9 +56,9 @@ data:
               - mill-peer0.mill.example.com:7051
             MSP:
               - ID MillMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.mill.example.com (expires 2036-12-15, sha256:5e79980f92f63c151703eb5dd9787c58…)
-              - cacerts ca.mill.example.com (expires 2036-12-15, sha256:5e79980f92f63c151703eb5dd9787c58…)
-              - tlscacerts tlsca.mill.example.com (expires 2036-12-15, sha256:01d58e7a6f602ec7c879833135bc574d…)
+              - NodeOUs client, peer, admin, orderer issued by ca.mill.example.com (expires 2036-12-15, sha256:077518269478bb5670b5d1a818b9bf6b…, checksum 5e79980f92f63c151703eb5dd9787c58)
+              - cacerts ca.mill.example.com (expires 2036-12-15, sha256:077518269478bb5670b5d1a818b9bf6b…, checksum 5e79980f92f63c151703eb5dd9787c58)
+              - tlscacerts tlsca.mill.example.com (expires 2036-12-15, sha256:1d3b4edd74143b63a5b622edfc46e66f…, checksum 01d58e7a6f602ec7c879833135bc574d)
             Policies:
               /Channel/Application/MillMSP/Admins: OR('MillMSP.admin')
               /Channel/Application/MillMSP/Endorsement: OR('MillMSP.peer')
@@ -80,11 +80,11 @@ data:
           SnapshotIntervalSize: 16777216
           TickInterval: 500ms
           consenter harbororderer-orderer0.harbor.example.com:7050:
-            - orderer0.orderers.harbor.example.com (expires 2036-12-15, sha256:661d21109c0581c808f380b32fbccb34…)
+            - orderer0.orderers.harbor.example.com (expires 2036-12-15, sha256:81132cc19d29d1a05cf61625119e4182…, checksum 661d21109c0581c808f380b32fbccb34)
           consenter harbororderer-orderer1.harbor.example.com:7050:
-            - orderer1.orderers.harbor.example.com (expires 2036-12-15, sha256:8f71c0a7d3360268a82bc5a76e97f730…)
+            - orderer1.orderers.harbor.example.com (expires 2036-12-15, sha256:1d241f7c04a35f6f262540f3705982c6…, checksum 8f71c0a7d3360268a82bc5a76e97f730)
           consenter harbororderer-orderer2.harbor.example.com:7050:
-            - orderer2.orderers.harbor.example.com (expires 2036-12-15, sha256:fb6eaaa45fbe7a45a8c4d4e86fdb8039…)
+            - orderer2.orderers.harbor.example.com (expires 2036-12-15, sha256:2ffb2d55ee2c8d68baa3db24ca0936d5…, checksum fb6eaaa45fbe7a45a8c4d4e86fdb8039)
           state: NORMAL
           type: etcdraft
         Policies:
@@ -100,10 +100,12 @@ data:
               - harbororderer-orderer2.harbor.example.com:7050
             MSP:
               - ID HarborOrdererMSP
-              - NodeOUs client, peer, admin, orderer issued by ca.orderers.harbor.example.com (expires 2036-12-15, sha256:5001d43c0b322a14fef3d068572eafa0…)
-              - cacerts ca.orderers.harbor.example.com (expires 2036-12-15, sha256:5001d43c0b322a14fef3d068572eafa0…)
-              - tlscacerts tlsca.orderers.harbor.example.com (expires 2036-12-15, sha256:27d741c886aa95eedbd8c532a07624a0…)
+              - NodeOUs client, peer, admin, orderer issued by ca.orderers.harbor.example.com (expires 2036-12-15, sha256:ad529fc55744c5677b7b1815c39ca946…, checksum 5001d43c0b322a14fef3d068572eafa0)
+              - cacerts ca.orderers.harbor.example.com (expires 2036-12-15, sha256:ad529fc55744c5677b7b1815c39ca946…, checksum 5001d43c0b322a14fef3d068572eafa0)
+              - tlscacerts tlsca.orderers.harbor.example.com (expires 2036-12-15, sha256:b2d027ccf9b53b5cdb1d04b72a59c88f…, checksum 27d741c886aa95eedbd8c532a07624a0)
             Policies:
               /Channel/Orderer/HarborOrdererMSP/Admins: OR('HarborOrdererMSP.admin')
               /Channel/Orderer/HarborOrdererMSP/Readers: OR('HarborOrdererMSP.member')
               /Channel/Orderer/HarborOrdererMSP/Writers: OR('HarborOrdererMSP.member')
+    NotInFirstBlock:
+      - /Channel/Application/MillMSP

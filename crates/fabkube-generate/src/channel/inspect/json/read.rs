@@ -4,16 +4,13 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use fabric_proto::configtx::{ConfigGroup, is_known_group, value_schema};
-use fabric_proto::schema::{Declared, Field, Held, Kind, Label, Major, Schema};
+use fabric_proto::schema::{Declared, Field, Held, Kind, Label, MAX_DEPTH, Major, Schema};
 use fabric_proto::wire::{Fields, Raw};
 use serde_json::{Map, Value, json};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
-
-/// How deep messages can be nested. Fabric's deepest messages are policies, far below this limit.
-const MAX_DEPTH: usize = 200;
 
 /// The seconds that a timestamp can have, from year 1 to 9999 (`google.protobuf.Timestamp`).
 const SECONDS: std::ops::RangeInclusive<i64> = -62_135_596_800..=253_402_300_799;
@@ -133,7 +130,7 @@ impl Reader {
         for (number, raw) in wire.iter() {
             if !known
                 .iter()
-                .any(|field| field.number == number && fits(field, raw))
+                .any(|field| field.number == number && field.fits(raw))
             {
                 self.remark(RemarkKind::UnknownField {
                     message: message.name,
@@ -308,26 +305,13 @@ fn choose(wire: &mut Fields<'_>, known: &[&Field]) -> Option<u32> {
     let is_choice = |number: u32, raw: Raw<'_>| {
         known
             .iter()
-            .any(|field| field.label == Label::Choice && field.number == number && fits(field, raw))
+            .any(|field| field.label == Label::Choice && field.number == number && field.fits(raw))
     };
     let (chosen, _) = wire.iter().rfind(|&(number, raw)| is_choice(number, raw))?;
     wire.reset(chosen, |number, raw| {
         number != chosen && is_choice(number, raw)
     });
     Some(chosen)
-}
-
-/// Whether the content on the wire can belong to the field.
-fn fits(field: &Field, raw: Raw<'_>) -> bool {
-    let is_number = matches!(
-        field.kind,
-        Kind::Bool | Kind::Int32 | Kind::Int64 | Kind::Uint32 | Kind::Uint64 | Kind::Enum(_)
-    ) && field.label != Label::Map;
-    match raw {
-        Raw::Varint(_) => is_number,
-        Raw::Bytes(_) => !is_number,
-        Raw::Other => false,
-    }
 }
 
 fn utf8(bytes: &[u8]) -> Result<&str, String> {

@@ -3,7 +3,7 @@
 
 use super::page::bytes;
 use super::{list, members, policy, text};
-use crate::crypto::{Certificate, MspFolder, Revocations, Trusted};
+use crate::crypto::{Certificate, MspFolder, Revocations};
 use fabric_proto::msp::FabricMspConfig;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -44,7 +44,7 @@ pub(crate) fn facts(key: &str, value: &Value) -> Facts {
         "BatchSize" => settings(value).collect(),
         "ConsensusType" => consensus(value),
         "Orderers" => orderers(value),
-        "MSP" => msp(value),
+        "MSP" => msp(value, certificate),
         _ => one(digest(&bytes(value))),
     }
 }
@@ -102,7 +102,35 @@ fn numbered(
     })
 }
 
-fn msp(value: &Value) -> Facts {
+/// The facts from which the digest of an MSP's setting is computed. Running networks have these
+/// digests in their records, so other words would look like a change of the MSP.
+pub(crate) fn recorded_msp(value: &Value) -> Facts {
+    msp(value, recorded_certificate)
+}
+
+fn recorded_certificate(value: &Value) -> String {
+    let pem = bytes(value);
+    match Certificate::parse_all(&pem).as_slice() {
+        [] if pem.is_empty() => "no certificate".to_owned(),
+        [] => digest(&pem),
+        [only] => format!(
+            "{} (expires {}, {})",
+            only.common_name,
+            only.not_after.date(),
+            digest(&only.der)
+        ),
+        [first, ..] => format!(
+            "{} and more certificates ({})",
+            first.common_name,
+            digest(&pem)
+        ),
+    }
+}
+
+/// Puts a field with certificates into words.
+type Describe = fn(&Value) -> String;
+
+fn msp(value: &Value, describe: Describe) -> Facts {
     let config = &value["config"];
     let mut facts = Facts::from([("ID".to_owned(), scalar(&config["name"]))]);
     for (key, folder) in [
@@ -113,17 +141,17 @@ fn msp(value: &Value) -> Facts {
         ("tls_intermediate_certs", "tlsintermediatecerts"),
     ] {
         for pem in list(&config[key]) {
-            facts.insert(format!("{folder} {}", certificate(pem)), String::new());
+            facts.insert(format!("{folder} {}", describe(pem)), String::new());
         }
     }
     facts.extend(revocations(config));
     for identifier in list(&config["organizational_unit_identifiers"]) {
-        facts.insert(format!("OU {}", unit(identifier)), String::new());
+        facts.insert(format!("OU {}", unit(identifier, describe)), String::new());
     }
 
     let node_ous = &config["fabric_node_ous"];
     if node_ous["enable"] == true {
-        facts.insert("NodeOUs".to_owned(), roles(node_ous));
+        facts.insert("NodeOUs".to_owned(), roles(node_ous, describe));
     } else if node_ous.is_object() {
         facts.insert("NodeOUs".to_owned(), "off".to_owned());
     }
@@ -168,7 +196,7 @@ fn revocations(config: &Value) -> Facts {
 const USUAL_HASHES: &str = "SHA256, SHA2";
 
 /// The units that define roles, and the CAs that must issue their certificates.
-fn roles(node_ous: &Value) -> String {
+fn roles(node_ous: &Value, describe: Describe) -> String {
     let mut names = Vec::new();
     let mut authorities = Vec::new();
     for role in ["client", "peer", "admin", "orderer"] {
@@ -178,7 +206,7 @@ fn roles(node_ous: &Value) -> String {
                 name if name == role => name.to_owned(),
                 name => format!("{role} as {name}"),
             });
-            authorities.push(issued(&unit["certificate"]));
+            authorities.push(issued(&unit["certificate"], describe));
         }
     }
     if let Some(first) = authorities.first()
@@ -194,14 +222,15 @@ fn roles(node_ous: &Value) -> String {
 }
 
 /// An organizational unit, and the CA that must issue its certificates, if one is set.
-fn unit(identifier: &Value) -> String {
-    scalar(&identifier["organizational_unit_identifier"]) + &issued(&identifier["certificate"])
+fn unit(identifier: &Value, describe: Describe) -> String {
+    scalar(&identifier["organizational_unit_identifier"])
+        + &issued(&identifier["certificate"], describe)
 }
 
-fn issued(authority: &Value) -> String {
+fn issued(authority: &Value, describe: Describe) -> String {
     match text(authority) {
         "" => String::new(),
-        _ => format!(" issued by {}", certificate(authority)),
+        _ => format!(" issued by {}", describe(authority)),
     }
 }
 
@@ -220,25 +249,41 @@ fn tls(consenter: &Value) -> String {
     }
 }
 
-/// A certificate: its name, its expiry date and the beginning of its digest.
+/// Each certificate of a field, because TLS trusts all: its name, its expiry date and its marks.
 fn certificate(value: &Value) -> String {
     let pem = bytes(value);
-    match Certificate::parse(&pem) {
-        // TLS trusts all certificates in a file.
-        Ok(read) if Trusted::all("", &pem).len() > 1 => format!(
-            "{} and more certificates ({})",
-            read.common_name,
-            digest(&pem)
-        ),
-        Ok(read) => format!(
-            "{} (expires {}, {})",
-            read.common_name,
-            read.not_after.date(),
-            digest(&read.der)
-        ),
-        Err(_) if pem.is_empty() => "no certificate".to_owned(),
-        Err(_) => digest(&pem),
+    if pem.is_empty() {
+        return "no certificate".to_owned();
     }
+    let mut texts = Vec::new();
+    for read in Certificate::parse_all(&pem) {
+        let expiry = read.not_after.date();
+        texts.push(format!(
+            "{} (expires {expiry}, {})",
+            name_of(&read),
+            marks(&read)
+        ));
+    }
+    if texts.is_empty() {
+        return format!("unreadable certificate ({})", digest(&pem));
+    }
+    texts.join(", followed by ")
+}
+
+/// The common name, in quotes if it could pose as a fingerprint.
+pub(super) fn name_of(certificate: &Certificate) -> String {
+    let name = &certificate.common_name;
+    if name.contains(':') {
+        format!("{name:?}")
+    } else {
+        name.clone()
+    }
+}
+
+/// The first 128 bits of the fingerprint that `export` and `import` print, and the checksum.
+pub(super) fn marks(certificate: &Certificate) -> String {
+    let start = &certificate.key_fingerprint[.."sha256:".len() + 32];
+    format!("{start}…, checksum {}", certificate.checksum())
 }
 
 /// The first 128 bits of the SHA-256. With fewer, an attacker could forge a matching certificate.

@@ -10,7 +10,7 @@ mod signers;
 mod tree;
 mod update;
 
-pub(crate) use facts::{Facts, REVOKED, digest, facts, is_revocation};
+pub(crate) use facts::{Facts, REVOKED, digest, facts, is_revocation, recorded_msp};
 pub(crate) use omitted::omitted;
 pub(crate) use policy::{policy, whole_policy};
 pub(crate) use tree::ADMINS;

@@ -1,8 +1,9 @@
 //! Policies as written in configtx.yaml. Units and identities, such as those of BFT's consenters,
 //! have no notation there, so their names are printed.
 
+use super::facts::{marks, name_of};
 use super::page::bytes;
-use super::{digest, list, omitted, text};
+use super::{list, omitted, text};
 use crate::crypto::Certificate;
 use fabkube_model::{ImplicitRule, Policy, Principal, PrincipalRole, gate};
 use serde_json::Value;
@@ -87,8 +88,8 @@ fn principal(identity: &Value) -> String {
         Ok(certificate) => format!(
             "{} {} ({})",
             text(&principal["mspid"]),
-            certificate.common_name,
-            digest(&certificate.der)
+            name_of(&certificate),
+            marks(&certificate)
         ),
         Err(_) => "unknown principal".to_owned(),
     }

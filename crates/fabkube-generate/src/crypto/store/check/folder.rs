@@ -3,10 +3,10 @@
 use crate::crypto::msp::chains::Authorities;
 use crate::crypto::msp::folder::{MspFolder, PemFile};
 use crate::crypto::msp::ou_config::OuConfig;
-use crate::crypto::msp::revocations::List;
 use crate::crypto::x509::certificate::signature::{Signature, Signed};
 use crate::crypto::x509::certificate::{Certificate, KeyKind};
 use crate::crypto::x509::profile::Usage;
+use crate::crypto::x509::revocation_list::List;
 use fabkube_model::{Code, FabricVersion, PrincipalRole};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -160,7 +160,7 @@ impl Folder<'_> {
     /// Whether Fabric reads an MSP with such a CA key (`bccsp/sw/keyimport.go`). For TLS, only Go
     /// has to support it.
     fn takes_key(&self, kind: &KeyKind, usage: Usage) -> bool {
-        kind.is_known_to_go()
+        !matches!(kind, KeyKind::Other(_))
             && (*kind != KeyKind::Ed25519 || usage == Usage::Tls || self.fabric_version.major >= 3)
     }
 

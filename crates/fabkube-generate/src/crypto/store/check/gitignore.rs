@@ -1,17 +1,23 @@
-//! Reports private keys that git would commit, whatever their names.
+//! Reports private keys that git would commit, whatever their names, and files that git would write
+//! over keys.
 
+use crate::crypto::store::layout;
 use crate::crypto::x509::key::PrivateKey;
 use fabkube_model::{Code, Place, Problem, Problems, Store, count, fs, guard};
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
 
-/// Adds a warning with the files in a folder that contain a key, and that git does not ignore.
+/// Adds a warning with the files in a folder that contain a key or take its place, and that git
+/// does not ignore.
 pub fn warn_of_committable_keys(store: &Store, problems: &mut Problems) {
     let dir = store.dir();
-    let keys: Vec<PathBuf> = dir
-        .committable()
+    let committable = dir.committable().unwrap_or_else(|error| {
+        problems.push(error.into());
+        Vec::new()
+    });
+    let keys: Vec<PathBuf> = committable
         .into_par_iter()
-        .filter(|file| holds_key(store, file))
+        .filter(|file| takes_place_of_key(store, file) || holds_key(store, file))
         .collect();
     let Some(first) = keys.first() else { return };
 
@@ -22,7 +28,8 @@ pub fn warn_of_committable_keys(store: &Store, problems: &mut Problems) {
     );
     let help = format!(
         "add their names, such as `{name}`, to `{}`; if git already tracks them, also run `git rm \
-         --cached FILE`, and read `fabkube explain leak`",
+         --cached FILE`, and read `fabkube explain leak`; if a pull request adds them, do not \
+         check it out where the keys are, because git would overwrite those",
         dir.path(".gitignore".as_ref()).display()
     );
     let places = keys.iter().map(|file| Place::file(&dir.path(file)));
@@ -33,17 +40,29 @@ pub fn warn_of_committable_keys(store: &Store, problems: &mut Problems) {
     );
 }
 
-/// Unreadable files are reported by the code that needs them.
+/// A checkout deletes the ignored files that are in its way, so the content does not matter. A
+/// folder can replace a key too, and a file can replace a folder of keys.
+fn takes_place_of_key(store: &Store, file: &Path) -> bool {
+    // macOS and Windows ignore case.
+    let folded = fs::slashed(file).to_uppercase().to_lowercase();
+    let path = PathBuf::from(folded.replace("organizations/", "Organizations/"));
+    let name = folded.rsplit('/').next().unwrap_or_default();
+    if layout::is_folder_of_keys(name) {
+        return true;
+    }
+    let only_keeps_folder = [".gitkeep", ".keep", ".gitignore"].contains(&name)
+        && store
+            .path(file)
+            .metadata()
+            .is_ok_and(|found| found.len() == 0);
+    path.ancestors()
+        .skip(usize::from(only_keeps_folder))
+        .any(fs::is_key_file)
+}
+
+/// A review opens no keys. Git cannot commit a file that is unreadable.
 fn holds_key(store: &Store, file: &Path) -> bool {
-    let Some(keys) = store.key_dir() else {
-        // A review goes by names. An empty file only keeps its folder in git.
-        return fs::is_key_file(file)
-            && store
-                .path(file)
-                .metadata()
-                .is_ok_and(|found| found.len() > 0);
-    };
-    let bytes = keys.read(file).ok().flatten();
+    let bytes = store.key_dir().and_then(|keys| keys.read(file).ok()?);
     bytes.is_some_and(|bytes| {
         guard::holds_key(bytes.expose()) || PrivateKey::parse(bytes.expose()).is_some()
     })

@@ -26,10 +26,7 @@ impl Check<'_> {
     pub(super) fn key_kind(&self, member: Member<'_>, pair: &StoredPair) -> Option<Problem> {
         let certificate = pair.certificate()?;
         let why = match &certificate.key_kind {
-            KeyKind::Ecdsa(_) if certificate.key_kind.is_known_to_go() => return None,
-            KeyKind::Ecdsa(_) => {
-                "but Fabric cannot read certificates with keys on this curve".to_owned()
-            }
+            KeyKind::Ecdsa(_) => return None,
             // Until 1.4 Fabric signed with RSA keys; from 3.0 on with Ed25519 (`fabric/bccsp/sw`).
             KeyKind::Rsa(_) if self.fabric_version.major < 2 => return None,
             KeyKind::Ed25519 if self.fabric_version.major >= 3 => return None,

@@ -2,6 +2,7 @@
 
 pub(crate) mod lock_file;
 pub(crate) mod gitignore;
+pub(crate) mod counted_twice;
 pub(crate) mod orphans;
 mod fabric_ca;
 mod folder;

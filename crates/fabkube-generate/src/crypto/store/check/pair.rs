@@ -105,7 +105,8 @@ impl Check<'_> {
         Some(Problem::new(Code::MissingPrivateKey, message).at(&place).help(
             "run `fabkube crypto unseal -i KEY`, or restore the key from the node's Secret (`fabkube \
              explain keys`); if the key file exists, check that you have permission to read it; if \
-             you only need manifests without keys, use `render --secrets omit`",
+             you only need manifests without keys, use `render --secrets omit`\nif the keys are \
+             lost and the network has never run, start again: `fabkube render --new-network`",
         ))
     }
 

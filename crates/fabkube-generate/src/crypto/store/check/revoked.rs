@@ -22,7 +22,7 @@ impl Check<'_> {
             if !self.found.revoked.has_key(&certificate.key_fingerprint) {
                 return None;
             }
-            // One checkout has revoked the key, and another has renewed its certificate.
+            // Another tool has renewed the certificate, with a new serial number.
             let message = format!(
                 "the key of `{name}` is revoked, but has another certificate that is still valid"
             );

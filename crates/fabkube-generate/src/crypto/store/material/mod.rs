@@ -15,6 +15,7 @@ use crate::crypto::x509::reissue::with_name_of_issuer;
 use crate::crypto::x509::secret::Secret;
 use fabkube_model::lock::{self, Lock};
 use fabkube_model::{Network, NodeId, Org, OrgId};
+use fabric_proto::pem;
 use std::collections::BTreeMap;
 
 /// The keys and certificates of a network, in the order of its orgs, nodes and users.
@@ -80,7 +81,7 @@ pub struct TlsCerts {
 impl TlsCerts {
     /// The certificates that it sends to the other side, as PEM.
     pub fn served_chain(&self) -> Vec<u8> {
-        [&self.certificate.pem, self.chain.as_bytes()].concat()
+        pem::join([self.certificate.pem.as_slice(), self.chain.as_bytes()])
     }
 }
 
@@ -225,7 +226,7 @@ impl OrgCerts {
             .tlscacerts
             .iter()
             .chain(&self.msp.tlsintermediatecerts);
-        files.flat_map(|file| &file.bytes).copied().collect()
+        pem::join(files.map(|file| file.bytes.as_slice()))
     }
 
     /// Like [`Self::ca_chain`], for its TLS CA.

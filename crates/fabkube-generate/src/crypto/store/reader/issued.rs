@@ -1,10 +1,12 @@
 //! Finds all signing certificates in the folder of an org, including former ones.
 
 use crate::crypto::msp::folder::MspFolder;
+use crate::crypto::msp::ou_config::OuConfig;
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::x509::certificate::Certificate;
+use crate::crypto::x509::profile::Usage;
 use fabkube_model::{Org, Stop, Store};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 /// Signing certificates, with their paths in the folder of their org.
@@ -38,6 +40,38 @@ impl Issued {
         Ok(all)
     }
 
+    /// Only valid ones whose key has another valid certificate. Other tools do not mark their
+    /// renewals, so these count only while the folder has both certificates.
+    pub(crate) fn renewed(store: &Store, org: &Org, msp: &MspFolder) -> Result<Self, Stop> {
+        let revocations = Revocations::of(msp);
+        let is_valid =
+            |one: &Certificate| !revocations.has(one) && msp.has_issued(one, Usage::Identity);
+        let mut all = Self::read(store, org)?;
+        // Certificates from before an org had NodeOUs are invalid.
+        if OuConfig::read_unchecked(msp.config.as_ref()).has_node_ous() {
+            let with_role = all.0.iter().filter(|(_, one)| one.role().is_some());
+            let keys: BTreeSet<_> = with_role
+                .map(|(_, one)| one.key_fingerprint.clone())
+                .collect();
+            all.0
+                .retain(|(_, one)| one.role().is_some() || !keys.contains(&one.key_fingerprint));
+        }
+        let mut by_key = BTreeMap::<_, BTreeMap<_, &Certificate>>::new();
+        for (_, one) in &all.0 {
+            by_key
+                .entry(&one.key_fingerprint)
+                .or_default()
+                .insert(&one.der, one);
+        }
+        let renewed = all.0.iter().filter(|(_, one)| {
+            let mut others = by_key[&one.key_fingerprint].values();
+            let has_other =
+                one.is_renewal || others.any(|other| !other.is_same_as(one) && is_valid(other));
+            has_other && is_valid(one)
+        });
+        Ok(Self(renewed.cloned().collect()))
+    }
+
     /// Whether one is for the key with this fingerprint.
     pub(crate) fn has_key(&self, key: &str) -> bool {
         self.0
@@ -68,8 +102,9 @@ impl Issued {
             .map(|(_, certificate)| certificate.clone())
             .chain(certificates)
             .collect();
-        all.sort_by(|a, b| a.serial.cmp(&b.serial));
-        all.dedup_by(|a, b| a.is_same_as(b));
+        // A planted copy with a broken signature must not displace the real certificate.
+        all.sort_by(|a, b| a.der.cmp(&b.der));
+        all.dedup_by(|a, b| a.der == b.der);
         all
     }
 }

@@ -13,7 +13,7 @@ use super::request::PrivateKeys;
 use crate::crypto::msp::folder::{self, MspFolder, PemFile, SecretFile};
 use crate::crypto::x509::certificate::{self, Certificate};
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::{Code, Network, Org, Problems, Stop, Store};
+use fabkube_model::{Network, Org, Problems, Stop, Store};
 use pair::{CertificateFile, KeyFile, Parts, read_file};
 use rayon::prelude::*;
 use retired::RetiredCa;
@@ -271,11 +271,6 @@ impl<'a> Reader<'a> {
         Read { found, problems }
     }
 
-    fn report(&mut self, code: Code, path: &Path, message: String, help: &str) {
-        let place = self.store.place(path);
-        self.problems.report_at(code, &place, message, help);
-    }
-
     fn keys(&self, dir: &Path) -> Result<Vec<KeyFile>, Stop> {
         let files = folder::files_with_keys(self.store, dir)?;
         Ok(files
@@ -286,18 +281,13 @@ impl<'a> Reader<'a> {
 
     fn msp(&mut self, dir: &Path, similar: &MspFolder) -> Result<MspFolder, Stop> {
         let msp = similar.read_similar(self.store, dir, &mut self.problems)?;
-        for (folder, file) in msp.certificates() {
-            if let Err(reason) = file.certificate() {
-                self.unreadable(&dir.join(folder).join(&file.name), reason);
-            }
-        }
+        msp.check_readable(self.store, dir, &mut self.problems);
         Ok(msp)
     }
 
     fn unreadable(&mut self, path: &Path, reason: &str) {
-        let message = format!("the certificate cannot be read: {reason}");
-        let help = "restore the file from a backup";
-        self.report(Code::UnreadableCertificate, path, message, help);
+        let place = self.store.place(path);
+        self.problems.push(folder::unreadable(reason).at(&place));
     }
 
     /// A file that others may see, if it exists.

@@ -3,13 +3,14 @@
 
 use super::StoredPair;
 use crate::crypto::msp::folder::{MspFolder, PemFile, files_with_keys, private_keys};
-use crate::crypto::msp::revocations::{List, Revocations};
+use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::store::{layout, reader};
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::certificate::signature::Signed;
 use crate::crypto::x509::issue::Issuer;
 use crate::crypto::x509::key::{Fit, PrivateKey};
 use crate::crypto::x509::profile::{Member, Usage};
+use crate::crypto::x509::revocation_list::List;
 use fabkube_model::{Consensus, Network, Org, Role, Stop, Store};
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;

@@ -263,7 +263,10 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<Sealed, Stop
 
 /// A clone needs the sealed keys.
 fn warn_of_ignored(store: &Store, problems: &mut Problems) {
-    let mut ignored = store.dir().ignored();
+    let mut ignored = store.dir().ignored().unwrap_or_else(|error| {
+        problems.push(error.into());
+        Vec::new()
+    });
     ignored.retain(|path| path.starts_with(layout::SEALED));
     if !ignored.is_empty() {
         let files = count(ignored.len(), "file");
@@ -276,6 +279,33 @@ fn warn_of_ignored(store: &Store, problems: &mut Problems) {
     }
 }
 
+/// [`keys`] skips the keys that the user may not read, so they would seem to need no sealing.
+fn warn_of_unreadable(
+    store: &Store,
+    sealed: &BTreeSet<&PathBuf>,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let mut paths = store.dir().walk(Path::new(""))?;
+    paths.retain(|path| {
+        fs::is_key_file(path)
+            && !sealed.contains(path)
+            && !layout::is_replaced(path)
+            && store
+                .read_secret(path)
+                .is_err_and(|error| error.is_denied())
+    });
+    if !paths.is_empty() {
+        let message = format!(
+            "no permission to read and seal {}",
+            count(paths.len(), "private key")
+        );
+        let places = paths.iter().map(|path| store.place(path));
+        let problem = Problem::new(Code::UnsealedKeys, message).at_all(places);
+        problems.push(problem.help("run `fabkube crypto seal` as the owner of these files"));
+    }
+    Ok(())
+}
+
 /// Warns of keys that a clone could not restore, if any others are sealed.
 pub fn warn_of_unsealed(store: &Store, problems: &mut Problems) -> Result<(), Stop> {
     let names = names(store)?;
@@ -283,6 +313,8 @@ pub fn warn_of_unsealed(store: &Store, problems: &mut Problems) -> Result<(), St
         return Ok(());
     }
     warn_of_ignored(store, problems);
+    let paths = names.iter().map(|name| &name.path).collect();
+    warn_of_unreadable(store, &paths, problems)?;
     let mut sealed = BTreeSet::new();
     for name in &names {
         if name.is_usable(store)? {

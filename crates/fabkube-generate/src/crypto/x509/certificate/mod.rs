@@ -1,8 +1,10 @@
 //! Parses certificates.
 
 pub(crate) mod signature;
+pub(super) mod extensions;
+mod parse;
 
-use super::armor;
+use fabric_proto::pem;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use signature::{Signature, Signed, has_high_s};
@@ -12,8 +14,6 @@ use std::net::IpAddr;
 use std::ops::Deref;
 use std::sync::Arc;
 use time::OffsetDateTime;
-use x509_parser::extensions::{GeneralName, ParsedExtension, X509Extension};
-use x509_parser::prelude::{FromDer, SubjectPublicKeyInfo, X509Certificate};
 
 /// A certificate read from a PEM file. Its clones share their data.
 #[derive(Clone)]
@@ -64,6 +64,8 @@ pub struct Fields {
     pub(crate) extended_usage: Option<ExtendedUsage>,
     /// Whether its key usage, if it has one, allows it to sign certificates.
     pub(crate) signs_certificates: bool,
+    /// Whether fabkube has issued it for a signing key whose older certificate stays valid.
+    pub(crate) is_renewal: bool,
     /// The serial number's bytes, without leading zeros.
     pub(crate) serial: Vec<u8>,
     /// The public key's bits: the point, for an elliptic curve.
@@ -81,44 +83,10 @@ pub(crate) enum Issuance {
     },
 }
 
-impl Fields {
-    /// Fills the fields that an extension defines.
-    fn read_extension(&mut self, extension: &X509Extension<'_>) {
-        match extension.parsed_extension() {
-            ParsedExtension::SubjectKeyIdentifier(id) => self.subject_key_id = Some(id.0.to_vec()),
-            ParsedExtension::AuthorityKeyIdentifier(id) => {
-                self.authority_key_id = id.key_identifier.as_ref().map(|id| id.0.to_vec());
-            }
-            ParsedExtension::SubjectAlternativeName(names) => {
-                for name in &names.general_names {
-                    match name {
-                        GeneralName::DNSName(name) => self.dns_names.push((*name).to_owned()),
-                        GeneralName::IPAddress(ip) => self.ip_addresses.extend(ip_address(ip)),
-                        _ => {}
-                    }
-                }
-            }
-            ParsedExtension::ExtendedKeyUsage(usage) => {
-                self.extended_usage = Some(ExtendedUsage {
-                    server: usage.any || usage.server_auth,
-                    client: usage.any || usage.client_auth,
-                });
-            }
-            ParsedExtension::KeyUsage(usage) => self.signs_certificates = usage.key_cert_sign(),
-            _ => {
-                let arcs = extension.oid.iter();
-                if arcs.is_some_and(|arcs| arcs.eq(Attributes::OID)) {
-                    let json = serde_json::from_slice::<Attributes>(extension.value);
-                    self.attributes = json.map(|json| json.attrs).unwrap_or_default();
-                }
-            }
-        }
-    }
-}
-
 /// The JSON of the extension in which a Fabric CA keeps attributes (fabric-ca
-/// `lib/attrmgr/attrmgr.go`).
+/// `lib/attrmgr/attrmgr.go`). Other fields are refused, because Go would also read `Attrs`.
 #[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub(crate) struct Attributes {
     pub attrs: BTreeMap<String, String>,
 }
@@ -130,24 +98,13 @@ impl Attributes {
 /// The type of a certificate's key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum KeyKind {
-    /// `P-224`, `P-256`, `P-384`, `P-521`, or a curve's object identifier.
+    /// `P-224`, `P-256`, `P-384` or `P-521`.
     Ecdsa(String),
     /// How many bits.
     Rsa(usize),
     Ed25519,
     /// Its object identifier.
     Other(String),
-}
-
-impl KeyKind {
-    /// Whether Go's `crypto/x509` reads a certificate with such a key.
-    pub(crate) fn is_known_to_go(&self) -> bool {
-        match self {
-            KeyKind::Ecdsa(curve) => ["P-224", "P-256", "P-384", "P-521"].contains(&curve.as_str()),
-            KeyKind::Rsa(_) | KeyKind::Ed25519 => true,
-            KeyKind::Other(_) => false,
-        }
-    }
 }
 
 impl fmt::Display for KeyKind {
@@ -191,7 +148,7 @@ pub(crate) fn fingerprint(spki: &[u8]) -> String {
 
 /// Whether a file contains a PEM block. Fabric reads every such file of an MSP folder.
 pub(crate) fn holds_pem(bytes: &[u8]) -> bool {
-    pem::parse_many(bytes).is_ok_and(|blocks| !blocks.is_empty())
+    pem::read(bytes).is_ok_and(|blocks| !blocks.is_empty())
 }
 
 /// Whether a file is meant to be a certificate, even if it is damaged. Other files in a CA's folder
@@ -201,7 +158,8 @@ pub(crate) fn is_meant_as_certificate(bytes: &[u8]) -> bool {
 }
 
 impl Certificate {
-    /// The first certificate of a PEM file.
+    /// The first certificate of a PEM file, which is the one that an MSP reads. Fails if Fabric
+    /// could read any part of the file differently.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
         Ok(Self(Arc::new(Self::fields(bytes)?)))
     }
@@ -224,68 +182,35 @@ impl Certificate {
     }
 
     fn fields(bytes: &[u8]) -> Result<Fields, String> {
-        let der = armor::first_certificate(bytes)?;
-        let (rest, read) = X509Certificate::from_der(&der)
-            .map_err(|e| format!("its X.509 structure is damaged: {e}"))?;
-        if !rest.is_empty() {
-            return Err("there is extra data after its X.509 structure".to_owned());
+        let blocks = pem::certificates(bytes)?;
+        let (first, others) = blocks.split_first().ok_or("it is empty")?;
+        // TLS also trusts the others, so none may stay unread.
+        for (number, block) in (2..).zip(others) {
+            parse::fields(&block.der, &[])
+                .map_err(|reason| format!("certificate {number} of the file: {reason}"))?;
         }
-        let mut fields = Fields {
-            pem: bytes.to_vec(),
-            key_fingerprint: fingerprint(read.public_key().raw),
-            common_name: read
-                .subject()
-                .iter_common_name()
-                .filter_map(|a| a.as_str().ok())
-                .collect(),
-            not_before: read.validity().not_before.to_datetime(),
-            not_after: read.validity().not_after.to_datetime(),
-            dns_names: Vec::new(),
-            ip_addresses: Vec::new(),
-            subject: read.subject().as_raw().to_vec(),
-            issuer: read.issuer().as_raw().to_vec(),
-            is_ca: read.is_ca(),
-            subject_text: read.subject().to_string(),
-            units: read
-                .subject()
-                .iter_organizational_unit()
-                .filter_map(|a| Some(a.as_str().ok()?.to_owned()))
-                .collect(),
-            key_kind: key_kind(read.public_key()),
-            attributes: BTreeMap::new(),
-            extended_usage: None,
-            signs_certificates: true,
-            serial: without_zeros(read.raw_serial()).to_vec(),
-            subject_key_id: None,
-            authority_key_id: None,
-            public_key: read.public_key().subject_public_key.data.to_vec(),
-            issuance: Issuance::Signed(Signature::new(
-                read.tbs_certificate.as_ref(),
-                &read.signature_algorithm,
-                &read.signature_value.data,
-            )),
-            der: Vec::new(),
-        };
-        for extension in read.extensions() {
-            fields.read_extension(extension);
-        }
-        drop(read);
-        fields.der = der;
-        Ok(fields)
+        parse::fields(&first.der, bytes)
+    }
+
+    /// Tells apart certificates with the same fingerprint, so that a diff shows every change. It
+    /// has 128 bits, because an attacker could forge a match with fewer.
+    pub(crate) fn checksum(&self) -> String {
+        hex::encode(&Sha256::digest(&self.der)[..16])
     }
 
     /// Only its PEM block, without the rest of the file.
     pub(crate) fn block(&self) -> String {
-        armor::write("CERTIFICATE", &self.der)
+        pem::write("CERTIFICATE", &self.der)
     }
 
-    /// All readable certificates of a PEM file.
+    /// All certificates of a PEM file, as TLS reads it; none if [`Self::parse`] refuses the file.
     pub(crate) fn parse_all(bytes: &[u8]) -> Vec<Self> {
-        let blocks = pem::parse_many(bytes).unwrap_or_default();
-        let of_certificates = blocks.iter().filter(|block| block.tag() == "CERTIFICATE");
-        of_certificates
-            .filter_map(|block| Self::parse(pem::encode(block).as_bytes()).ok())
-            .collect()
+        let blocks = pem::certificates(bytes).unwrap_or_default();
+        let all = blocks.into_iter().map(|block| {
+            let fields = parse::fields(&block.der, &bytes[block.range]).ok()?;
+            Some(Self(Arc::new(fields)))
+        });
+        all.collect::<Option<Vec<_>>>().unwrap_or_default()
     }
 
     /// The OU of its role, if it has one.
@@ -350,13 +275,10 @@ impl Certificate {
             }
     }
 
-    /// Whether both are the same certificate. Signatures do not count, because Fabric rewrites
-    /// high-S signatures before it compares.
+    /// Whether Fabric takes both for the same certificate.
     pub fn is_same_as(&self, other: &Certificate) -> bool {
-        (&self.serial, &self.key_fingerprint, &self.issuer)
-            == (&other.serial, &other.key_fingerprint, &other.issuer)
-            && (self.not_before, self.not_after, &self.subject)
-                == (other.not_before, other.not_after, &other.subject)
+        let signatures = self.signature().zip(other.signature());
+        self.der == other.der || signatures.is_some_and(|(one, other)| one.differs_only_in_s(other))
     }
 
     /// Whether its key has signed one of Fabric's messages, which are hashed with SHA-256 for every
@@ -371,41 +293,6 @@ impl Certificate {
     pub(crate) fn signed_by(&self, signer: &Certificate) -> Signed {
         self.signature()
             .map_or(Signed::No, |signature| signature.made_by(signer))
-    }
-}
-
-fn key_kind(key: &SubjectPublicKeyInfo<'_>) -> KeyKind {
-    let algorithm = key.algorithm.algorithm.to_id_string();
-    match algorithm.as_str() {
-        "1.2.840.10045.2.1" => KeyKind::Ecdsa(curve_name(key)),
-        "1.2.840.113549.1.1.1" => KeyKind::Rsa(key.parsed().map_or(0, |key| key.key_size())),
-        "1.3.101.112" => KeyKind::Ed25519,
-        _ => KeyKind::Other(algorithm),
-    }
-}
-
-fn curve_name(key: &SubjectPublicKeyInfo<'_>) -> String {
-    let parameters = key.algorithm.parameters.as_ref();
-    let oid = parameters.and_then(|curve| Some(curve.as_oid().ok()?.to_id_string()));
-    match oid.as_deref() {
-        Some("1.3.132.0.33") => "P-224".to_owned(),
-        Some("1.2.840.10045.3.1.7") => "P-256".to_owned(),
-        Some("1.3.132.0.34") => "P-384".to_owned(),
-        Some("1.3.132.0.35") => "P-521".to_owned(),
-        Some(other) => other.to_owned(),
-        None => "of an unnamed curve".to_owned(),
-    }
-}
-
-pub(crate) fn without_zeros(bytes: &[u8]) -> &[u8] {
-    let zeros = bytes.iter().take_while(|byte| **byte == 0).count();
-    &bytes[zeros..]
-}
-
-fn ip_address(octets: &[u8]) -> Option<IpAddr> {
-    match <[u8; 4]>::try_from(octets) {
-        Ok(v4) => Some(v4.into()),
-        Err(_) => <[u8; 16]>::try_from(octets).ok().map(IpAddr::from),
     }
 }
 
@@ -440,7 +327,7 @@ mod tests {
         for text in ["", "garbage", "-----BEGIN CERTIFICATE-----\n", "\u{0}\u{1}"] {
             assert!(Certificate::parse(text.as_bytes()).is_err(), "{text:?}");
         }
-        let block = armor::write("CERTIFICATE", &[0x30, 0x82, 0xff, 0xff, 1, 2, 3]);
+        let block = pem::write("CERTIFICATE", &[0x30, 0x82, 0xff, 0xff, 1, 2, 3]);
         assert!(Certificate::parse(block.as_bytes()).is_err());
     }
 }

@@ -1,14 +1,16 @@
 //! Verifies the signatures of certificates.
 
 use super::{Certificate, KeyKind};
+use crate::crypto::x509::der;
+use p256::ecdsa::signature::hazmat::PrehashVerifier;
 use ring::signature::{
     ECDSA_P256_SHA256_ASN1, ECDSA_P256_SHA384_ASN1, ECDSA_P384_SHA256_ASN1, ECDSA_P384_SHA384_ASN1,
     ED25519, RSA_PKCS1_1024_8192_SHA256_FOR_LEGACY_USE_ONLY,
     RSA_PKCS1_1024_8192_SHA512_FOR_LEGACY_USE_ONLY, RSA_PKCS1_2048_8192_SHA384, UnparsedPublicKey,
     VerificationAlgorithm,
 };
+use sha2::{Digest, Sha512};
 use std::sync::OnceLock;
-use x509_parser::x509::AlgorithmIdentifier;
 
 /// The result of a verification.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,17 +33,35 @@ pub(crate) struct Signature {
 }
 
 const ECDSA: &str = "1.2.840.10045.4.";
+const ECDSA_SHA512: &str = "1.2.840.10045.4.3.4";
 const RSA: &str = "1.2.840.113549.1.1.";
 const ED25519_KEY: &str = "1.3.101.112";
 
 impl Signature {
-    pub(crate) fn new(message: &[u8], algorithm: &AlgorithmIdentifier<'_>, bytes: &[u8]) -> Self {
-        Self {
-            message: message.to_vec(),
-            algorithm: algorithm.algorithm.to_id_string(),
-            bytes: bytes.to_vec(),
-            signer: OnceLock::new(),
+    /// The signature of a certificate or a revocation list, whose signed part names `algorithm`.
+    pub(crate) fn parse(whole: &[u8], algorithm: &[u8]) -> Option<Self> {
+        let [message, outer_algorithm, bits] = der::exactly(whole)?;
+        let (oid, parameters) = der::algorithm(algorithm)?;
+        let name = der::dotted(&oid);
+        if algorithm != outer_algorithm || (name == ED25519_KEY && parameters.is_some()) {
+            return None;
         }
+        Some(Self {
+            message: message.to_vec(),
+            algorithm: name,
+            bytes: der::whole_bytes(bits)?.to_vec(),
+            signer: OnceLock::new(),
+        })
+    }
+
+    /// Whether both are forms of one ECDSA signature. Fabric rewrites a high S before it compares
+    /// certificates.
+    pub(super) fn differs_only_in_s(&self, other: &Self) -> bool {
+        self.is_ecdsa()
+            && self.message == other.message
+            && der::exactly::<2>(&self.bytes)
+                .zip(der::exactly::<2>(&other.bytes))
+                .is_some_and(|([one, _], [other, _])| one == other)
     }
 
     /// The signature of one of Fabric's messages, by a key of this type.
@@ -77,17 +97,39 @@ impl Signature {
         if !is_of_kind {
             return Signed::No;
         }
-        let Some(algorithm) = self.verification(&signer.key_kind) else {
-            return Signed::Unknown;
-        };
-        let key = UnparsedPublicKey::new(algorithm, &signer.public_key);
-        match key.verify(&self.message, &self.bytes) {
-            Ok(()) => {
+        match self.is_valid_for(signer) {
+            Some(true) => {
                 self.mark_valid(signer);
                 Signed::Yes
             }
-            Err(_) => Signed::No,
+            Some(false) => Signed::No,
+            None => Signed::Unknown,
         }
+    }
+
+    /// `None` if fabkube does not support the algorithm.
+    fn is_valid_for(&self, signer: &Certificate) -> Option<bool> {
+        let key = signer.public_key.as_slice();
+        if let Some(algorithm) = self.verification(&signer.key_kind) {
+            let key = UnparsedPublicKey::new(algorithm, key);
+            return Some(key.verify(&self.message, &self.bytes).is_ok());
+        }
+        // Some CAs use ECDSA with SHA-512, which ring lacks.
+        let (KeyKind::Ecdsa(curve), ECDSA_SHA512) = (&signer.key_kind, self.algorithm.as_str())
+        else {
+            return None;
+        };
+        let hash = Sha512::digest(&self.message);
+        let result = match curve.as_str() {
+            "P-256" => p256::ecdsa::Signature::from_der(&self.bytes).and_then(|signature| {
+                p256::ecdsa::VerifyingKey::from_sec1_bytes(key)?.verify_prehash(&hash, &signature)
+            }),
+            "P-384" => p384::ecdsa::Signature::from_der(&self.bytes).and_then(|signature| {
+                p384::ecdsa::VerifyingKey::from_sec1_bytes(key)?.verify_prehash(&hash, &signature)
+            }),
+            _ => return None,
+        };
+        Some(result.is_ok())
     }
 
     /// Records that the key of this certificate signed, so that [`Signature::made_by`] does not

@@ -1,11 +1,12 @@
 //! Issues certificates, with rcgen. Only this module of `crypto` reads the clock.
 
 use super::certificate::{Attributes, Certificate};
+use super::der;
 use super::key::signer::{Signer, random};
 use super::key::{PrivateKey, PublicKey};
 use super::profile::{CA_LIFETIME, CertProfile, Purpose};
-use super::{armor, der};
 use fabkube_model::Stop;
+use fabric_proto::pem;
 use rcgen::string::{Ia5String, PrintableString};
 use rcgen::{
     BasicConstraints, CertificateParams, CertificateRevocationListParams, CustomExtension,
@@ -13,6 +14,7 @@ use rcgen::{
     RevokedCertParams, SanType, SerialNumber,
 };
 use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use time::OffsetDateTime;
 
@@ -97,8 +99,9 @@ impl Issuer {
         now: OffsetDateTime,
     ) -> Result<String, Stop> {
         let ca = &self.certificate;
-        let revoked = certificates.iter().map(|certificate| RevokedCertParams {
-            serial_number: SerialNumber::from_slice(&certificate.serial),
+        let serials: BTreeSet<_> = certificates.iter().map(|one| &one.serial).collect();
+        let revoked = serials.into_iter().map(|serial| RevokedCertParams {
+            serial_number: SerialNumber::from_slice(serial),
             revocation_time: now,
             reason_code: None,
             invalidity_date: None,
@@ -180,7 +183,7 @@ fn pem(signer: Option<&Signer>, blank: &[u8], issuer: Option<&[u8]>) -> Result<S
     };
     let Some(signer) = signer else {
         let der = der::sequence(&[&to_be_signed, algorithm, no_signature]);
-        return Ok(armor::write("CERTIFICATE", &der));
+        return Ok(pem::write("CERTIFICATE", &der));
     };
     signed("CERTIFICATE", signer, &to_be_signed, algorithm)
 }
@@ -194,7 +197,7 @@ pub(crate) fn signed(
 ) -> Result<String, Stop> {
     let signature = der::bit_string(&signer.sign(to_be_signed)?);
     let der = der::sequence(&[to_be_signed, algorithm, &signature]);
-    Ok(armor::write(label, &der))
+    Ok(pem::write(label, &der))
 }
 
 /// The key identifier as Fabric computes it: all 32 bytes.

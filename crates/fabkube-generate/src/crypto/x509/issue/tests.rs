@@ -34,8 +34,8 @@ fn signatures_are_low_s() {
     let (org, certificate, issuer, _) = org();
     for _ in 0..20 {
         let made = leaf(&org, &issuer, Usage::Identity);
-        let (_, read) = x509_parser::parse_x509_certificate(&made.der).unwrap();
-        let signature = Signature::from_der(&read.signature_value.data).unwrap();
+        let [_, _, bits] = der::exactly(&made.der).unwrap();
+        let signature = Signature::from_der(der::whole_bytes(bits).unwrap()).unwrap();
         assert!(signature.normalize_s().is_none());
         assert!(made.is_issued_by_one_of([&certificate]));
     }
@@ -70,7 +70,7 @@ fn validity_begins_five_minutes_before_the_nearest_minute() {
 #[test]
 fn new_key_uses_cryptogen_format() {
     let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
-    let der = pem::parse(key.pem()).unwrap().into_contents();
+    let der = pem::read(key.pem().as_bytes()).unwrap().remove(0).der;
     // PKCS#8 v0, an ECPrivateKey inside without parameters, and the public key.
     assert_eq!(
         (der.len(), &der[27..36]),

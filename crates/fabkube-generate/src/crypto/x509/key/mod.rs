@@ -4,8 +4,9 @@
 pub(crate) mod signer;
 
 use super::certificate::{self, Certificate, KeyKind};
+use super::der;
 use super::secret::Secret;
-use super::{armor, der};
+use fabric_proto::pem;
 use hkdf::Hkdf;
 use rcgen::PublicKeyData;
 use sha2::Sha256;
@@ -71,17 +72,15 @@ impl PrivateKey {
     /// time.
     fn without_public(bytes: &[u8]) -> Option<Self> {
         let text = str::from_utf8(bytes).ok()?;
-        let block = armor::find(text, |label| {
-            label.ends_with("PRIVATE KEY") && !label.starts_with("ENCRYPTED")
-        })?;
+        let block = pem::read(bytes)
+            .ok()?
+            .into_iter()
+            .find(|block| is_key(block) && !is_encrypted_key(block))?;
         let encoding = match block.label {
             "EC PRIVATE KEY" => Encoding::Sec1,
             "RSA PRIVATE KEY" => Encoding::Pkcs1,
             _ => Encoding::Pkcs8,
         };
-        if block.is_encrypted || block.der.is_empty() {
-            return None;
-        }
         Some(Self {
             text: Zeroizing::new(text.to_owned()),
             der: block.der,
@@ -92,7 +91,7 @@ impl PrivateKey {
 
     /// A new key, from its PKCS#8.
     pub(crate) fn new(der: Zeroizing<Vec<u8>>, public: PublicKey) -> Self {
-        let text = Zeroizing::new(armor::write("PRIVATE KEY", &der));
+        let text = Zeroizing::new(pem::write("PRIVATE KEY", &der));
         Self {
             text,
             der,
@@ -196,8 +195,13 @@ pub(crate) fn password(identity: &Certificate, key: &Secret, purpose: &str) -> S
 
 /// Whether a file contains an encrypted private key, in either format of openssl.
 pub(crate) fn is_encrypted(bytes: &[u8]) -> bool {
-    let text = str::from_utf8(bytes).unwrap_or_default();
-    armor::find(text, |label| label == "ENCRYPTED PRIVATE KEY").is_some()
-        || armor::find(text, |label| label.ends_with("PRIVATE KEY"))
-            .is_some_and(|block| block.is_encrypted)
+    pem::read(bytes).is_ok_and(|blocks| blocks.iter().any(is_encrypted_key))
+}
+
+fn is_key(block: &pem::Block<'_>) -> bool {
+    block.label.ends_with("PRIVATE KEY")
+}
+
+fn is_encrypted_key(block: &pem::Block<'_>) -> bool {
+    is_key(block) && (block.has_headers || block.label.starts_with("ENCRYPTED"))
 }

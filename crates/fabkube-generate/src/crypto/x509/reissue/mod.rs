@@ -1,12 +1,14 @@
 //! Reissues a certificate for the same key, with the extensions that Fabric CA added.
 
 use super::certificate::Certificate;
+use super::certificate::signature::Signed;
+use super::der;
 use super::issue::{self, Issuer};
 use super::key::PrivateKey;
 use super::key::signer::Signer;
-use super::profile::CertProfile;
-use super::{armor, der};
+use super::profile::{CertProfile, Purpose};
 use fabkube_model::Stop;
+use fabric_proto::pem;
 use time::OffsetDateTime;
 
 /// Indexes of the fields in a TBSCertificate with a version, which every certificate with
@@ -22,9 +24,12 @@ const UNIT: [u8; 3] = [0x55, 0x04, 11];
 const VERSION: u8 = 0xa0;
 const EXTENSIONS: u8 = 0xa3;
 
-/// The OIDs of extensions that the profile defines: subject key identifier, key usage, basic
+/// The OID of the private key usage period.
+const KEY_PERIOD: [u8; 3] = [0x55, 0x1d, 16];
+/// The OIDs of extensions that are never copied: that one, subject key identifier, key usage, basic
 /// constraints, authority key identifier, extended key usage.
-const DECIDED: [[u8; 3]; 5] = [
+const DECIDED: [[u8; 3]; 6] = [
+    KEY_PERIOD,
     [0x55, 0x1d, 14],
     [0x55, 0x1d, 15],
     [0x55, 0x1d, 19],
@@ -46,6 +51,10 @@ pub enum OldNames {
 impl Issuer {
     /// A new certificate to replace `old`, without its private key. A `role` is added to the
     /// subject.
+    ///
+    /// A signing key keeps its serial number as long as it keeps its CA. Fabric revokes by serial
+    /// number, so one revocation covers all certificates of the key, even those in deleted folders
+    /// and on other branches. TLS gets new numbers, because some clients insist on unique ones.
     pub(crate) fn reissue(
         &self,
         old: &Certificate,
@@ -61,13 +70,24 @@ impl Issuer {
         let fresh = self.issue(profile, self.inner.key(), now)?;
         let (mut fields, algorithm) = parts(&fresh).ok_or_else(damaged)?;
         let (old_fields, _) = parts(old).ok_or_else(damaged)?;
-        for place in [SUBJECT, PUBLIC_KEY] {
+        let keeps_serial =
+            profile.purpose == Purpose::Identity && old.signed_by(&self.certificate) == Signed::Yes;
+        for place in [SUBJECT, PUBLIC_KEY]
+            .into_iter()
+            .chain(keeps_serial.then_some(SERIAL))
+        {
             *fields.get_mut(place).ok_or_else(damaged)? =
                 old_fields.get(place).ok_or_else(damaged)?;
         }
         let subject = with_role(fields[SUBJECT], role).ok_or_else(damaged)?;
         fields[SUBJECT] = &subject;
-        let extensions = merged_extensions(&old_fields, &fields, old_names).ok_or_else(damaged)?;
+        let mut extensions =
+            merged_extensions(&old_fields, &fields, old_names).ok_or_else(damaged)?;
+        // Once an org has NodeOUs, the older certificates without a role are invalid.
+        if keeps_serial && role.is_none() {
+            extensions.extend(renewal_mark(old));
+        }
+        let extensions = der::tagged(EXTENSIONS, &der::tagged(der::SEQUENCE, &extensions));
         fields.retain(|field| field.first() != Some(&EXTENSIONS));
         fields.push(&extensions);
         let made = signed(&fields, algorithm, &self.signer)?;
@@ -170,7 +190,7 @@ fn with_field(certificate: &Certificate, index: usize, value: &[u8]) -> Option<C
     let mut fields = der::children(body)?;
     *fields.get_mut(index)? = value;
     let der = der::sequence(&[&der::sequence(&fields), algorithm, signature]);
-    Certificate::parse(armor::write("CERTIFICATE", &der).as_bytes()).ok()
+    Certificate::parse(pem::write("CERTIFICATE", &der).as_bytes()).ok()
 }
 
 /// The fields of a certificate's TBSCertificate, and the signature algorithm.
@@ -201,7 +221,16 @@ fn signed(fields: &[&[u8]], algorithm: &[u8], signer: &Signer) -> Result<Certifi
     Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)
 }
 
-/// The field with the extensions of a fresh TBSCertificate, followed by those of the old one that
+/// The extension by which a certificate shows that its key has an older one: a private key usage
+/// period that starts on the day of the older one, and has no end. Fabric ignores it.
+fn renewal_mark(old: &Certificate) -> Vec<u8> {
+    let start = old.not_before.date().to_string().replace('-', "") + "000000Z";
+    let period = der::sequence(&[&der::tagged(0x80, start.as_bytes())]);
+    let identifier = der::tagged(der::OID, &KEY_PERIOD);
+    der::sequence(&[&identifier, &der::tagged(der::OCTET_STRING, &period)])
+}
+
+/// The encoded extensions of a fresh TBSCertificate, followed by those of the old one that
 /// the profile does not define.
 fn merged_extensions(old: &[&[u8]], fresh: &[&[u8]], old_names: OldNames) -> Option<Vec<u8>> {
     let old_extensions = extensions(old).unwrap_or_default();
@@ -215,14 +244,14 @@ fn merged_extensions(old: &[&[u8]], fresh: &[&[u8]], old_names: OldNames) -> Opt
         extensions.push(names);
     }
     for extension in old_extensions {
-        let oid = oid(extension)?;
-        let decided =
-            DECIDED.iter().any(|decided| decided == oid) || names.is_some() && oid == NAMES;
-        if !decided {
-            extensions.push(extension);
+        let id = oid(extension)?;
+// Go refuses a certificate that has an extension twice, such as a user's attributes.
+let is_fresh = extensions.iter().any(|fresh| oid(fresh) == Some(id));
+if !is_fresh && !DECIDED.iter().any(|decided| decided == id) {
+extensions.push(extension);
         }
     }
-    Some(der::tagged(EXTENSIONS, &der::sequence(&extensions)))
+    Some(extensions.concat())
 }
 
 /// The extension with the names of the old certificate, followed by additional names of the fresh
@@ -260,8 +289,7 @@ fn extensions<'d>(fields: &[&'d [u8]]) -> Option<Vec<&'d [u8]>> {
     let field = fields
         .iter()
         .find(|field| field.first() == Some(&EXTENSIONS))?;
-    let [list] = der::exactly(field)?;
-    der::children(list)
+    der::list(der::value(field, EXTENSIONS)?, der::SEQUENCE)
 }
 
 /// The content of an extension's object identifier.

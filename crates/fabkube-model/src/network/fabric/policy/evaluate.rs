@@ -24,6 +24,18 @@ impl<P> Rule<P> {
         .is_none()
     }
 
+    /// Whether a second signature can help that fits the same principals as the first.
+    pub fn counts_twice(&self, fits: &dyn Fn(&P) -> bool) -> bool {
+        let is_helped = |rule: &&Self| rule.principals().into_iter().any(fits);
+        match self {
+            Rule::SignedBy(_) => false,
+            Rule::OutOf { n: 2.., rules } if rules.iter().filter(is_helped).count() > 1 => true,
+            Rule::OutOf { rules, .. } | Rule::Policies { rules, .. } => {
+                rules.iter().any(|rule| rule.counts_twice(fits))
+            }
+        }
+    }
+
     /// Each signature counts once, for the first principal that it fits, even if the gate of that
     /// principal already holds. `find` returns the first signer who fits and is not `used`.
     fn evaluate(
@@ -131,6 +143,23 @@ mod tests {
                 signature(rule).unwrap().is_endorsed_by(peers),
                 is_met,
                 "{rule}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_signer_counts_twice_only_in_a_gate_that_needs_several() {
+        for (text, expected) in [
+            ("OR('A.admin', 'A.member')", false),
+            ("AND('B.admin', OR('A.admin', 'A.member'))", false),
+            ("OR('B.admin', AND('A.admin', 'A.member'))", true),
+            ("OutOf(2, 'A.admin', 'B.admin', OR('A.admin'))", true),
+        ] {
+            let rule = signature(text).unwrap();
+            assert_eq!(
+                rule.counts_twice(&|who| who.msp_id == "A"),
+                expected,
+                "{text}"
             );
         }
     }

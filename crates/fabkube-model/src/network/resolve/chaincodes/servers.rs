@@ -108,9 +108,6 @@ impl ChaincodeReader<'_> {
             sources::Error::Unreadable(_) => {
                 "make the file readable, or list it in a `.dockerignore`"
             }
-            sources::Error::Pattern(_) => {
-                "write a `.dockerignore` with patterns such as `**/*.pem`"
-            }
             _ => "set `path` to the folder with the chaincode's sources, relative to network.yaml",
         };
         let problem = match error {

@@ -1,0 +1,113 @@
+//! Refuses the encodings with which a block could say more to Fabric than to a reviewer: unknown
+//! parts, which no description shows, and duplicates, which protobuf libraries merge differently.
+//! Fabric's tools write neither.
+
+use fabric_proto::common::Block;
+use fabric_proto::configtx::{ConfigGroup, is_known_group, value_schema};
+use fabric_proto::schema::{Declared, Field, Held, Kind, Label, MAX_DEPTH, Major, SchemaOf};
+use fabric_proto::wire::{Fields, Raw};
+use std::collections::BTreeSet;
+
+/// Checks all messages in a block, or returns what is wrong with the first odd one.
+pub(super) fn check(block: &[u8]) -> Result<(), String> {
+    Position::default().message(block, Block::schema)
+}
+
+/// Where a message is in its block.
+#[derive(Clone, Copy, Default)]
+struct Position<'a> {
+    /// The path of its group below `/Channel`.
+    group: &'a [&'a str],
+    /// The type of the configuration value that it belongs to.
+    value: Option<SchemaOf>,
+    depth: usize,
+}
+
+impl Position<'_> {
+    fn message(mut self, bytes: &[u8], schema: SchemaOf) -> Result<(), String> {
+        if self.depth == MAX_DEPTH {
+            return Err("its messages are nested too deeply".into());
+        }
+        self.depth += 1;
+        let name = schema().name;
+        let wire = Fields::parse(bytes).map_err(|_| format!("its `{name}` is damaged"))?;
+        let mut seen = BTreeSet::new();
+        for (number, raw) in wire.iter() {
+            let mut known = schema().fields.iter();
+            let field = known
+                .find(|field| field.number == number && field.fits(raw))
+                .ok_or_else(|| format!("its `{name}` has the unknown field {number}"))?;
+            let (key, raw) = match (field.label, raw) {
+                (Label::Map, Raw::Bytes(bytes)) => {
+                    entry(bytes).ok_or_else(|| format!("its `{name}` has a damaged entry"))?
+                }
+                _ => (field.name, raw),
+            };
+            // The fields of a choice exclude each other.
+            let slot = (field.label != Label::Choice).then_some((number, key));
+            if field.label != Label::Many && !seen.insert(slot) {
+                let key = key.escape_debug();
+                return Err(format!("its `{name}` has a duplicate `{key}`"));
+            }
+            if let Raw::Bytes(bytes) = raw {
+                self.content(bytes, field, key, &wire)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks a field of the message `around`, or the entry `key` if the field is a map.
+    fn content(
+        mut self,
+        bytes: &[u8],
+        field: &Field,
+        key: &str,
+        around: &Fields<'_>,
+    ) -> Result<(), String> {
+        let unknown = |what: &str| format!("it has the unknown {what} `{}`", key.escape_debug());
+        match field.kind {
+            // A client has written this request for the channel, and nodes only use its result.
+            _ if field.name == "last_update" => Ok(()),
+            Kind::Text if str::from_utf8(bytes).is_err() => {
+                Err(format!("its `{}` is not valid UTF-8", field.name))
+            }
+            Kind::Tree => self.message(bytes, ConfigGroup::schema),
+            Kind::Groups => {
+                let group = [self.group, &[key]].concat();
+                if !is_known_group(&group) {
+                    return Err(unknown("group"));
+                }
+                let below = Position {
+                    group: &group,
+                    value: None,
+                    depth: self.depth,
+                };
+                below.message(bytes, ConfigGroup::schema)
+            }
+            Kind::Message(schema) if field.name == "values" => {
+                let value = value_schema(self.group, key, Major::V3);
+                self.value = Some(value.ok_or_else(|| unknown("value"))?);
+                self.message(bytes, schema)
+            }
+            Kind::ConfigValue => self.message(bytes, self.value.ok_or_else(|| unknown("field"))?),
+            Kind::Message(schema) | Kind::Holds(schema) => self.message(bytes, schema),
+            Kind::HoldsBy(by) if !bytes.is_empty() => match by(around, Major::V3) {
+                Held::Message(schema) => self.message(bytes, schema),
+                Held::Bytes => Ok(()),
+                Held::Refused(reason) => Err(reason.into()),
+            },
+            _ => Ok(()),
+        }
+    }
+}
+
+/// The key and the value of a map's entry. `None` if it contains anything else.
+fn entry(bytes: &[u8]) -> Option<(&str, Raw<'_>)> {
+    let fields: Vec<_> = Fields::parse(bytes).ok()?.iter().collect();
+    let (key, value) = match fields[..] {
+        [(1, Raw::Bytes(key))] => (key, Raw::Bytes(&[])),
+        [(1, Raw::Bytes(key)), (2, value @ Raw::Bytes(_))] => (key, value),
+        _ => return None,
+    };
+    Some((str::from_utf8(key).ok()?, value))
+}

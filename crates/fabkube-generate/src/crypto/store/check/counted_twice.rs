@@ -1,0 +1,63 @@
+//! Finds keys that can sign twice for one policy. Fabric tells signers apart by their certificates
+//! (fabric `common/policies/policy.go`, `SignatureSetToValidIdentities`), and a renewal leaves the
+//! old certificate valid.
+
+use crate::crypto::msp::folder::MspFolder;
+use crate::crypto::store::layout;
+use crate::crypto::store::reader::Issued;
+use crate::crypto::x509::profile::{Member, Usage};
+use fabkube_model::{Code, Network, Org, Principal, PrincipalRole, Problems, Stop, Store, more};
+
+/// Reports one warning for each org with such keys.
+pub(crate) fn warn_of_keys_counted_twice(
+    network: &Network,
+    store: &Store,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let mut rules = network.signature_rules();
+    rules.retain(|rule| rule.counts_twice(&|_| true));
+    for org in &network.orgs {
+        let mut own_rules = rules.clone();
+        own_rules.retain(|rule| rule.counts_twice(&|who| who.msp_id == org.msp_id));
+        if own_rules.is_empty() || !store.has(&org.dir())? {
+            continue;
+        }
+        let msp = MspFolder::read_unchecked(store, &layout::org_msp(org))?;
+        let renewed = Issued::renewed(store, org, &msp)?;
+        let mut found = Vec::new();
+        for member in Member::all(org) {
+            let mut candidates = own_rules.iter();
+            if let Some(rule) =
+                candidates.find(|rule| rule.counts_twice(&|who| fits(org, member, who)))
+                && !renewed.of_holder(member.common_name()).is_empty()
+            {
+                found.push((member, rule));
+            }
+        }
+        let Some(&(first, rule)) = found.first() else {
+            continue;
+        };
+        let message = format!(
+            "`{}`{} can sign twice for `{rule}`, with an old and a renewed certificate",
+            first.common_name(),
+            more(found.len(), 1)
+        );
+        let names: Vec<_> = found.iter().map(|(one, _)| one.common_name()).collect();
+        let help = format!(
+            "run `fabkube crypto renew --new-key --node {}`, which revokes both",
+            names.join(" --node ")
+        );
+        let place = store.place(&layout::certificate(org, first, Usage::Identity));
+        problems.report_at(Code::KeyCountsTwice, &place, message, help);
+    }
+    Ok(())
+}
+
+fn fits(org: &Org, member: Member<'_>, principal: &Principal) -> bool {
+    principal.msp_id == org.msp_id
+        && match principal.role {
+            PrincipalRole::Member => true,
+            PrincipalRole::Admin => matches!(member, Member::User(user) if user.administers()),
+            role => role.as_str() == member.role(org.node_ous),
+        }
+}

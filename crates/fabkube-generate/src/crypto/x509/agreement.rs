@@ -1,0 +1,237 @@
+//! Lets Go read mutated certificates and revocation lists, with `tests/x509/main.go`.
+
+use crate::crypto::x509::certificate::Certificate;
+use crate::crypto::x509::der::{self, BIT_STRING, OCTET_STRING};
+use crate::crypto::x509::revocation_list::List;
+use base64::prelude::{BASE64_STANDARD, Engine};
+use fabkube_model::fs::testing::{read, repository, walk, write};
+use fabric_proto::pem;
+use rayon::prelude::*;
+use std::net::IpAddr;
+use std::process::Command;
+
+const INPUTS: usize = 120_000;
+
+const TAGS: &[u8] = b"\x01\x02\x03\x04\x05\x06\x0c\x12\x13\x14\x16\x17\x18\x1c\x1e\x1f\x30\x31\x80\x81\x82\x86\x87\xa0\xa1\xa2\xa3";
+const BYTES: &[u8] = b"\0\x01\x02\x7f\x80\xff 0369AZa.:/@%#*[\"\\";
+const SNIPPETS: &[&str] = &[
+    " ",
+    "\t",
+    "\r",
+    "\n",
+    "\r\n",
+    "\u{b}",
+    "\u{c}",
+    "\0",
+    "\u{a0}",
+    "\u{feff}",
+    "=",
+    "AAAA",
+    ":",
+    "-----",
+    "# a comment\n",
+    "Name: value\n",
+    "Name: value\n\n",
+    "-----BEGIN ",
+    "-----END ",
+    "-----BEGIN CERTIFICATE-----\n",
+    "-----END CERTIFICATE-----\n",
+];
+
+/// SplitMix64, so that each input follows from its number.
+struct Random(u64);
+
+impl Random {
+    fn below(&mut self, limit: usize) -> usize {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        usize::try_from(mixed >> 32).unwrap() % limit.max(1)
+    }
+
+    fn pick<'a, T>(&mut self, all: &'a [T]) -> &'a T {
+        &all[self.below(all.len())]
+    }
+}
+
+/// What cryptogen, Fabric CA, OpenSSL and fabkube have written.
+fn seeds() -> Vec<Vec<u8>> {
+    let dir = repository().join("tests/x509/seeds");
+    let files = walk(&dir).unwrap().into_iter();
+    files.map(|file| read(&dir.join(file)).unwrap()).collect()
+}
+
+/// Changes one element at any depth, and corrects the lengths around it.
+fn mutate_der(element: &[u8], random: &mut Random) -> Vec<u8> {
+    let Some(content) = der::content(element) else {
+        return element.to_vec();
+    };
+    let mut tag = element[0];
+    let mut content = content.to_vec();
+    let at = random.below(content.len());
+    if tag == BIT_STRING && content.starts_with(&[0, 0x30]) && random.below(2) == 0 {
+        return der::bit_string(&mutate_der(&content[1..], random));
+    }
+    if (tag & 0x20 != 0 || tag == OCTET_STRING) && random.below(12) > 0 {
+        let mut start = 0;
+        for child in der::children(element).unwrap_or_default() {
+            let end = start + child.len();
+            if at < end {
+                content.splice(start..end, mutate_der(child, random));
+                return der::tagged(tag, &content);
+            }
+            start = end;
+        }
+    }
+    match random.below(12) {
+        0 => return Vec::new(),
+        1 => return element.repeat(2),
+        2 => {
+            let [high, low] = u16::try_from(content.len()).unwrap().to_be_bytes();
+            return [vec![tag, 0x82, high, low], content].concat();
+        }
+        3 | 4 => tag = *random.pick(TAGS),
+        5 => content.truncate(at),
+        6 => return [element, [der::BOOLEAN, 1, 0xff].as_slice()].concat(),
+        7 | 8 if !content.is_empty() => content[at] ^= 1_u8 << random.below(8),
+        9 | 10 if !content.is_empty() => content[at] = *random.pick(BYTES),
+        _ => content.insert(at, *random.pick(BYTES)),
+    }
+    der::tagged(tag, &content)
+}
+
+/// Changes a text, mostly at the start or the end of a line. `other` is another block.
+fn mutate_pem(text: &str, other: &str, random: &mut Random) -> String {
+    let mut lines: Vec<_> = text.split_inclusive('\n').map(str::to_owned).collect();
+    lines.push(String::new());
+    let count = lines.len();
+    let indexes = [0, 1, count - 2, count - 1, random.below(count)];
+    let line = &mut lines[*random.pick(&indexes)];
+    let places = [0, line.trim_end().len(), random.below(line.len())];
+    let at = *random.pick(&places);
+    let at = if line.is_char_boundary(at) { at } else { 0 };
+    match random.below(12) {
+        0 => return text.replace('\n', "\r\n"),
+        1 => {
+            let body: String = other
+                .lines()
+                .filter(|line| !line.starts_with('-'))
+                .collect();
+            let hiding = format!("CERTIFICATE-----{body}-----END CERTIFICATE");
+            let label = *random.pick(&["X", "X509 CRL", "X509 CERTIFICATE", hiding.as_str()]);
+            return text.replacen("CERTIFICATE", label, 2);
+        }
+        2 | 3 => return [text, other].concat(),
+        4 => line.insert_str(at, other),
+        5 => line.truncate(at),
+        _ => line.insert_str(at, SNIPPETS[random.below(SNIPPETS.len())]),
+    }
+    lines.concat()
+}
+
+/// An input with up to three changes: to its DER if the number is even, or else to its text.
+fn input(number: usize, seeds: &[pem::Block<'_>]) -> String {
+    let random = &mut Random(number as u64);
+    let seed = random.pick(seeds);
+    let changes = *random.pick(&[1, 1, 2, 3]);
+    if number.is_multiple_of(2) {
+        let der = (0..changes).fold(seed.der.to_vec(), |der, _| mutate_der(&der, random));
+        return pem::write(seed.label, &der);
+    }
+    let other = random.pick(seeds);
+    let other = pem::write(other.label, &other.der);
+    (0..changes).fold(pem::write(seed.label, &seed.der), |text, _| {
+        mutate_pem(&text, &other, random)
+    })
+}
+
+fn encoded(values: impl IntoIterator<Item = impl AsRef<[u8]>>) -> String {
+    values
+        .into_iter()
+        .map(|value| BASE64_STANDARD.encode(value) + ",")
+        .collect()
+}
+
+/// The line that Go must print for an input; `None` if fabkube refuses it.
+fn our_reading(input: &[u8]) -> Option<String> {
+    if let Ok(list) = List::parse(input) {
+        let authority = encoded([list.authority_key_id]);
+        return Some(format!("list {authority} {}", encoded(list.serials)));
+    }
+    let first = Certificate::parse(input).ok()?;
+    let pool = Certificate::parse_all(input);
+    let addresses = first.ip_addresses.iter().map(|address| match address {
+        IpAddr::V4(address) => address.octets().to_vec(),
+        IpAddr::V6(address) => address.octets().to_vec(),
+    });
+    let key_ids = [&first.subject_key_id, &first.authority_key_id];
+    let usage = first.extended_usage;
+    let fields = [
+        encoded([&first.der, &first.subject, &first.issuer, &first.serial]),
+        encoded(key_ids.map(|id| id.clone().unwrap_or_default())),
+        first.key_fingerprint.clone(),
+        encoded([&first.common_name]),
+        encoded(&first.units),
+        encoded(&first.dns_names),
+        encoded(addresses),
+        encoded(
+            first
+                .attributes
+                .iter()
+                .flat_map(|(name, value)| [name, value]),
+        ),
+        first.not_before.unix_timestamp().to_string(),
+        first.not_after.unix_timestamp().to_string(),
+        first.is_ca.to_string(),
+        first.signs_certificates.to_string(),
+        usage.is_none_or(|usage| usage.server).to_string(),
+        usage.is_none_or(|usage| usage.client).to_string(),
+        encoded(pool.iter().map(Certificate::checksum)),
+    ];
+    Some(fields.join(" "))
+}
+
+#[test]
+fn the_output_of_other_tools_is_accepted_with_any_line_endings() {
+    for seed in seeds() {
+        let windows = str::from_utf8(&seed).unwrap().replace('\n', "\r\n");
+        assert!(our_reading(&seed).is_some(), "{windows}");
+        assert_eq!(our_reading(windows.as_bytes()), our_reading(&seed));
+    }
+}
+
+#[test]
+#[ignore = "needs go"]
+fn every_accepted_input_reads_the_same_with_go() {
+    let seeds = seeds().concat();
+    let seeds = pem::read(&seeds).unwrap();
+    let lines: String = (0..INPUTS)
+        .into_par_iter()
+        .map(|number| BASE64_STANDARD.encode(input(number, &seeds)) + "\n")
+        .collect();
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("inputs");
+    write(&file, lines.as_bytes()).unwrap();
+    let mut go = Command::new("go");
+    go.current_dir(repository().join("tests/x509"));
+    let output = go.args(["run", "main.go"]).arg(file).output().unwrap();
+    assert!(
+        output.status.success(),
+        "{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+    let answers: Vec<_> = str::from_utf8(&output.stdout).unwrap().lines().collect();
+    assert_eq!(answers.len(), INPUTS);
+
+    for (level, parity) in [("DER", 0), ("PEM", 1)] {
+        let numbers = (parity..INPUTS).into_par_iter().step_by(2);
+        let accepted = numbers.filter_map(|number| {
+            let input = input(number, &seeds);
+            let ours = our_reading(input.as_bytes())?;
+            assert_eq!(ours, answers[number], "input {number}: {input:?}");
+            Some(())
+        });
+        let percent = accepted.count() * 200 / INPUTS;
+        assert!((10..90).contains(&percent), "{level}: {percent}% accepted");
+    }
+}

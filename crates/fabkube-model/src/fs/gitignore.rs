@@ -1,0 +1,114 @@
+//! The rules of `.gitignore` files. The crate `ignore` only matches their patterns: its own walker
+//! would leave a [`Dir`], and use the settings of this machine.
+
+use super::Dir;
+use super::error::{Reason, Result, if_there};
+use ignore::gitignore::{Gitignore, GitignoreBuilder};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+/// The `.gitignore` files in a folder and below it. Each is read when it is first needed.
+pub(crate) struct GitRules {
+    top: Dir,
+    /// By folder, relative to `top`.
+    files: BTreeMap<PathBuf, Gitignore>,
+    /// `.git/info/exclude`, which each `.gitignore` overrides.
+    of_clone: Gitignore,
+}
+
+impl GitRules {
+    pub(super) fn new(top: &Path) -> Result<Self> {
+        Ok(Self {
+            top: Dir::anywhere(top)?,
+            files: BTreeMap::new(),
+            of_clone: Gitignore::empty(),
+        })
+    }
+
+    /// The rules for a folder that a project names, from the root of its work tree. Without one,
+    /// they start at the folder that contains both, so that an archive of a commit has them too.
+    pub(crate) fn of_commit(dir: &Dir, project: &Dir) -> Result<Self> {
+        if let Some(tree) = dir.work_tree() {
+            let mut rules = Self::new(tree)?;
+            // A repository that ignores the whole project, as in a home folder, is not its own.
+            if !rules.ignores(project.real(), tree)? {
+                return Ok(rules);
+            }
+        }
+        let mut above = dir.real().ancestors();
+        let common = above.find(|top| project.real().starts_with(top));
+        Self::new(common.unwrap_or(dir.real()))
+    }
+
+    /// Adds the rules that only this clone has.
+    pub(super) fn add_excludes(&mut self, repository: &Dir) -> Result<()> {
+        self.of_clone = read(repository, Path::new("info/exclude"))?;
+        Ok(())
+    }
+
+    /// Whether they ignore a path, or one of its folders below `start`. Both are real paths.
+    pub(crate) fn ignores(&mut self, path: &Path, start: &Path) -> Result<bool> {
+        for entry in path.ancestors().take_while(|entry| *entry != start) {
+            if self.ignores_entry(entry)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// The nearest file with a matching pattern decides.
+    fn ignores_entry(&mut self, real: &Path) -> Result<bool> {
+        let Ok(path) = real.strip_prefix(self.top.real()) else {
+            return Ok(false);
+        };
+        let is_dir = real.symlink_metadata().is_ok_and(|found| found.is_dir());
+        for folder in path.ancestors().skip(1) {
+            if !self.files.contains_key(folder) {
+                let rules = read(&self.top, &folder.join(".gitignore"))?;
+                self.files.insert(folder.to_owned(), rules);
+            }
+            let below = path.strip_prefix(folder).unwrap_or(path);
+            let found = self.files[folder].matched(below, is_dir);
+            if !found.is_none() {
+                return Ok(found.is_ignore());
+            }
+        }
+        Ok(self.of_clone.matched(path, is_dir).is_ignore())
+    }
+}
+
+fn read(dir: &Dir, file: &Path) -> Result<Gitignore> {
+    let path = dir.real().join(file);
+    // Git does not follow a linked .gitignore either.
+    if !if_there(&path, "access", path.symlink_metadata())?.is_some_and(|found| found.is_file()) {
+        return Ok(Gitignore::empty());
+    }
+    let bytes = dir.read_output(file)?.unwrap_or_default();
+    parse(&String::from_utf8_lossy(&bytes)).map_err(|line| Reason::Pattern { line }.at(&path))
+}
+
+/// A matcher for relative paths. Fails with the number of a line that the library cannot use.
+pub(crate) fn parse(text: &str) -> std::result::Result<Gitignore, u32> {
+    let mut builder = GitignoreBuilder::new(".");
+    for (number, line) in (1_u32..).zip(text.trim_start_matches('\u{feff}').lines()) {
+        if let Some(pattern) = escape_braces(line) {
+            builder.add_line(None, &pattern).map_err(|_| number)?;
+        }
+    }
+    builder.build().map_err(|_| 1)
+}
+
+/// Unlike git and Docker, the library reads `{a,b}` as a choice. Returns `None` for a line that
+/// ends with a lone backslash, which matches nothing in git.
+fn escape_braces(line: &str) -> Option<String> {
+    let mut escaped = String::new();
+    let mut characters = line.chars();
+    while let Some(character) = characters.next() {
+        match character {
+            '\\' => escaped.extend([character, characters.next()?]),
+            '{' | '}' => escaped.extend(['\\', character]),
+            _ => escaped.push(character),
+        }
+    }
+    Some(escaped)
+}

@@ -1,0 +1,104 @@
+//! The lines of a `.dockerignore` (moby/patternmatcher), translated into git's patterns.
+
+use crate::fs::gitignore;
+use ignore::gitignore::Gitignore;
+use std::path::{Path, PathBuf};
+
+/// Each has its own matcher: for Docker, a later line about a folder overrides one about a file.
+struct Rule {
+    pattern: Gitignore,
+    /// The pattern's folders before the first wildcard.
+    prefix: PathBuf,
+    is_exception: bool,
+}
+
+impl Rule {
+    fn parse(line: &str) -> Option<Self> {
+        let pattern = line.strip_prefix('!').unwrap_or(line);
+        let pattern = pattern.trim().replace("**.", "**/*.");
+        let mut parts = Vec::new();
+        for part in pattern.split('/') {
+            match part {
+                "" | "." => {}
+                ".." => parts.truncate(parts.len().saturating_sub(1)),
+                // Only Docker would let this match across folders.
+                _ if part != "**" && part.contains("**") => return None,
+                _ => parts.push(part),
+            }
+        }
+        Some(Self {
+            pattern: gitignore::parse(&format!("/{}", parts.join("/"))).ok()?,
+            prefix: parts
+                .iter()
+                .take_while(|part| !part.contains(['*', '?', '[', '\\']))
+                .collect(),
+            is_exception: line.starts_with('!'),
+        })
+    }
+
+    fn matches(&self, path: &Path) -> bool {
+        self.pattern
+            .matched_path_or_any_parents(path, false)
+            .is_ignore()
+    }
+}
+
+/// Paths are relative to the folder of the file.
+pub(super) struct DockerRules(Vec<Rule>);
+
+impl DockerRules {
+    /// Fails with the number of the first line that is not a supported pattern.
+    pub(super) fn parse(text: &str) -> Result<Self, u32> {
+        let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
+        (1_u32..)
+            .zip(lines)
+            .filter(|(_, line)| !line.is_empty() && !line.starts_with('#'))
+            .map(|(number, line)| Rule::parse(line).ok_or(number))
+            .collect::<Result<_, _>>()
+            .map(Self)
+    }
+
+    /// Whether the last line that matches a path, or one of its folders, leaves it out. `None` if
+    /// no line matches.
+    pub(super) fn verdict(&self, path: &Path) -> Option<bool> {
+        let last = self.0.iter().rfind(|rule| rule.matches(path));
+        last.map(|rule| !rule.is_exception)
+    }
+
+    pub(super) fn excludes(&self, path: &Path) -> bool {
+        self.verdict(path) == Some(true)
+    }
+
+    /// Whether a line with `!` can match something in a folder.
+    pub(super) fn has_exceptions_in(&self, folder: &Path) -> bool {
+        let mut exceptions = self.0.iter().filter(|rule| rule.is_exception);
+        exceptions.any(|rule| rule.prefix.starts_with(folder) || folder.starts_with(&rule.prefix))
+    }
+
+    pub(super) fn keep_only_exceptions(&mut self) {
+        self.0.retain(|rule| rule.is_exception);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn patterns_start_at_the_root_and_the_last_one_wins() {
+        let text = "# docs\n*.md\n! README.md\n!out/a/b\n./out/\n**.log\n";
+        let rules = DockerRules::parse(text).unwrap();
+        for (path, expected) in [
+            ("NOTES.md", Some(true)),
+            ("README.md", Some(false)),
+            ("src/NOTES.md", None),
+            ("out/a/b", Some(true)),
+            ("src/out", None),
+            ("a.log", Some(true)),
+            ("src/a.log", Some(true)),
+        ] {
+            assert_eq!(rules.verdict(Path::new(path)), expected, "{path}");
+        }
+        assert_eq!(DockerRules::parse("\na**b").err(), Some(2));
+    }
+}

@@ -1,0 +1,114 @@
+//! Which of a chaincode's files stay out of its image and its package. Files that git ignores are
+//! often secret, and other clones lack them.
+
+use super::dockerignore::DockerRules;
+use super::{DOCKERIGNORE, Folder};
+use crate::diag::{Code, Place, Problem, Stop, count};
+use crate::fs::gitignore::GitRules;
+use crate::fs::{self, Dir, Reason, Refusal};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// A folder's `.dockerignore` decides about the paths that it matches, and the repository's
+/// `.gitignore` files about the others. Paths are relative to the folder.
+pub struct Filter {
+    dir: Dir,
+    docker: DockerRules,
+    git: GitRules,
+    /// The files and folders that a `.gitignore` has left out so far.
+    ignored: BTreeSet<PathBuf>,
+}
+
+impl Filter {
+    /// `dir` is the opened `folder`, or its Go module.
+    pub fn new(dir: &Dir, folder: &Folder) -> Result<Self, fs::Error> {
+        let file = Path::new(DOCKERIGNORE);
+        let bytes = dir.read(file)?.unwrap_or_default();
+        let unsupported = |line| Refusal {
+            path: dir.path(file),
+            reason: Reason::Pattern { line },
+        };
+        Ok(Self {
+            dir: dir.clone(),
+            docker: DockerRules::parse(&String::from_utf8_lossy(&bytes)).map_err(unsupported)?,
+            git: GitRules::of_commit(dir, &folder.project()?)?,
+            ignored: BTreeSet::new(),
+        })
+    }
+
+    /// For `META-INF`, which peers need even if the `.dockerignore` keeps it out of the image.
+    pub fn for_indexes(dir: &Dir, folder: &Folder) -> Result<Self, fs::Error> {
+        let mut filter = Self::new(dir, folder)?;
+        filter.docker.keep_only_exceptions();
+        Ok(filter)
+    }
+
+    /// Whether to leave out a file, a link, or a whole folder.
+    pub fn skips(&mut self, path: &Path) -> Result<bool, fs::Error> {
+        // In a submodule, this is a file that differs between clones.
+        if path.ends_with(".git") {
+            return Ok(true);
+        }
+        let real = self.dir.real().join(path);
+        if self.docker.has_exceptions_in(path) && real.is_dir() && !real.is_symlink() {
+            return Ok(false);
+        }
+        if let Some(is_excluded) = self.docker.verdict(path) {
+            return Ok(is_excluded);
+        }
+        // The user has named the folder, so a rule that ignores it as a whole does not count.
+        let is_ignored = self.git.ignores(&real, self.dir.real())?;
+        if is_ignored {
+            self.ignored.insert(path.to_owned());
+        }
+        Ok(is_ignored)
+    }
+
+    /// Fails if links lead from a path to a file that is left out. A package would get its content.
+    pub fn check_target(&mut self, path: &Path) -> Result<(), Stop> {
+        let shown = self.dir.path(path);
+        let target = Dir::anywhere(&shown)?;
+        if let Ok(below) = target.real().strip_prefix(self.dir.real())
+            && (below == path || !self.skips(below)?)
+        {
+            return Ok(());
+        }
+        let message = format!("`{}` leads to an ignored file", shown.display());
+        let help = "remove the link; if the file may be published, replace the link with a copy";
+        let problem = Problem::new(Code::UnsafePath, message).at(&Place::file(&shown));
+        Err(problem.help(help).into())
+    }
+
+    /// A warning if git tracks files that [`Filter::skips`] has left out because of a `.gitignore`.
+    /// Reviewers see these files, and expect that they are deployed.
+    pub fn warning(&self) -> Option<Problem> {
+        if self.ignored.is_empty() {
+            return None;
+        }
+        let mut files = match self.dir.tracked() {
+            Ok(files) => files,
+            Err(error) => return Some(error.into()),
+        };
+        files.retain(|file| file.ancestors().any(|path| self.ignored.contains(path)));
+        let first = files
+            .first()?
+            .ancestors()
+            .find(|path| self.ignored.contains(*path))?;
+        let message = format!(
+            "a `.gitignore` keeps {} out of the chaincode",
+            count(files.len(), "tracked file")
+        );
+        let help = format!(
+            "include what it needs with lines such as `!{}` in `{}`; for the rest, run `git rm \
+             --cached FILE`",
+            glob::Pattern::escape(&fs::slashed(first)),
+            self.dir.path(Path::new(DOCKERIGNORE)).display()
+        );
+        let places = files.iter().map(|file| Place::file(&self.dir.path(file)));
+        Some(
+            Problem::new(Code::TrackedSourcesLeftOut, message)
+                .at_all(places)
+                .help(help),
+        )
+    }
+}

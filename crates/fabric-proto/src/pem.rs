@@ -1,0 +1,213 @@
+//! Reads and writes PEM, the text form of certificates and keys. Copies of its content are wiped.
+//!
+//! Go's `encoding/pem` skips a damaged block and reads the next one, and its versions disagree on
+//! what is damaged. So [`read`] refuses a text unless each marker belongs to a flawless block.
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use memchr::{memchr, memchr3, memmem};
+use std::ops::Range;
+use zeroize::Zeroizing;
+
+/// Bytes of DER in a line of 64 columns.
+const LINE: usize = 48;
+
+const BEGIN: &str = "-----BEGIN";
+const END: &str = "-----END";
+const STRAY_MARKER: &str = "it has a damaged or misplaced `BEGIN` or `END` line";
+
+/// One certificate, key or revocation list.
+pub struct Block<'a> {
+    /// `CERTIFICATE`, `EC PRIVATE KEY` and so on.
+    pub label: &'a str,
+    /// Whether it has lines such as `DEK-Info: …`, which only encrypted keys need.
+    pub has_headers: bool,
+    pub der: Zeroizing<Vec<u8>>,
+    /// Its lines in the text.
+    pub range: Range<usize>,
+}
+
+/// All blocks of a text, which can have comments around them. The error never quotes the text.
+pub fn read(text: &[u8]) -> Result<Vec<Block<'_>>, &'static str> {
+    let mut blocks = Vec::new();
+    let mut rest = text;
+    loop {
+        let start = text.len() - rest.len();
+        let Some(first) = take_line(&mut rest) else {
+            return Ok(blocks);
+        };
+        let label = match label_after(BEGIN, first) {
+            Some(label) => label,
+            None if !has_marker(first) => continue,
+            None if first.starts_with("\u{feff}".as_bytes()) => {
+                return Err("it has a byte order mark (BOM)");
+            }
+            None => return Err(STRAY_MARKER),
+        };
+
+        let mut lines = Vec::new();
+        loop {
+            let line = take_line(&mut rest).ok_or("a block has no matching `END` line")?;
+            if label_after(END, line) == Some(label) {
+                break;
+            }
+            lines.push(line);
+        }
+        let count = lines.iter().take_while(|line| line.contains(&b':')).count();
+        let (headers, body) = lines.split_at(count);
+        if headers.iter().copied().any(has_marker) {
+            return Err(STRAY_MARKER);
+        }
+        blocks.push(Block {
+            label,
+            has_headers: !headers.is_empty(),
+            der: decode(body).ok_or("a block is not valid base64")?,
+            range: start..text.len() - rest.len(),
+        });
+    }
+}
+
+/// The certificates in a text, if Fabric sees the same ones wherever it is used. An MSP reads only
+/// the first block, whatever its label. TLS reads each `CERTIFICATE` that has no headers.
+pub fn certificates(text: &[u8]) -> Result<Vec<Block<'_>>, &'static str> {
+    let mut blocks = read(text)?;
+    // OpenSSL also reads labels such as `TRUSTED CERTIFICATE`.
+    let is_certificate = |block: &Block<'_>| block.label.ends_with("CERTIFICATE");
+    match blocks.iter().position(is_certificate) {
+        None => return Err("it has no `CERTIFICATE` block"),
+        Some(0) => blocks.retain(is_certificate),
+        Some(_) => return Err("its first block is not a `CERTIFICATE`"),
+    }
+    if blocks
+        .iter()
+        .any(|block| block.has_headers || block.label != "CERTIFICATE")
+    {
+        return Err("a certificate has headers, or another label than `CERTIFICATE`");
+    }
+    Ok(blocks)
+}
+
+/// Takes a line without the spaces at its end, like Go's `getLine`.
+fn take_line<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
+    let length = memchr(b'\n', rest).map_or(rest.len(), |index| index + 1);
+    let (whole, after) = rest.split_at(length);
+    *rest = after;
+    let mut line = match whole {
+        [] => return None,
+        [line @ .., b'\r', b'\n'] | [line @ .., b'\n'] => line,
+        _ => whole,
+    };
+    while let [shorter @ .., b' ' | b'\t'] = line {
+        line = shorter;
+    }
+    Some(line)
+}
+
+fn label_after<'a>(marker: &str, line: &'a [u8]) -> Option<&'a str> {
+    let rest = str::from_utf8(line.strip_prefix(marker.as_bytes())?).ok()?;
+    let label = rest.strip_prefix(' ')?.strip_suffix("-----")?;
+    let is_plain = label
+        .bytes()
+        .all(|byte| byte.is_ascii_alphanumeric() || byte == b' ');
+    is_plain.then_some(label)
+}
+
+fn has_marker(line: &[u8]) -> bool {
+    [BEGIN, END]
+        .iter()
+        .any(|marker| memmem::find(line, marker.as_bytes()).is_some())
+}
+
+fn decode(lines: &[&[u8]]) -> Option<Zeroizing<Vec<u8>>> {
+    let mut text = Zeroizing::new(lines.concat());
+    // Spaces are rare, and searching is much faster than filtering.
+    if memchr3(b' ', b'\t', b'\r', &text).is_some() {
+        text.retain(|byte| !b" \t\r".contains(byte));
+    }
+    let mut der = Zeroizing::new(vec![0; text.len().div_ceil(4) * 3]);
+    let length = BASE64_STANDARD
+        .decode_slice(text.as_slice(), &mut der)
+        .ok()?;
+    der.truncate(length);
+    (length > 0).then_some(der)
+}
+
+/// A block as Go writes it: 64 columns, with a newline at the end. The buffer is never
+/// reallocated, which would leave a copy.
+pub fn write(label: &str, der: &[u8]) -> String {
+    let begin = format!("{BEGIN} {label}-----\n");
+    let end = format!("{END} {label}-----\n");
+    let body = der.len().div_ceil(3) * 4 + der.len().div_ceil(LINE);
+    let mut text = String::with_capacity(begin.len() + body + end.len());
+    text.push_str(&begin);
+    let mut line = Zeroizing::new([0; LINE / 3 * 4]);
+    for part in der.chunks(LINE) {
+        // Neither can fail: a part fits into a line, and base64 is ASCII.
+        let length = BASE64_STANDARD
+            .encode_slice(part, line.as_mut_slice())
+            .unwrap_or(0);
+        text.push_str(str::from_utf8(&line[..length]).unwrap_or_default());
+        text.push('\n');
+    }
+    text.push_str(&end);
+    text
+}
+
+/// Several public files as one. Each starts on a new line, or Go would skip its first block.
+pub fn join<'a>(files: impl IntoIterator<Item = &'a [u8]>) -> Vec<u8> {
+    let mut all = Vec::new();
+    for file in files {
+        if !all.is_empty() && !file.is_empty() && !all.ends_with(b"\n") {
+            all.push(b'\n');
+        }
+        all.extend_from_slice(file);
+    }
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PLAIN: &str = "-----BEGIN CERTIFICATE-----\nAQID\n-----END CERTIFICATE-----\n";
+
+    #[test]
+    fn blocks_round_trip_without_reallocating() {
+        for length in [1, 47, 48, 49, 1000] {
+            let der: Vec<u8> = (0..=u8::MAX).cycle().take(length).collect();
+            let text = write("PRIVATE KEY", &der);
+            assert_eq!(text.len(), text.capacity());
+            assert_eq!(*read(text.as_bytes()).unwrap()[0].der, der);
+        }
+    }
+
+    #[test]
+    fn comments_spaces_and_windows_line_endings_are_accepted() {
+        for text in [
+            format!("Bag Attributes\n  friendlyName: a\n-------\n{PLAIN}# end"),
+            PLAIN.replace('\n', " \r\n"),
+            PLAIN.replace("AQ", " A\n\n\tQ"),
+            PLAIN.trim_end().to_owned(),
+        ] {
+            let twice = join([text.as_bytes(); 2]);
+            assert_eq!(*certificates(&twice).unwrap()[1].der, [1, 2, 3], "{text}");
+        }
+    }
+
+    #[test]
+    fn a_block_that_readers_disagree_on_is_never_skipped() {
+        for odd in [
+            PLAIN.replace("CERTIFICATE", "CERTIFICATE-----BAUG-----END CERTIFICATE"),
+            PLAIN.replace("CERTIFICATE", "PRIVATE KEY"),
+            PLAIN.replace("CERTIFICATE", "TRUSTED CERTIFICATE"),
+            PLAIN.replace("AQID", "a: b\n\nAQID"),
+            PLAIN.replace("AQID", "AQ\u{c}ID"),
+            PLAIN.replace("AQID\n", "AQID"),
+            PLAIN.trim_end().to_owned(),
+            format!(" {PLAIN}"),
+            format!("\u{feff}{PLAIN}"),
+        ] {
+            let text = odd + PLAIN;
+            assert!(certificates(text.as_bytes()).is_err(), "{text}");
+        }
+    }
+}
