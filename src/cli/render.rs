@@ -342,10 +342,12 @@ impl Args {
         }
 
         if saved.has_new_lock {
-            next.push(format!(
-                "commit `{}` and the new files; git ignores private keys (`fabkube explain sealing`)",
-                project.lock_file().display()
-            ));
+            let files = if saved.additions.keys.is_empty() && saved.additions.blocks.is_empty() {
+                ""
+            } else {
+                " and the new files; git ignores private keys (`fabkube explain sealing`)"
+            };
+            next.push(format!("commit `{}`{files}", project.lock_file().display()));
         }
         if network.built_servers().next().is_some() {
             next.push(format!(

@@ -92,12 +92,12 @@ impl Args {
         let renewed = project.reported(|problems| {
             pipeline::renew(&project.project(None), &choice, problems, &Bar::new())
         })?;
-        report_renewed(&renewed, project);
+        report_renewed(&renewed, &choice, project);
         Ok(())
     }
 }
 
-fn report_renewed(all: &[Renewed], project: &ProjectArgs) {
+fn report_renewed(all: &[Renewed], choice: &RenewalChoice<'_>, project: &ProjectArgs) {
     let Some(first) = all.first() else {
         return report::line("nothing to renew");
     };
@@ -116,12 +116,20 @@ fn report_renewed(all: &[Renewed], project: &ProjectArgs) {
     let kept = first.kept.display();
     report::line(format!("the old certificates are kept, such as {kept}"));
 
-    let mut next = format!("deploy them: `fabkube apply{}`", project.same_flags());
+    let again = project.same_flags();
+    let mut next = format!("deploy them: `fabkube apply{again}`");
     if all
         .iter()
         .any(|renewed| matches!(renewed.holder, Holder::Node(_) | Holder::Authority(_)))
     {
         next += ", which restarts the nodes one by one";
+    }
+    // The Job does not update the MSPs in channels.
+    let changes_msp = |renewed: &Renewed| {
+        renewed.admincerts > 0 || matches!(renewed.holder, Holder::Authority(_))
+    };
+    if !choice.missing_roles && !all.iter().any(changes_msp) {
+        next = format!("{next}; or with the Job: `fabkube render{again} | kubectl apply -f -`");
     }
     project.reporter.next(&[next]);
 }

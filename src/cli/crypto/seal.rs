@@ -64,7 +64,8 @@ impl SealArgs {
         }
         if absent > 0 {
             report::line(format!(
-                "note: {} not here, and keep their recipients",
+                "note: left {} unchanged, with the same recipients, because this machine has no \
+                 unsealed copy; this is expected after starting again with `--new-network`",
                 count(absent, "sealed key")
             ));
         }

@@ -227,7 +227,8 @@ fn explained(failure: &Failure, commands: &Commands) -> anyhow::Error {
         }
         Error::Denied(_) => format!(
             "error: {text}\n  \
-             help: select another user with `--user` or `--org`; {} checks their certificates",
+             help: select another user with `--user` or `--org`; {} checks their certificates, \
+             and {status} shows whether the volumes belong to another network",
             commands.fabkube("crypto verify")
         ),
         _ => return anyhow!("{text}\n  help: run {status} to find the cause"),

@@ -67,6 +67,11 @@ exclusively() ("$@")
 replace_jobs() { :; }
 has_manifests() { :; }
 next_node() { :; }
+check_owner() { :; }
+check_sizes() { :; }
+restart_foreign_nodes() { :; }
+mark_volumes() { :; }
+echo '{"items": []}' >"$work/claims"
 
 copy_files
 copy_files() { :; }

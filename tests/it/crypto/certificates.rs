@@ -215,6 +215,7 @@ fn renew_reuses_keys_and_keeps_old_certificates() {
         ran.stderr,
         "\nnext: deploy them: `fabkube apply -n other`, which restarts"
     );
+    assert_contains!(ran.stderr, "`fabkube render -n other | kubectl apply -f -`");
     assert!(ran.stdout.is_empty());
     let kept = project
         .tree(PEER)

@@ -33,6 +33,7 @@ impl Job {
     fn new() -> Self {
         let job = Self(Project::copy_of(&root().join("tests/fixtures/job")));
         job.0.write("token", "");
+        job.set_answer("persistentvolumeclaims", &json!({"items": []}));
         for (name, script) in [
             ("curl", CURL),
             ("peer", PEER),
@@ -108,6 +109,7 @@ impl Job {
             source $PWD/scripts/_main.sh
             trap finish EXIT
             copy_files
+            check_owner
             channel=mychannel";
         self.bash(&["-c", &format!("{beginning}\n{commands}")])
     }
@@ -384,4 +386,12 @@ fn a_job_refuses_edited_files_and_scripts_with_jq() {
         (ran.code, &*ran.stdout),
         (4, "the scripts differ from those of this Job\n")
     );
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn the_volumes_of_another_network_stop_the_job_with_jq() {
+    let job = Job::new();
+    job.set_answer("persistentvolumeclaims", &job.answer("marked-claims"));
+    assert_contains!(job.run("").stdout, "FK0920");
 }

@@ -63,7 +63,8 @@ impl Live {
     pub async fn teardown(&self, volumes: Volumes) -> Result<Result<Teardown, Problem>, Error> {
         let desired = &self.desired;
         let observed = self.without_nodes().await?;
-        let other_network = reconcile::other_network(desired, &observed);
+        let completed = observed.with_marked_authorities(desired);
+        let other_network = reconcile::other_network(&completed, &observed);
         let refusal = match volumes {
             Volumes::Keep => other_network.clone(),
             Volumes::Delete => other_name(desired, &observed),

@@ -55,6 +55,24 @@ pub(super) fn remedy(commands: &Commands) -> String {
 }
 
 impl Observed {
+    /// The files as `destroy` compares them. After an edit of its `Domain`, an org has no CA yet,
+    /// which is no sign of another network: it gets those of the volumes with the same first blocks.
+    pub(crate) fn with_marked_authorities(&self, desired: &Desired) -> Desired {
+        let claims = self.inventory.claims.values();
+        let marked = claims
+            .filter(|claim| claim.network == desired.name)
+            .filter_map(|claim| claim.mark.as_ref())
+            .filter(|mark| !mark.blocks.is_disjoint(&desired.first_blocks))
+            .flat_map(|mark| &mark.authorities);
+        let mut completed = desired.clone();
+        for org in &mut completed.orgs {
+            if org.authorities.is_empty() {
+                org.authorities.extend(marked.clone().cloned());
+            }
+        }
+        completed
+    }
+
     pub(super) fn owner(&self, desired: &Desired) -> Owner {
         if desired.first_blocks.is_empty() {
             return Owner::Unknown;

@@ -40,9 +40,9 @@ impl Replaced {
             return Self::new(keys, name.clone());
         }
         let message = format!("unknown replaced network `{}`", named.display());
-        let names: Vec<&str> = all.iter().filter_map(|name| name.to_str()).collect();
+        let known: Vec<&str> = all.iter().filter_map(|name| name.to_str()).collect();
         let none = "run this command in the copy of the project where the new network was started";
-        let help = names_or("use one of", &names, none);
+        let help = names_or("use one of", &known, none);
         Err(Problem::new(Code::UnknownName, message).help(help).into())
     }
 

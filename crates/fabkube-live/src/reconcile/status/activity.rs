@@ -56,7 +56,7 @@ impl<'a> Diagnosis<'a> {
                 let message =
                     "runs, but is not in your files; it may be an old version of a chaincode";
                 let help = format!(
-                    "update your files, or remove it with {}",
+                    "{} removes it; if your files are outdated, update them instead",
                     self.commands.deploy()
                 );
                 self.report(&key, Cause::NotInFiles.finding(message, help));

@@ -91,15 +91,15 @@ fn check_org_in_block(
     };
     let message = format!(
         "the genesis block of channel `{}` contains a CA of `{}`, but this CA was not found",
-        in_block.channel, org.domain
+        in_block.channel, org.msp_id
     );
     problems.push(
         Problem::new(Code::BlockWithOtherCas, message)
             .at(&in_block.place)
             .at(&request.store.place(&layout::authority_dir(org, authority)))
             .help(start_again_or(
-                "restore the CA from a backup, because the channel accepts no other CA; if the \
-                 keys are in another folder, add `--crypto-dir DIR`",
+                "undo any change of the org's `Domain`, or else restore the CA from a backup; if \
+                 the keys are in another folder, add `--crypto-dir DIR`",
             )),
     );
     false

@@ -61,7 +61,7 @@ impl Extension<'_> {
             [2, 5, 29, 14] => fields.subject_key_id = key_id(der::value(value, OCTET_STRING)?),
             // See `reissue::renewal_mark`.
             [2, 5, 29, 16] => {
-                fields.is_renewal = matches!(der::exactly::<1>(value), Some([[0x80, ..]]))
+                fields.is_renewal = matches!(der::exactly::<1>(value), Some([[0x80, ..]]));
             }
             [2, 5, 29, 35] => fields.authority_key_id = key_id(authority_key_id(value)?),
             [1, 3, 6, 1, 5, 5, 7, 1, 1] => check_authority_access(value)?,

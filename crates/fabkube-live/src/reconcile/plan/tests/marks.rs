@@ -50,6 +50,20 @@ fn new_blocks_or_keys_are_another_network_whatever_its_nodes_are_called() {
 }
 
 #[test]
+fn only_destroy_accepts_an_org_without_a_ca() {
+    let is_other = |case: &Case| {
+        let completed = case.observed.with_marked_authorities(&case.desired);
+        crate::reconcile::other_network(&completed, &case.observed).is_some()
+    };
+    let mut case = marked();
+    case.desired.orgs[0].authorities.clear();
+    assert!(!is_other(&case));
+    assert!(!case.refusals().is_empty());
+    case.desired.orgs[0].authorities.insert("new".into());
+    assert!(is_other(&case));
+}
+
+#[test]
 fn a_further_block_is_added_to_the_marks() {
     let mut case = marked();
     assert!(case.plan().is_empty());

@@ -31,7 +31,9 @@ impl ChaincodeReader<'_> {
             return None;
         }
         let Some(channel) = self.channel_of(name) else {
-            self.report_unknown_channel(entry);
+            if !self.broken_channels().any(|broken| broken == name.value) {
+                self.report_unknown_channel(entry);
+            }
             return None;
         };
         let defining = match orgs {
@@ -66,6 +68,14 @@ impl ChaincodeReader<'_> {
             orgs: defining,
             endorsement,
         })
+    }
+
+    /// The channels that are missing because of an error in their profile, which has been reported.
+    pub(super) fn broken_channels(&self) -> impl Iterator<Item = &str> {
+        let wanted = self.cx.wanted.list.iter();
+        wanted
+            .map(|channel| channel.name.as_str())
+            .filter(|name| self.channels.iter().all(|channel| channel.name != *name))
     }
 
     fn report_unknown_channel(&self, entry: &Spanned<ChaincodeChannelEntry>) {

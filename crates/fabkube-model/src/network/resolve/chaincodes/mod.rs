@@ -134,7 +134,7 @@ impl ChaincodeReader<'_> {
             .filter_map(|channel| self.channel(channel, listed.as_deref()))
             .collect();
         let installing = listed.unwrap_or_else(|| self.orgs_of(&channels));
-        if installing.is_empty() {
+        if installing.is_empty() && self.broken_channels().next().is_none() {
             let message = format!("no org installs the chaincode `{name}`");
             let help = "add a channel or an org with peers to the chaincode: `channels: \
                         [mychannel]` or `orgs: [Org1]`";

@@ -21,8 +21,10 @@ impl Reader<'_> {
         else {
             let message =
                 "`OrdererType: BFT` needs a `ConsenterMapping`, which is missing or empty";
-            let help = "list every orderer there, with ID, Host, Port, MSPID, Identity, \
-                        ClientTLSCert and ServerTLSCert";
+            let help = "list every orderer there: `- {ID: 1, Host: HOST, Port: 7050, MSPID: MSP, \
+                        Identity: DIR/msp/signcerts/HOST-cert.pem, \
+                        ClientTLSCert: DIR/tls/server.crt, ServerTLSCert: DIR/tls/server.crt}`, \
+                        where DIR is `crypto-config/ordererOrganizations/DOMAIN/orderers/HOST`";
             self.cx
                 .report_at(Code::NoConsenters, &section.place, message, help);
             return None;
