@@ -118,6 +118,10 @@ defaults:
   priorityClassName: ""
   # Addresses of hosts that DNS cannot resolve: `[{ip: 203.0.113.7, hostnames: [orderer0.partner.example.com]}]`.
   hostAliases: []
+  # Fields that replace fabkube's in the securityContext of pods: `{runAsUser: 10001, fsGroup: 10001}`.
+  podSecurityContext: {}
+  # The same for fabkube's containers in these pods, except Docker: `{readOnlyRootFilesystem: false}`.
+  securityContext: {}
   # Additional labels for pods.
   podLabels: {}
   # Additional annotations for pods.

@@ -124,13 +124,7 @@ impl Args {
             number => format!("{number} files differ"),
         };
         report::line(format!("{files} in `{}`", dir.display()));
-        let first = match differences.stale {
-            0 => "",
-            _ => "delete the manifests that are no longer rendered, and ",
-        };
-        report::line(format!(
-            "next: {first}run it again without `--check` to update the folder"
-        ));
+        report::line("next: run it again without `--check` to update the folder");
         Err(Stop::Reported.into())
     }
 

@@ -11,7 +11,7 @@ export LC_ALL=C
 : "${TIMEOUT:=600}" "${PAUSE:=1}"
 work=$(mktemp -d)
 files=$work/files
-channel='' org='' chaincode=''
+channel='' org='' chaincode='' waited=0
 
 # Functions return values on stdout and reasons on stderr, so the log has its own descriptor.
 exec 3>&1

@@ -29,6 +29,24 @@ delete() {
   api DELETE "$1" --data '{"propagationPolicy": "Background", "preconditions": {'"${2:-}"'}}' >/dev/null
 }
 
+# A channel must not start with addresses that do not resolve. A cluster can serve several domains,
+# so another name is not enough to stop. Usage: check_domain RESOLV_CONF
+check_domain() {
+  local wanted found pattern='[[:space:]]svc\.([^[:space:]]+)'
+  [[ -r $1 && $(<"$1") =~ $pattern ]] || return 0
+  found=${BASH_REMATCH[1]%.}
+  wanted=$(get .cluster_domain)
+  if [[ $found != "$wanted" ]] && resolves "$found" && ! resolves "$wanted"; then
+    stop "the cluster has another DNS domain: set \`clusterDomain: $found\` in values.yaml. If the \
+network has never run, then run \`fabkube destroy --delete-volumes\`, and deploy \`fabkube render --new-network\`"
+  fi
+}
+
+# curl exits with 6 if DNS does not know the host.
+resolves() {
+  curl --silent --noproxy '*' --max-time 30 "https://kubernetes.default.svc.$1./" >/dev/null || (($? != 6))
+}
+
 # kubectl never runs a Job twice. So each Job deletes the others, which then run again after an undo.
 # The list comes first: a newer Job is created only after the ConfigMap has its name.
 replace_jobs() {

@@ -13,10 +13,13 @@ source "$scripts/_channels.sh"
 source "$scripts/_chaincodes.sh"
 
 main() {
+  # A proxy that the platform injects cannot reach the nodes.
+  export NO_PROXY='*'
   trap finish EXIT
   trap 'exit 143' TERM
   await "the earlier Jobs were not replaced" replace_jobs
   await "the ConfigMaps did not get the right files" copy_files
+  check_domain /etc/resolv.conf
   await "the volumes could not be listed" check_owner
   await "the records could not be read" exclusively for_each_channel check_record
   await "the manifests were not applied" has_manifests

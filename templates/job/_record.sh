@@ -59,7 +59,7 @@ write_record() {
   check_no_other_writer
   with_record "$@" >"$work/$channel.sent"
   if cmp --silent "$work/$channel.record" "$work/$channel.sent"; then return; fi
-  get '{apiVersion: "v1", kind: "ConfigMap", metadata: {name: channel.record, labels: .record_labels},
+  get '{apiVersion: "v1", kind: "ConfigMap", metadata: {name: channel.record, labels: .record_labels, annotations: .record_annotations},
     data: {format: "1", "first-blocks": (.first_blocks | join(" ")), digests: ($new[0] | print_record)}}' \
     --slurpfile new "$work/$channel.sent" |
     api PATCH "$config_maps/$(get channel.record)?fieldManager=fabkube&force=true" --data @- >/dev/null

@@ -17,6 +17,7 @@
 mod files;
 mod network;
 
+mod aging;
 mod editing;
 mod edits;
 mod faults;

@@ -11,7 +11,7 @@ use fabkube_live::{Agent, Commands, Ending, Loaded, RunKind, deploy, older};
 use fabkube_model::agent::PORT;
 use fabkube_model::backup::Store;
 use fabkube_model::{Code, names};
-use std::net::{Ipv4Addr, Ipv6Addr};
+use std::net::{Ipv4Addr, Ipv6Addr, ToSocketAddrs};
 use std::time::Duration;
 use tokio::net::TcpListener;
 
@@ -66,6 +66,14 @@ impl Args {
                 replace_jobs(&cluster, &self.bundle).await?;
             }
             let loaded = self.load(&cluster).await?;
+            if let Some(domain) = other_domain(&loaded.live.desired.cluster_domain) {
+                project.reporter.error(format!(
+                    "stopped: the cluster has another DNS domain: set `clusterDomain: {domain}` in \
+                     values.yaml. If the network has never run, then run `fabkube destroy \
+                     --delete-volumes`, and deploy `fabkube render --new-network`"
+                ));
+                return Err(Exit(1).into());
+            }
             match &self.task {
                 Task::Job => Box::pin(run_job(loaded.for_agent(&self.bundle, None), project)).await,
                 Task::Operator => {
@@ -115,6 +123,22 @@ impl Args {
             }
         }
     }
+}
+
+/// The DNS domain of this pod's cluster, if names in `wanted` do not resolve.
+fn other_domain(wanted: &str) -> Option<String> {
+    #[expect(clippy::disallowed_methods, reason = "no input chooses this path")]
+    let settings = std::fs::read_to_string("/etc/resolv.conf").ok()?;
+    let found = settings
+        .split_whitespace()
+        .find_map(|word| word.strip_prefix("svc."))?
+        .trim_end_matches('.');
+    let resolves = |domain: &str| {
+        format!("kubernetes.default.svc.{domain}.:443")
+            .to_socket_addrs()
+            .is_ok()
+    };
+    (found != wanted && resolves(found) && !resolves(wanted)).then(|| found.to_owned())
 }
 
 fn job_name() -> String {

@@ -26,6 +26,11 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: apart
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
   recipient: YWdlMWxoa3p0bXp0YzM2dmE5cTR6cHZhOW51M3ByNjZ3dWs0eThsYWU1OXg5Z3luOTA5M3U1bnMyaDR0bXU=
@@ -299,7 +304,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-7b20153a6ebadd043dfa
+    checksum/manifest: sha256-9b12ffc96fac933de22b
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid
@@ -321,6 +326,9 @@ spec:
             app.kubernetes.io/managed-by: fabkube
             app.kubernetes.io/name: fabric-flow
             app.kubernetes.io/part-of: apart
+          annotations:
+            linkerd.io/inject: disabled
+            sidecar.istio.io/inject: "false"
         spec:
           restartPolicy: Never
           serviceAccountName: apart-backup

@@ -199,6 +199,9 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
     fabkube/job: contracts
+  annotations:
+    argocd.argoproj.io/sync-options: Force=true,ServerSideApply=false
+    kustomize.toolkit.fluxcd.io/force: enabled
 spec:
   backoffLimit: 6
   podFailurePolicy:
@@ -223,6 +226,9 @@ spec:
         app.kubernetes.io/name: fabric-flow
         app.kubernetes.io/part-of: contracts
         fabkube/job: contracts
+      annotations:
+        linkerd.io/inject: disabled
+        sidecar.istio.io/inject: "false"
     spec:
       restartPolicy: Never
       serviceAccountName: contracts-job

@@ -11,7 +11,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-ecac6b2be4591c18e78f
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-e78e852709cacd96db92
 spec:
   podSelector:
     matchLabels:
@@ -41,7 +45,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-380ff00a04e2a0608f66
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-81cece2d4cd7fba800fb
 spec:
   podSelector:
     matchLabels:
@@ -591,7 +599,7 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-8991a3ce9013c3613181
+    checksum/manifest: sha256-e6e55b5b06e9bcf5f13f
 spec:
   replicas: 1
   strategy:
@@ -701,7 +709,7 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-224736befae9621f5047
+    checksum/manifest: sha256-44278ac178eb09b8ec8e
 spec:
   replicas: 1
   strategy:

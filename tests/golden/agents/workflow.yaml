@@ -187,7 +187,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-1709bf1a6b9e4b19bfd8
+    checksum/manifest: sha256-2d4f779abf383bf164cd
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow
@@ -210,6 +210,9 @@ spec:
       app.kubernetes.io/managed-by: fabkube
       app.kubernetes.io/name: fabric-flow
       app.kubernetes.io/part-of: contracts
+    annotations:
+      linkerd.io/inject: disabled
+      sidecar.istio.io/inject: "false"
   templates:
     - name: fabkube
       retryStrategy:

@@ -199,17 +199,13 @@ fn render_check_compares_the_output_folder() {
     let ran = check().wrong();
     assert_contains!(ran.stdout, "old.secret.yaml");
     assert_lacks!(ran.stdout, "c2VjcmV0");
-    assert!(
-        next(&ran).is_some_and(|next| next.contains("delete the manifests")),
-        "{}",
-        ran.stderr
-    );
     let ran = project.ok("render --output-dir out");
     assert_contains!(
         ran.stderr,
         "`out/fabric/old.secret.yaml` is no longer rendered"
     );
     assert!(project.join("out/fabric/old.secret.yaml").exists());
+    check().ok();
 }
 
 #[test]

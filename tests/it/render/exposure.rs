@@ -94,9 +94,6 @@ fn channel_config_uses_orderer_node_ports() {
         metadata:
           name: orderer-orderer1-external
           namespace: fabric
-          annotations:
-          argocd.argoproj.io/sync-options: Prune=false
-          kustomize.toolkit.fluxcd.io/prune: disabled
         spec:
           type: NodePort
           selector:

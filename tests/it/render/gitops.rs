@@ -15,14 +15,41 @@ fn other_volumes_render_although_an_earlier_lock_file_has_the_old_ones() {
 }
 
 #[test]
-fn namespaces_and_orderers_are_not_pruned() {
+fn no_tool_deletes_namespaces_secrets_or_nodes() {
     let project = Project::sample_with_stores();
-    let namespace = project.stdout("render -s Namespace/*");
-    assert_contains!(namespace, "Prune=false,Delete=false");
-    assert_contains!(namespace, "helm.sh/resource-policy: keep");
-    assert_contains!(namespace, "fluxcd.io/prune: disabled");
-    assert_contains!(project.stdout("render -s orderer/stateful*"), "Prune=false");
-    assert_lacks!(project.stdout("render -s peer/*"), "Prune=false");
+    let kept = project.stdout("render -s Namespace/* -s Secret/* -s orderer/* -s peer/*");
+    for object in kept.split("\n---\n") {
+        assert_contains!(object, "Prune=false,Delete=false");
+        assert_contains!(object, "compare-options: IgnoreExtraneous");
+        assert_contains!(object, "helm.sh/resource-policy: keep");
+        assert_contains!(object, "fluxcd.io/prune: disabled");
+    }
+    // These Services tell `destroy` that a Helm release is still installed.
+    assert_lacks!(
+        project.stdout("render -s org/service.yaml.j2"),
+        "resource-policy"
+    );
+}
+
+#[test]
+fn controllers_may_replace_the_job() {
+    let job = Project::sample_with_stores().stdout("render --set jobs.enabled=true -s Job/*");
+    assert_contains!(job, "fluxcd.io/force: enabled");
+    assert_contains!(job, "Force=true");
+}
+
+#[test]
+fn a_removed_node_leaves_the_folder_so_that_no_controller_restores_it() {
+    let project = Project::sample_with_stores();
+    let render = "render --secrets omit --output-dir out";
+    project.ok(render);
+    let removed = "out/fabric/org1-peer9.statefulset.yaml";
+    let text = project.read("out/fabric/org1-peer0.statefulset.yaml");
+    project.write(removed, &text);
+    project.fabkube(&format!("{render} --check")).wrong();
+    project.ok(render);
+    assert!(!project.join(removed).exists());
+    project.ok(&format!("{render} --check"));
 }
 
 #[test]

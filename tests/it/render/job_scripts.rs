@@ -395,3 +395,16 @@ fn the_volumes_of_another_network_stop_the_job_with_jq() {
     job.set_answer("persistentvolumeclaims", &job.answer("marked-claims"));
     assert_contains!(job.run("").stdout, "FK0920");
 }
+
+#[test]
+#[ignore = "needs jq"]
+fn a_cluster_domain_that_does_not_resolve_stops_the_job_with_jq() {
+    let job = Job::new();
+    job.0
+        .write("dns", "search p.svc.corp.local svc.corp.local\n");
+    job.run("curl() { return 60; }; check_domain dns").ok();
+    job.stops(
+        "curl() { [[ $* == *corp.local* ]] || return 6; }; check_domain dns",
+        "set `clusterDomain: corp.local`",
+    );
+}

@@ -49,11 +49,12 @@ fn custom_port_maps_to_grpc_and_moves_conflicting_ports() {
         "Host: peer0.org1.example.com\n        Port: 7051",
         "Host: peer0.org1.example.com\n        Port: 7052",
     );
+    // Peers would get overrides for the addresses in the old block.
+    project.ok("channel genesis --replace --channel mychannel");
     expect(
         &changes(sample(), &render(&project, &[])),
-        "
-        Service/orderer-orderer0
-        - - name: admin
+        "Service/orderer-orderer0
+         - - name: admin
         + - name: grpc-7053
         + appProtocol: tls
         + targetPort: grpc

@@ -26,8 +26,19 @@ pub fn parsed(stream: &str) -> Objects {
         .split("\n---\n")
         .filter(|text| !text.is_empty() && !text.contains("\n    fabkube/job: "))
         .filter(|text| !text.contains("# Source: descriptions/"))
-        .map(|text| (name(text), without_checksum(text)))
+        .map(|text| (name(text), without_checksum(&without_protection(text))))
         .collect()
+}
+
+fn without_protection(text: &str) -> String {
+    let lines = fabkube_model::names::KEEP.map(|(key, value)| format!("    {key}: {value}\n"));
+    let checksum = "    checksum/manifest";
+    format!("{text}\n")
+        .replace(&(lines.concat() + checksum), checksum)
+        .replace(&format!("  annotations:\n{}", lines.concat()), "")
+        .replace(&lines.concat(), "")
+        .trim_end()
+        .to_owned()
 }
 
 fn without_checksum(text: &str) -> String {

@@ -13,10 +13,8 @@ use std::path::Path;
 /// How a folder differs from what would be rendered.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Differences {
-    /// The number of files that differ, are missing, or are no longer rendered.
+    /// The number of files that rendering would change, add or delete.
     pub files: usize,
-    /// How many of them are no longer rendered.
-    pub stale: usize,
     /// A unified diff. It contains the content of Secrets only if that is redacted.
     pub diff: String,
 }
@@ -31,10 +29,11 @@ pub fn compare(
     let mut differences = compare_only(objects, dir, secrets)?;
     let mut stale = stale(dir, &wanted, secrets)?;
     for (path, old) in &stale {
-        differences.add(&dir.path(path), old, "", Content::of(secrets, old, None))?;
+        if is_obsolete(old, secrets) || Conflict::find(old.as_bytes()).is_some() {
+            differences.add(&dir.path(path), old, "", Content::of(secrets, old, None))?;
+        }
     }
     stale.retain(|_, text| !is_obsolete(text, secrets));
-    differences.stale = stale.len();
     let stale: Vec<_> = stale.into_keys().collect();
     if let Some(new) = kustomization(objects, &stale, dir, secrets)? {
         let path = dir.path(KUSTOMIZATION.as_ref());

@@ -130,16 +130,22 @@ pub fn write(objects: &[Manifest], dir: &Dir, secrets: SecretsMode) -> Result<Wr
 }
 
 /// Whether to delete the file of an object that is no longer rendered. In a folder that is deployed,
-/// the files of nodes stay, because their channels may still need them. Those of Jobs and operators
-/// must go, because they would undo the work of their successors.
+/// a file stays if a controller would prune its object, which nodes may still need. Those of
+/// protected objects go, or the controller would restore what `apply` deletes. Those of Jobs and
+/// operators go, because they would undo the work of their successors.
 pub(super) fn is_obsolete(text: &str, secrets: SecretsMode) -> bool {
     let text = our_side(text);
     let Some(template) = text.strip_prefix(MARK) else {
         return false;
     };
     let folder = template.split('/').next().unwrap_or_default();
+    let (key, value) = names::FLUX_KEEP;
+    // The files that stay need their namespace.
+    let is_protected = text.contains(&format!("\n    {key}: {value}\n"))
+        && text.contains("Prune=false")
+        && !text.contains("\nkind: Namespace\n");
     secrets == SecretsMode::Redact
-        || secrets != SecretsMode::Only && ["agent", "job"].contains(&folder)
+        || secrets != SecretsMode::Only && (is_protected || ["agent", "job"].contains(&folder))
 }
 
 /// The text of [`KUSTOMIZATION`]; `None` for reviews, for only the Secrets, and if the folder has

@@ -34,6 +34,7 @@ pub fn generate(
     let package_ids = chaincode::ids(&network, &tls_chains, problems)?;
     network.check_renamed(&stores.old_lock, problems);
     network.remember_nodes(&mut stores.new_lock);
+    artifacts.orderers.remember(&mut stores.new_lock);
     lock_file::remember_guesses(&network, &mut stores.new_lock);
     package_ids.remember(&network, &mut stores.new_lock);
     Ok(Generated {

@@ -3,30 +3,44 @@
 
 use super::final_text::Document;
 use super::metadata::annotate;
+use fabkube_model::names;
 use fabkube_model::yaml::Value;
 
-const ARGO_CD: &str = "argocd.argoproj.io/sync-options";
-const FLUX_PRUNE: &str = "kustomize.toolkit.fluxcd.io/prune";
-
-/// Keeps an object of this template from being deleted, if that would do harm.
+/// Keeps an object of this template from being deleted, if that would do harm, and lets the Job be
+/// replaced.
 pub(super) fn protect(object: &mut Value, template: &str) {
-    if matches!(
+    // Deleting a namespace deletes its claims. Those of StatefulSets need no annotations: they have
+    // no owner, and only the labels of the selector. Secrets are often not in git at all.
+    let has_data = matches!(
         object["kind"].as_str(),
-        Some("Namespace" | "PersistentVolumeClaim")
-    ) {
-        // Deleting a namespace deletes its claims. Those of StatefulSets need no annotations: they
-        // have no owner, and only the labels of the selector.
-        annotate(object, ARGO_CD, "Prune=false,Delete=false");
-        annotate(object, "helm.sh/resource-policy", "keep");
-        annotate(object, FLUX_PRUNE, "disabled");
-    } else if template.starts_with("orderer/") {
-        // A consenter must leave its channels first, so `fabkube apply` deletes it.
-        annotate(object, ARGO_CD, "Prune=false");
-        annotate(object, FLUX_PRUNE, "disabled");
-    } else if template == "peer/secret-couchdb.yaml.j2" {
-        // If Kubernetes refuses a change of the database, the old pods still need it.
-        annotate(object, ARGO_CD, "PruneLast=true");
+        Some("Namespace" | "PersistentVolumeClaim" | "Secret")
+    );
+    // Nodes that stay must remain isolated, and able to restart.
+    let is_for_nodes =
+        object["kind"] == "NetworkPolicy" || template == "namespace/configmap-hosts.yaml.j2";
+    if has_data || is_for_nodes || serves_channels(template) {
+        for (key, text) in names::KEEP {
+            annotate(object, key, text);
+        }
+    } else if template == "job/job.yaml.j2" {
+        // An overlay can change the immutable pod without changing the Job's name. Argo CD can only
+        // force a client-side apply, and `Replace=true` would restart the Job with every sync.
+        annotate(
+            object,
+            names::ARGO_CD_OPTIONS,
+            "Force=true,ServerSideApply=false",
+        );
+        annotate(object, "kustomize.toolkit.fluxcd.io/force", "enabled");
     }
+}
+
+/// Whether a template is for a node or a server. Only `fabkube apply` can see when the channels no
+/// longer need these.
+pub(super) fn serves_channels(template: &str) -> bool {
+    matches!(
+        template.split_once('/'),
+        Some(("orderer" | "peer" | "chaincode", _))
+    )
 }
 
 /// Keeps Flux from changing the text of an object. Call it when the object is complete.

@@ -31,6 +31,8 @@ pub struct Found<T> {
     pub objects: BTreeMap<ObjectKey, T>,
     /// Those that a user has copied with their labels. They are never deleted.
     pub copies: BTreeSet<ObjectKey>,
+    /// An object which shows that a Helm release of the network is installed.
+    pub in_release: Option<ObjectKey>,
     /// The optional kinds that the user may not list, and so has probably never created.
     pub hidden_kinds: BTreeSet<&'static str>,
 }
@@ -164,6 +166,7 @@ impl Cluster {
         Ok(Found {
             objects: own.collect(),
             copies: found.copies,
+            in_release: found.in_release,
             hidden_kinds: found.hidden_kinds,
         })
     }
@@ -198,6 +201,10 @@ impl Cluster {
                 items => items?,
             };
             for item in items {
+                // Nodes outlive their release, but the Services of their orgs do not.
+                if kind == "Service" && tools::is_in_release(&item, network) {
+                    found.in_release = Some(ObjectKey::new(kind, namespace, name_of(&item)));
+                }
                 if !tools::is_deletable(&item, network) {
                     continue;
                 }

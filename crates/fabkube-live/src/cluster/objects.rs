@@ -164,6 +164,28 @@ impl Pod {
             && self.status.condition("ContainersReady", "True").is_some()
     }
 
+    /// The kinds and names of the Secrets and ConfigMaps that it must mount.
+    pub(super) fn mounts(&self) -> BTreeSet<(&'static str, String)> {
+        let volumes = &self.spec.volumes;
+        let projected = volumes
+            .iter()
+            .flat_map(|volume| volume.projected.sources.iter().flatten());
+        let mut mounts = BTreeSet::new();
+        for volume in volumes.iter().chain(projected) {
+            for (kind, source) in [
+                ("Secret", &volume.secret),
+                ("ConfigMap", &volume.config_map),
+            ] {
+                if let Some(source) = source
+                    && !source.optional
+                {
+                    mounts.insert((kind, source.name.clone()));
+                }
+            }
+        }
+        mounts
+    }
+
     /// The names of the claims that it mounts.
     pub(super) fn claims(&self) -> impl Iterator<Item = &str> {
         self.spec
@@ -200,6 +222,24 @@ pub(super) struct Variable {
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Volume {
     pub persistent_volume_claim: Option<ClaimSource>,
+    secret: Option<ObjectSource>,
+    config_map: Option<ObjectSource>,
+    projected: Projection,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Projection {
+    /// Kubernetes writes an empty list as `null`.
+    sources: Option<Vec<Volume>>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct ObjectSource {
+    #[serde(alias = "secretName")]
+    name: String,
+    optional: bool,
 }
 
 #[derive(Default, Deserialize)]

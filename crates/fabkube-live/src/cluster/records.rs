@@ -180,7 +180,11 @@ impl Cluster {
         let manifest = json!({
             "apiVersion": "v1",
             "kind": "ConfigMap",
-            "metadata": {"name": key.name, "labels": names::labels(network, "fabkube", NOTE, None)},
+            "metadata": {
+                "name": key.name,
+                "labels": names::labels(network, "fabkube", NOTE, None),
+                "annotations": BTreeMap::from(names::KEEP),
+            },
             "data": data,
         });
         let options = PatchParams::apply(MANAGER).force();

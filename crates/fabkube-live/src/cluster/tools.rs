@@ -17,19 +17,28 @@ pub(super) fn applier(live: &Value) -> Option<&'static str> {
     }
 }
 
-/// Whether an object is a network's, and fabkube's to delete. Helm deletes its own, except the
-/// servers of chaincodes, which answer until their successors are approved.
+/// Whether an object is a network's, and fabkube's to delete. Helm deletes its own, except those
+/// that the manifests tell it to keep.
 pub(super) fn is_deletable(live: &Value, network: &str) -> bool {
     let owners = [NETWORK, PART_OF].map(|name| label(live, name));
     match label(live, MANAGED_BY) {
         MANAGER => owners.contains(&network),
-        HELM => {
-            owners == [network; 2]
-                && label(live, names::COMPONENT) == names::CHAINCODE
-                && live["metadata"]["annotations"]["helm.sh/resource-policy"] == "keep"
-        }
+        HELM => owners == [network; 2] && is_kept(live),
         _ => false,
     }
+}
+
+/// Whether `helm uninstall` would delete this object of a network.
+pub(super) fn is_in_release(live: &Value, network: &str) -> bool {
+    [MANAGED_BY, NETWORK, PART_OF].map(|name| label(live, name)) == [HELM, network, network]
+        && !is_kept(live)
+}
+
+/// Other charts use Helm's annotation too, so it is not enough.
+fn is_kept(live: &Value) -> bool {
+    [names::HELM_KEEP, names::FLUX_KEEP]
+        .into_iter()
+        .all(|(key, text)| live["metadata"]["annotations"][key] == text)
 }
 
 /// Whether a user has made an object with our labels from another one. Any tool may apply the
@@ -136,6 +145,18 @@ pub(super) fn autoscaled<'a>(manifest: &'a Value, live: &Value) -> Cow<'a, Value
 mod tests {
     use super::*;
     use serde_json::json;
+
+    #[test]
+    fn fabkube_deletes_what_helm_keeps() {
+        let labels = json!({MANAGED_BY: HELM, NETWORK: "net", PART_OF: "net"});
+        let mut live = json!({"metadata": {"labels": labels}});
+        assert!(is_in_release(&live, "net") && !is_deletable(&live, "net"));
+        for (key, text) in names::KEEP {
+            live["metadata"]["annotations"][key] = text.into();
+        }
+        assert!(!is_in_release(&live, "net") && is_deletable(&live, "net"));
+        assert!(!is_deletable(&live, "other"));
+    }
 
     #[test]
     fn only_an_autoscaler_decides_the_number_of_pods() {

@@ -1,15 +1,15 @@
 //! Reads the workloads of a namespace, and finds out why pods do not run.
 
-use super::labels::{MANAGED_BY, MANAGER, NETWORK, selector};
+use super::labels::{MANAGED_BY, MANAGER, NETWORK, name_of, selector};
+use super::manifests::collection;
 use super::objects::{self, ContainerStatus, Event, PersistentVolumeClaim};
-use super::tools::HELM;
 use super::{CONCURRENCY, Cluster, Error, HELPER};
 use crate::reconcile::observed::{Pod, PodState, Revision, Workload};
 use fabkube_generate::desired::Key;
 use fabkube_model::names;
 use futures_util::{StreamExt, stream};
 use kube::api::ListParams;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Helm replaces `managed-by` on the objects of a chart, but not in their pod templates.
 const SELECTOR: &str =
@@ -72,6 +72,18 @@ impl Cluster {
             }
         }
         Ok(pods)
+    }
+
+    /// The names of all Secrets or ConfigMaps in a namespace.
+    pub async fn object_names(
+        &self,
+        kind: &str,
+        namespace: &str,
+    ) -> Result<BTreeSet<String>, Error> {
+        let request = collection("v1", kind, namespace).list_metadata(&ListParams::default());
+        let list: serde_json::Value = self.send(request).await?;
+        let items = list["items"].as_array().into_iter().flatten();
+        Ok(items.map(|item| name_of(item).to_owned()).collect())
     }
 
     async fn workload(
@@ -251,12 +263,12 @@ fn read_workload(found: &objects::Workload, pods: Vec<Pod>) -> Workload {
         && (status.replicas != spec.replicas || status.updated_replicas != spec.replicas);
     Workload {
         settings: found.settings(),
+        mounts: spec.template.mounts(),
         package: package.map(|variable| variable.value.clone()),
         is_changing: status.observed_generation < metadata.generation || is_replacing,
         network: network
             .map_or(metadata.label(NETWORK), String::as_str)
             .to_owned(),
-        is_of_helm: metadata.label(MANAGED_BY) == HELM,
         is_node: matches!(metadata.label(names::COMPONENT), "peer" | "orderer"),
         image: main.map(|main| main.image.clone()).unwrap_or_default(),
         replicas: spec.replicas,
@@ -372,6 +384,18 @@ mod tests {
             .unwrap();
             assert_eq!(is_refusal(claim_event(&events).unwrap()), is_refused);
         }
+    }
+
+    #[test]
+    fn mounts_include_projected_sources_but_no_optional_ones() {
+        let pod = json!({"spec": {"volumes": [
+            {"secret": {"secretName": "a"}},
+            {"secret": {"secretName": "b", "optional": true}},
+            {"projected": {"sources": [{"configMap": {"name": "c"}}]}},
+        ]}});
+        let pod: objects::Pod = serde_json::from_value(pod).unwrap();
+        let expected = [("Secret", "a".to_owned()), ("ConfigMap", "c".to_owned())];
+        assert_eq!(pod.mounts(), BTreeSet::from(expected));
     }
 
     fn state(sidecar: &Value) -> PodState {

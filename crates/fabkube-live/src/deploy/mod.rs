@@ -15,7 +15,7 @@ mod target;
 
 pub use apply::{apply, plan};
 pub use backups::{BackupAccess, Backups, scheduled_backup};
-pub use prepare::{AppliedBy, Options, Prepared, prepare, prepare_despite_faults};
+pub use prepare::{AppliedBy, Options, Prepared, prepare, prepare_despite_faults, rendered};
 pub use proposals::Waiting;
 pub use repair::repair;
 pub use target::Target;

@@ -2,7 +2,7 @@
 
 use crate::cluster::Manifests;
 use crate::engine::Deployment;
-use fabkube_generate::desired::{self, Bundle, Desired, RunLimits};
+use fabkube_generate::desired::{self, Bundle, Desired, Key, RunLimits, WorkloadSettings};
 use fabkube_generate::pipeline::{self, Build, Generated, add_checksums};
 use fabkube_generate::{Credentials, RetiredKeys, SecretsMode, Templates, Wallet};
 use fabkube_model::fs::Mode;
@@ -103,6 +103,38 @@ pub fn prepare_despite_faults(
     let build =
         pipeline::build_despite_faults(options.for_build(), network, &options.templates, problems)?;
     assemble(build, options, problems)
+}
+
+/// The files as [`crate::Status::require_files`] needs them. Needs no private keys of nodes.
+pub fn rendered(options: Options, problems: &mut Problems) -> Result<Desired, Stop> {
+    let options = Options {
+        is_frozen: true,
+        applied_by: AppliedBy::Others,
+        ..options
+    };
+    let network = pipeline::network(&options.project, problems)?;
+    let build =
+        pipeline::build_despite_faults(options.for_build(), network, &options.templates, problems)?;
+    let manifests = build.manifests_without_jobs(SecretsMode::Omit, problems)?;
+    let mut checksums = BTreeMap::new();
+    for manifest in manifests.iter().filter(|manifest| manifest.is_workload()) {
+        let value = manifest.value();
+        // Overlays can change all other settings.
+        let settings = WorkloadSettings {
+            image: "",
+            variables: Vec::new(),
+            annotations: Vec::new(),
+            checksum: WorkloadSettings::of_manifest(&value).checksum,
+        };
+        let namespace = manifest.namespace.as_deref().unwrap_or_default();
+        checksums.insert(Key::new(namespace, &manifest.name), settings.digests());
+    }
+
+    let mut desired = assemble(build, options, problems)?.desired;
+    for workload in &mut desired.workloads {
+        workload.settings = checksums.remove(&workload.key).unwrap_or_default();
+    }
+    Ok(desired)
 }
 
 fn assemble(build: Build, options: Options, problems: &mut Problems) -> Result<Prepared, Stop> {

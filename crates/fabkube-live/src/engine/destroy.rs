@@ -72,17 +72,13 @@ impl Live {
         if let Some(refusal) = refusal {
             return Ok(Err(refusal));
         }
-        let of_helm = observed
-            .workloads
-            .iter()
-            .find(|(_, found)| found.is_node && found.is_of_helm && found.network == desired.name);
-        if let Some((key, _)) = of_helm {
+        let found = self.deletable().await?;
+        if let Some(ObjectKey { key, .. }) = &found.in_release {
             let message = format!("`{}` belongs to a release of Helm", key.qualified());
             let help = "run `helm uninstall` first, which keeps the volumes";
             return Ok(Err(Problem::new(Code::HelmRelease, message).help(help)));
         }
 
-        let found = self.deletable().await?;
         let inventory = &observed.inventory;
         let former = inventory.former_namespaces(desired);
         let mut teardown = Teardown {

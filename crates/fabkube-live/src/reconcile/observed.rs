@@ -30,7 +30,7 @@ pub struct Observed {
     pub channels: BTreeMap<String, Channel>,
     /// The nodes that may restart, and whose Secrets are not known to match the files.
     pub other_secrets: BTreeSet<Key>,
-    /// For the status, it has only [`Inventory::stopped`], the records and the claims.
+    /// For the status, it has only [`Inventory::stopped`], the records, digests and claims.
     pub inventory: Inventory,
     /// Empty for a plan.
     pub activity: Activity,
@@ -39,6 +39,8 @@ pub struct Observed {
 /// What else happens in the network's namespaces. Only the status needs it.
 #[derive(Clone, Debug, Default)]
 pub struct Activity {
+    /// The entries of [`Workload::mounts`] that are known not to exist.
+    pub missing: BTreeSet<(&'static str, Key)>,
     /// The run that holds the Lease, by namespace.
     pub holders: BTreeMap<String, String>,
     /// What the operator has last written into the history, by namespace.
@@ -289,13 +291,13 @@ pub struct Workload {
     pub network: String,
     /// Whether it is a peer or an orderer.
     pub is_node: bool,
-    /// Whether it belongs to a release of Helm.
-    pub is_of_helm: bool,
     /// Of the main container in its pod template.
     pub image: String,
     /// Digests of the annotations and the variables in its pod template, and of the tag of its
     /// image. These show whether a manifest was applied, even if other tools have added to it.
     pub settings: BTreeSet<String>,
+    /// The kinds and names of the Secrets and ConfigMaps that its pods must mount.
+    pub mounts: BTreeSet<(&'static str, String)>,
     /// The package ID, if it is a chaincode server.
     pub package: Option<String>,
     pub replicas: u32,

@@ -43,6 +43,9 @@ pub struct Lock {
     /// nodes join a channel, so they may know the network only by these.
     #[serde(rename = "replacedBlocks", skip_serializing_if = "BTreeSet::is_empty")]
     pub replaced_blocks: BTreeSet<String>,
+    /// By channel, if its orderers have changed since the genesis block.
+    #[serde(rename = "ordererHistory", skip_serializing_if = "BTreeMap::is_empty")]
+    pub orderer_history: BTreeMap<String, OrdererStates>,
     /// Orgs with rendered nodes, by namespace and short name: `fabric/org1`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub deployed: DeployedOrgs,
@@ -70,6 +73,10 @@ pub struct Lock {
     #[serde(rename = "externalNodes", skip_serializing_if = "BTreeMap::is_empty")]
     pub external_nodes: BTreeMap<String, BTreeMap<String, ExternalNodeLock>>,
 }
+
+/// The states that each orderer address has had after the genesis block: a digest for each set of
+/// TLS CAs, and `removed`. Entries are only added, because old blocks never change.
+pub type OrdererStates = BTreeMap<String, BTreeSet<String>>;
 
 /// By the folder of an org in `crypto-config`.
 pub type Replacements = BTreeMap<String, CaRotation>;

@@ -6,7 +6,6 @@ use crate::input::choices::Language;
 use crate::input::sources::{Folder, Sources};
 use crate::yaml::{Spanned, Value};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// A chaincode in one version.
@@ -172,8 +171,6 @@ pub struct ChaincodeServer {
     /// Called `<org>-cc-<name>-<version>`.
     #[serde(flatten)]
     pub workload: Workload,
-    /// For all its objects.
-    pub annotations: BTreeMap<String, String>,
     pub chaincode: String,
     pub version: String,
     /// The suffix of its name if the package has changed within this version, otherwise empty.

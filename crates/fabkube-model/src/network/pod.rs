@@ -54,6 +54,10 @@ pub struct Pod {
     /// The volumes that the user mounts, and that the template must therefore define.
     #[serde(skip)]
     pub expected_volumes: Vec<Spanned<String>>,
+    /// The fields of the pod's `securityContext` that replace those of its template.
+    pub security_context: Value,
+    /// The same for the template's containers.
+    pub container_security_context: Value,
     pub security: PodSecurity,
 }
 

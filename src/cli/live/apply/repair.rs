@@ -56,7 +56,8 @@ impl Args {
         };
         let access = self.cluster.access(&prepared.generated.network);
         access.run(args, async |cluster| {
-            Ok(deploy::repair(Target::new(prepared, cluster), node.as_ref(), &user).await?)
+            let repair = deploy::repair(Target::new(prepared, cluster), node.as_ref(), &user);
+            Ok(Box::pin(repair).await?)
         })
     }
 

@@ -109,11 +109,12 @@ impl<'a> Debugged<'a> {
                 self.local.package_ids.of(self.first).unwrap_or_default(),
             );
         }
-        let in_pod = format!("0.0.0.0:{}", self.first.port);
+        let in_pod = ["0.0.0.0", "[::]"].map(|host| format!("{host}:{}", self.first.port));
         let here = format!("127.0.0.1:{}", self.port);
         for variable in &self.first.env {
             if let Some(value) = &variable.value {
-                all.set(&variable.name, if *value == in_pod { &here } else { value });
+                let value = if in_pod.contains(value) { &here } else { value };
+                all.set(&variable.name, value);
             }
         }
         all

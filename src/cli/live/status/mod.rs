@@ -9,10 +9,12 @@ use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::formats::TextOrJson;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::{self, Reporter};
+use crate::cli::template_args::TemplateArgs;
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{duration, print};
 use anyhow::anyhow;
-use fabkube_live::{Commands, Health, Live, Status, cluster};
+use fabkube_generate::desired::Desired;
+use fabkube_live::{Commands, Health, Live, Status, cluster, deploy};
 use fabkube_model::Stop;
 use fabkube_model::watch::Watch;
 use serde::Serialize;
@@ -23,12 +25,15 @@ use tokio::time::{Instant, sleep, timeout_at};
 /// The pause between two observations.
 const POLL_PERIOD: Duration = Duration::from_secs(2);
 
+/// How long `--wait` lets other tools correct a status that [`Status::is_stuck`].
+const GRACE_PERIOD: Duration = Duration::from_secs(45);
+
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// Keep running, and show the status again whenever it or your files change
     #[arg(short, long, conflicts_with = "wait")]
     watch: bool,
-    /// Wait until the Jobs have completed and the network is healthy; stop if a Job fails
+    /// Wait until the network has your files and is healthy; stop if waiting cannot help
     #[arg(long)]
     wait: bool,
     /// How long `--wait` waits
@@ -38,18 +43,30 @@ pub(crate) struct Args {
     #[arg(short, long, value_enum, default_value_t = TextOrJson::Text)]
     output: TextOrJson,
     #[command(flatten)]
+    templates: TemplateArgs,
+    #[command(flatten)]
     cluster: ClusterArgs,
 }
 
 /// Computes the status of one network, as often as needed.
 struct Monitor {
     live: Live,
+    /// With `--wait`: the files that the network must have.
+    rendered: Option<Desired>,
     commands: Commands,
     reporter: Reporter,
     format: TextOrJson,
 }
 
 impl Args {
+    fn render(&self, project: &ProjectArgs) -> anyhow::Result<Desired> {
+        project.quietly(|problems| {
+            let mut options = deploy::Options::new(project.project(None));
+            options.templates = self.templates.load(&options.project, problems)?.into();
+            deploy::rendered(options, problems)
+        })
+    }
+
     pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let mut files = Watch::default();
         if self.watch {
@@ -57,15 +74,17 @@ impl Args {
         }
         let (network, wallets) = live_args::load(project)?;
         let desired = live_args::desired(project, &network, &wallets)?;
+        let rendered = self.wait.then(|| self.render(project)).transpose()?;
         self.cluster.access(&network).run(project, async |cluster| {
             let monitor = Monitor {
                 commands: live_args::commands(project, &cluster),
                 live: Live::new(desired, wallets, cluster),
+                rendered,
                 format: self.output,
                 reporter: project.reporter.clone(),
             };
             let until = Instant::now() + self.timeout;
-            let mut status = current(&monitor.live, &monitor.commands).await?;
+            let mut status = monitor.status().await?;
             if self.watch {
                 return monitor.watch(status, files, project).await;
             }
@@ -94,11 +113,21 @@ pub(super) async fn current(live: &Live, commands: &Commands) -> Result<Status, 
 }
 
 impl Monitor {
+    async fn status(&self) -> Result<Status, cluster::Error> {
+        let observed = self.live.examine().await?;
+        let now = OffsetDateTime::now_utc();
+        let mut status = Status::new(&self.live.desired, &observed, &self.commands, now);
+        if let Some(rendered) = &self.rendered {
+            status.require_files(rendered, &observed, &self.commands);
+        }
+        Ok(status)
+    }
+
     /// The next status. A cluster that has answered before may come back.
     async fn next(&self) -> Status {
         loop {
             sleep(POLL_PERIOD).await;
-            match current(&self.live, &self.commands).await {
+            match self.status().await {
                 Ok(status) => return status,
                 Err(error) => report::error(format!("warning: {}", one_line(&error.to_string()))),
             }
@@ -108,7 +137,13 @@ impl Monitor {
     /// Updates `status` until it is healthy, or until waiting cannot help.
     async fn wait(&self, status: &mut Status) {
         let mut reported = None;
+        let mut stuck_since: Option<Instant> = None;
         while let Some(first) = status.awaited() {
+            if !status.is_stuck() {
+                stuck_since = None;
+            } else if stuck_since.get_or_insert_with(Instant::now).elapsed() > GRACE_PERIOD {
+                return;
+            }
             if reported.replace(first.message.clone()).as_ref() != Some(&first.message) {
                 let headline = text::headline(first);
                 self.reporter.line(format!("waiting: {headline}"));

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: blue
   annotations:
-    checksum/manifest: sha256-4cb182a29bd0de51e2fc
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-fcfd10dc788d41679014
 data:
   20-local.ini: |
     [chttpd]

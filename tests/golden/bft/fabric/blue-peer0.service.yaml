@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: blue
   annotations:
-    checksum/manifest: sha256-a7e3f4b0d5eb8f299af5
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-8633c519c55822eb5515
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

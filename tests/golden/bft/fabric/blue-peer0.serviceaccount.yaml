@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: blue
   annotations:
-    checksum/manifest: sha256-dca0c504ec6aa12f3819
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-a90f2e68485a461b4d6e
 automountServiceAccountToken: false

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: east
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-6d2420dc48fad2ae8162
+    checksum/manifest: sha256-ec86acd6224d538f46d1
 spec:
   type: ClusterIP
   selector:

@@ -14,7 +14,9 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: east
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-5683018c59e8b59ecc99
+    checksum/manifest: sha256-a05b0a32c4108e0b111b
 automountServiceAccountToken: false

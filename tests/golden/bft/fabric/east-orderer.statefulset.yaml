@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: east
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-9c8fa855a48b00f73542
+    checksum/manifest: sha256-07b4a8c3c87ac656861d
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -220,6 +222,8 @@ spec:
               value: /var/hyperledger/production/orderer/etcdraft/wal
             - name: ORDERER_CONSENSUS_SNAPDIR
               value: /var/hyperledger/production/orderer/etcdraft/snapshot
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7050

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: north
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-6852ef29b4bcf90164f6
+    checksum/manifest: sha256-f9d63b328c9e83805ed4
 spec:
   type: ClusterIP
   selector:

@@ -14,7 +14,9 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: north
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-cba8399b59c99ab0af34
+    checksum/manifest: sha256-b82e140795752c9815e1
 automountServiceAccountToken: false

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: north
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-776095ab034c4ab4965b
+    checksum/manifest: sha256-7bdb506f035b2bde0f9d
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -220,6 +222,8 @@ spec:
               value: /var/hyperledger/production/orderer/etcdraft/wal
             - name: ORDERER_CONSENSUS_SNAPDIR
               value: /var/hyperledger/production/orderer/etcdraft/snapshot
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7050

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: red
   annotations:
-    checksum/manifest: sha256-394d10a11e61903fceff
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-df92fb12604b35a3f81d
 data:
   20-local.ini: |
     [chttpd]

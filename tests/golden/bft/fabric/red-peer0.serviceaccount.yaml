@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: red
   annotations:
-    checksum/manifest: sha256-3aac81f4aaabc951fbef
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-a3ede9621eb98f3be008
 automountServiceAccountToken: false

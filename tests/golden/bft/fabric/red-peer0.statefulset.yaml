@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: red
   annotations:
-    checksum/manifest: sha256-bdc377125b1f3bf4dee2
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-456db926ae5e5d9a5aea
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -244,6 +248,8 @@ spec:
                 secretKeyRef:
                   name: red-peer0-couchdb
                   key: password
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7051

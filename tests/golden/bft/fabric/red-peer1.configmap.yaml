@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: red
   annotations:
-    checksum/manifest: sha256-7f4d705ea88b79822d8b
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-6e6d334f75ced8ce5508
 data:
   20-local.ini: |
     [chttpd]

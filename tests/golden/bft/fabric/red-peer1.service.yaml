@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: red
   annotations:
-    checksum/manifest: sha256-ec45ee9261073f62164c
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-32637a20242ee5f3a409
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

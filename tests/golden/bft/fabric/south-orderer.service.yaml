@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: south
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-3138b65f25db922516c9
+    checksum/manifest: sha256-183dcece68e45af65eff
 spec:
   type: ClusterIP
   selector:

@@ -14,7 +14,9 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: south
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-88fb48309b0579d424f2
+    checksum/manifest: sha256-f85635030cc9710c0404
 automountServiceAccountToken: false

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: south
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-e79844f20c430f6e988f
+    checksum/manifest: sha256-6400fb1f2d55ec1512b6
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -220,6 +222,8 @@ spec:
               value: /var/hyperledger/production/orderer/etcdraft/wal
             - name: ORDERER_CONSENSUS_SNAPDIR
               value: /var/hyperledger/production/orderer/etcdraft/snapshot
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7050

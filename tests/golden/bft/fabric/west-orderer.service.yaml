@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: west
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b95162ef3466e62c873f
+    checksum/manifest: sha256-3cbc1b8e766a841a6f00
 spec:
   type: ClusterIP
   selector:

@@ -14,7 +14,9 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: west
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-8b6d1f6185844df517a1
+    checksum/manifest: sha256-03252b2aa60b52a570b7
 automountServiceAccountToken: false

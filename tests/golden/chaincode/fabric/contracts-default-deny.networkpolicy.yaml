@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-194a0856f03cadd1fbba
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-e1e358c0f810fe281280
 spec:
   podSelector:
     matchLabels:

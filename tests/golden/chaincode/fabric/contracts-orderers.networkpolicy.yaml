@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-8d744d5f732982146b3d
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-289ae3fb90683a0d5475
 spec:
   podSelector:
     matchLabels:

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b1e0e0cde273308098b4
+    checksum/manifest: sha256-08f168ecc79832314192
 spec:
   type: ClusterIP
   selector:

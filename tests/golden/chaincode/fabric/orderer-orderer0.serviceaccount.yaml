@@ -14,7 +14,9 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c4c96f0352a9f5d045f6
+    checksum/manifest: sha256-679f6751d371317e73a5
 automountServiceAccountToken: false

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org1
   annotations:
-    checksum/manifest: sha256-33cc6f790054c9f0afdf
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-74dca25fb219720276c3
 spec:
   podSelector:
     matchLabels:

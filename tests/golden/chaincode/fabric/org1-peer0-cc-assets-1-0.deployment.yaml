@@ -14,10 +14,11 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org1
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-e9099af968b4100dd7f2
+    checksum/manifest: sha256-e9e63e0194942bd6261f
 spec:
   replicas: 1
   strategy:

@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org1
   annotations:
-    checksum/manifest: sha256-870f9c60facfc4b5e94f
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-70b442d86922e97c8f70
 automountServiceAccountToken: false

@@ -14,10 +14,11 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org1
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-48ac672f06a1360e3ffb
+    checksum/manifest: sha256-f3df4e5d33a2a4887085
 spec:
   replicas: 1
   strategy:

@@ -14,8 +14,9 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org1
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-0dbe79e07d416a59ac45
+    checksum/manifest: sha256-22409ff505e204e6f603
 automountServiceAccountToken: false

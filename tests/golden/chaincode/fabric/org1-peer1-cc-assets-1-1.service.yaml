@@ -14,10 +14,11 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org1
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-d3245f69b66e517acc6c
+    checksum/manifest: sha256-33ab02e5a82e2f364e54
 spec:
   type: ClusterIP
   selector:

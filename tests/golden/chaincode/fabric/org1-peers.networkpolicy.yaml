@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org1
   annotations:
-    checksum/manifest: sha256-fdce27e503ee52ba2764
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-d41dfa1a64333aa5b7e9
 spec:
   podSelector:
     matchLabels:

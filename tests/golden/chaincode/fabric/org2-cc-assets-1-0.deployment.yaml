@@ -14,10 +14,11 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org2
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-81acc9dccced475ead77
+    checksum/manifest: sha256-299d42f222be855f67bc
 spec:
   replicas: 1
   strategy:

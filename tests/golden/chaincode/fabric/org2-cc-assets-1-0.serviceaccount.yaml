@@ -14,8 +14,9 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org2
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b7e1594f15bbd82f29b6
+    checksum/manifest: sha256-165f1bf27fa5e4b73339
 automountServiceAccountToken: false

@@ -14,10 +14,11 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org2
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-5f3c100063f9a1677348
+    checksum/manifest: sha256-90f84632810d59609ad6
 spec:
   replicas: 1
   strategy:

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org2
   annotations:
-    checksum/manifest: sha256-4a5ca72dfd004588c904
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-06292f755cb29f6ea245
 spec:
   podSelector:
     matchLabels:

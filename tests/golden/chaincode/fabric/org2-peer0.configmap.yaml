@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org2
   annotations:
-    checksum/manifest: sha256-6e5f0f2721bdf31f1a88
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-ba211460700a08313c9a
 data:
   20-local.ini: |
     [chttpd]

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org2
   annotations:
-    checksum/manifest: sha256-0d1f36de35312b6097de
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-265e8c48dec84f1041bb
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

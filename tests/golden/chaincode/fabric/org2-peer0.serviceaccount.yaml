@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org2
   annotations:
-    checksum/manifest: sha256-24463a464adafc4c836c
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-789907d55c99266048d8
 automountServiceAccountToken: false

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-530bb1ee67a7fa50534d
+    checksum/manifest: sha256-5081cf41c4e1a3a84877
 spec:
   type: ClusterIP
   selector:

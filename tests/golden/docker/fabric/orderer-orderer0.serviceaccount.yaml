@@ -14,7 +14,9 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-d260cc452d614cd8aa0d
+    checksum/manifest: sha256-62bc8c2933014cf11f75
 automountServiceAccountToken: false

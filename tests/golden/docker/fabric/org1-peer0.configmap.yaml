@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org1
   annotations:
-    checksum/manifest: sha256-0e74df68d7111dd9238d
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-8daa44038983b690c1c0
 data:
   20-local.ini: |
     [chttpd]

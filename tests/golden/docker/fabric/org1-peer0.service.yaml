@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org1
   annotations:
-    checksum/manifest: sha256-c1867a7e84bc67e43eba
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-a6ab8f46332080ea5e10
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

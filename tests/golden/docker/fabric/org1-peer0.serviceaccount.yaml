@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org1
   annotations:
-    checksum/manifest: sha256-0b50c1b04683f6cd0bff
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-572d70ae3c324aaf8121
 automountServiceAccountToken: false

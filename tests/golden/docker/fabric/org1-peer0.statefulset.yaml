@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org1
   annotations:
-    checksum/manifest: sha256-31a523212aae91928ab6
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-c01114f157f7e0846769
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -210,6 +214,8 @@ spec:
               value: '{"peername":"org1-peer0"}'
             - name: CORE_VM_ENDPOINT
               value: unix:///var/run/dind/docker.sock
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7051

@@ -14,10 +14,11 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org2
   annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-36bb295cf86785592eca
+    checksum/manifest: sha256-4eb08ba8dc6dbb4640dd
 spec:
   accessModes:
     - ReadWriteOnce

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org2
   annotations:
-    checksum/manifest: sha256-4dc12aa6e04a36b849c2
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-1a817033833ca23a2276
 data:
   20-local.ini: |
     [chttpd]

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org2
   annotations:
-    checksum/manifest: sha256-406397832f2b3370253c
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-8a7f08b9c1069733a96b
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

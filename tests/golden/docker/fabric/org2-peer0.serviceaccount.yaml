@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org2
   annotations:
-    checksum/manifest: sha256-730769bc17569d3e92f9
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-620e7a5ee26adfbd973b
 automountServiceAccountToken: false

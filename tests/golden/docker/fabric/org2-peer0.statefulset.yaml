@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org2
   annotations:
-    checksum/manifest: sha256-36c81bdaf35a77eaad0f
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-3ea6c93cdca84a4572bd
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -167,6 +171,8 @@ spec:
               value: '{"peername":"org2-peer0"}'
             - name: CORE_VM_ENDPOINT
               value: tcp://org2-docker.fabric.svc.cluster.local:2375
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7051

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org3
   annotations:
-    checksum/manifest: sha256-908954fd0b8741ffadbf
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-61b06851d4bbcb9b9d71
 data:
   20-local.ini: |
     [chttpd]

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org3
   annotations:
-    checksum/manifest: sha256-b23cdc1b29c0bfbeeb33
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-ca51a5de982b2bc7cae6
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org3
   annotations:
-    checksum/manifest: sha256-69433d02f5d7df935ec4
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-d9ffe2902dfbe9335ee7
 automountServiceAccountToken: false

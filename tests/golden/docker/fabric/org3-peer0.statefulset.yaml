@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: org3
   annotations:
-    checksum/manifest: sha256-cdd9391b06007dcd9b1e
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-2b5a2b6ceb0311ffcb9a
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -173,6 +177,8 @@ spec:
               value: '{"peername":"org3-peer0"}'
             - name: CORE_VM_ENDPOINT
               value: unix:///var/run/dind/docker.sock
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7051

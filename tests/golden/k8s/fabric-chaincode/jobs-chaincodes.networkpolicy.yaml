@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric-chaincode
     app.kubernetes.io/part-of: jobs
   annotations:
-    checksum/manifest: sha256-6adc1aa64583cca42fee
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-728311ea3288f0be4f6b
 spec:
   podSelector:
     matchLabels:

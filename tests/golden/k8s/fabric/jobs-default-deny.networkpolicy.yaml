@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: jobs
   annotations:
-    checksum/manifest: sha256-96935568c5a3c63c59f6
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-4e119385e64c730908bd
 spec:
   podSelector:
     matchLabels:

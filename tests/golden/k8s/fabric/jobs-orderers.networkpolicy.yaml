@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: jobs
   annotations:
-    checksum/manifest: sha256-be6d196e5bb47e9f9b18
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-ea5957da5a7451b4e503
 spec:
   podSelector:
     matchLabels:

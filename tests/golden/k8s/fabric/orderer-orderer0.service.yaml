@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: jobs
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-56609a9c4a727dbafa71
+    checksum/manifest: sha256-00a9be397ec58abee155
 spec:
   type: ClusterIP
   selector:

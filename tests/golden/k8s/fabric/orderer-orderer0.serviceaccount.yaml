@@ -14,7 +14,9 @@ metadata:
     app.kubernetes.io/part-of: jobs
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-16ccc2219fc69a80b0af
+    checksum/manifest: sha256-1fc455fec5630ef85d41
 automountServiceAccountToken: false

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: jobs
     org: org1
   annotations:
-    checksum/manifest: sha256-8d203a6d6992cc7448c5
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-c0ae408055fe61707093
 data:
   20-local.ini: |
     [chttpd]

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: jobs
     org: org1
   annotations:
-    checksum/manifest: sha256-48274dceefe5531e23aa
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-a387145dbd9b81230b87
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

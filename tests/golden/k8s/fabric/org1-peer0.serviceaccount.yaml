@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: jobs
     org: org1
   annotations:
-    checksum/manifest: sha256-e001be05447abfa7bcc9
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-30deb8ad140e7f96c41c
 automountServiceAccountToken: false

@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: jobs
     org: org1
   annotations:
-    checksum/manifest: sha256-47a129838eccb7032d81
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-7e81d6a114e6198edd84
 automountServiceAccountToken: false

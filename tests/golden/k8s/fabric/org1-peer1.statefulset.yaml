@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: jobs
     org: org1
   annotations:
-    checksum/manifest: sha256-a046cda9f97a61abb008
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-87f93d4f70b4af8479e3
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -274,6 +278,8 @@ spec:
                 secretKeyRef:
                   name: org1-peer1-couchdb
                   key: password
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7051

@@ -421,7 +421,7 @@ data:
     : "${TIMEOUT:=600}" "${PAUSE:=1}"
     work=$(mktemp -d)
     files=$work/files
-    channel='' org='' chaincode=''
+    channel='' org='' chaincode='' waited=0
 
     # Functions return values on stdout and reasons on stderr, so the log has its own descriptor.
     exec 3>&1
@@ -678,6 +678,24 @@ data:
       api DELETE "$1" --data '{"propagationPolicy": "Background", "preconditions": {'"${2:-}"'}}' >/dev/null
     }
 
+    # A channel must not start with addresses that do not resolve. A cluster can serve several domains,
+    # so another name is not enough to stop. Usage: check_domain RESOLV_CONF
+    check_domain() {
+      local wanted found pattern='[[:space:]]svc\.([^[:space:]]+)'
+      [[ -r $1 && $(<"$1") =~ $pattern ]] || return 0
+      found=${BASH_REMATCH[1]%.}
+      wanted=$(get .cluster_domain)
+      if [[ $found != "$wanted" ]] && resolves "$found" && ! resolves "$wanted"; then
+        stop "the cluster has another DNS domain: set \`clusterDomain: $found\` in values.yaml. If the \
+    network has never run, then run \`fabkube destroy --delete-volumes\`, and deploy \`fabkube render --new-network\`"
+      fi
+    }
+
+    # curl exits with 6 if DNS does not know the host.
+    resolves() {
+      curl --silent --noproxy '*' --max-time 30 "https://kubernetes.default.svc.$1./" >/dev/null || (($? != 6))
+    }
+
     # kubectl never runs a Job twice. So each Job deletes the others, which then run again after an undo.
     # The list comes first: a newer Job is created only after the ConfigMap has its name.
     replace_jobs() {
@@ -774,10 +792,13 @@ data:
     source "$scripts/_chaincodes.sh"
 
     main() {
+      # A proxy that the platform injects cannot reach the nodes.
+      export NO_PROXY='*'
       trap finish EXIT
       trap 'exit 143' TERM
       await "the earlier Jobs were not replaced" replace_jobs
       await "the ConfigMaps did not get the right files" copy_files
+      check_domain /etc/resolv.conf
       await "the volumes could not be listed" check_owner
       await "the records could not be read" exclusively for_each_channel check_record
       await "the manifests were not applied" has_manifests
@@ -1089,7 +1110,7 @@ data:
       check_no_other_writer
       with_record "$@" >"$work/$channel.sent"
       if cmp --silent "$work/$channel.record" "$work/$channel.sent"; then return; fi
-      get '{apiVersion: "v1", kind: "ConfigMap", metadata: {name: channel.record, labels: .record_labels},
+      get '{apiVersion: "v1", kind: "ConfigMap", metadata: {name: channel.record, labels: .record_labels, annotations: .record_annotations},
         data: {format: "1", "first-blocks": (.first_blocks | join(" ")), digests: ($new[0] | print_record)}}' \
         --slurpfile new "$work/$channel.sent" |
         api PATCH "$config_maps/$(get channel.record)?fieldManager=fabkube&force=true" --data @- >/dev/null

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-0dd909a3bf
+  name: ordered-by-kafka-job-17dd21548a
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -12,6 +12,9 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
+  annotations:
+    argocd.argoproj.io/sync-options: Force=true,ServerSideApply=false
+    kustomize.toolkit.fluxcd.io/force: enabled
 spec:
   backoffLimit: 6
   podFailurePolicy:
@@ -37,6 +40,9 @@ spec:
         app.kubernetes.io/name: fabric-flow
         app.kubernetes.io/part-of: ordered-by-kafka
         fabkube/job: ordered-by-kafka
+      annotations:
+        linkerd.io/inject: disabled
+        sidecar.istio.io/inject: "false"
     spec:
       restartPolicy: Never
       serviceAccountName: ordered-by-kafka-job
@@ -61,7 +67,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "db7ca3016b6205bcc5aec37135f1d9c5dd4c36a1963732e31cf9cbec47673156"
+            - "5b3f47193fe5c3d24af0618ae9f1fb7057fc3b5a79f43a1d9d9e622e460bfc92"
           env:
             - name: NAMESPACE
               value: ord
@@ -73,7 +79,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "982bdfe02555a1bc1beb0b09f1bae89cc94ef2293373952f19a45a87678e1d72"
+              value: "bbc3428f5c0c20fd8f1757b2a9efc559100486b84bcf579655b9a30453898eff"
           resources:
             requests:
               cpu: 50m

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-01b233961df92d5915cf
+    checksum/manifest: sha256-0168521d8550bed5a185
 spec:
   type: ClusterIP
   selector:

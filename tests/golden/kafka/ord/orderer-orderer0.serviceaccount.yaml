@@ -14,7 +14,9 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-6025ab4218a03dcea5c1
+    checksum/manifest: sha256-592cf4d6be5dc34d2a57
 automountServiceAccountToken: false

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c3fbc6ca71364497814b
+    checksum/manifest: sha256-aa57ca3d09eaa67fdf70
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -223,6 +225,8 @@ spec:
               value: /var/hyperledger/production/orderer/etcdraft/wal
             - name: ORDERER_CONSENSUS_SNAPDIR
               value: /var/hyperledger/production/orderer/etcdraft/snapshot
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7050

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-7df70f9ed5032bcd6dd3
+    checksum/manifest: sha256-f7790e1551098265fdae
 spec:
   type: ClusterIP
   selector:

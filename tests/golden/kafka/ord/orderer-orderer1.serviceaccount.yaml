@@ -14,7 +14,9 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-3e5fca2dd3a1fe4d5642
+    checksum/manifest: sha256-fe5d36b0758be66c564b
 automountServiceAccountToken: false

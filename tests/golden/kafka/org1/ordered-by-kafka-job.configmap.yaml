@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
 data:
-  current: ordered-by-kafka-job-21010251ab
+  current: ordered-by-kafka-job-bcadd01ed0

@@ -14,7 +14,10 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     org: org1
   annotations:
-    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
   password: ZWNmZDk2N2FlYTNlZDUwNTZiODExMDE0ZDNmMTNhNTU=

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     org: org1
   annotations:
-    checksum/manifest: sha256-35c7796ac407ef9b040f
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-2f2155cc8ccd9a838051
 data:
   20-local.ini: |
     [chttpd]

@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     org: org1
   annotations:
-    checksum/manifest: sha256-211897ed8b4ea2bf37c4
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-cc2dcd45076e22e2b92e
 automountServiceAccountToken: false

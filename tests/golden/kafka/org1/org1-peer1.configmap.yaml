@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     org: org1
   annotations:
-    checksum/manifest: sha256-02c12a681d4ff2784468
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-a504763a21b2e0945ac9
 data:
   20-local.ini: |
     [chttpd]

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     org: org1
   annotations:
-    checksum/manifest: sha256-17225f3fc413ad3ca3b6
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-f784a87042d9366d7722
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

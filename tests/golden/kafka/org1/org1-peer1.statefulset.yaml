@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     org: org1
   annotations:
-    checksum/manifest: sha256-8556a2cc84703e59ba04
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-2b050520431a781d6f6e
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -284,6 +288,8 @@ spec:
                 secretKeyRef:
                   name: org1-peer1-couchdb
                   key: password
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7051

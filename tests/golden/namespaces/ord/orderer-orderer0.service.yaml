@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: apart
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-2786dc43ee235000dcff
+    checksum/manifest: sha256-4afe0a5907349c47fdfb
 spec:
   type: ClusterIP
   selector:

@@ -14,7 +14,9 @@ metadata:
     app.kubernetes.io/part-of: apart
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c28e0062a592d028cb20
+    checksum/manifest: sha256-5fdec528f73519f79740
 automountServiceAccountToken: false

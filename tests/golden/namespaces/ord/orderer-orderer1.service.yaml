@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: apart
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-62b5a8fd87616e7fc18b
+    checksum/manifest: sha256-b65ce00d828bfd26f1a1
 spec:
   type: ClusterIP
   selector:

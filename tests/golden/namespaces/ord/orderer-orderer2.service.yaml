@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: apart
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b50594d88cf9be1bab9d
+    checksum/manifest: sha256-61a04abfec5040c4dae6
 spec:
   type: ClusterIP
   selector:

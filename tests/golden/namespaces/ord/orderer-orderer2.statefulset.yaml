@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: apart
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-62f5ccc11d12142ab917
+    checksum/manifest: sha256-ee495825148b804ff91a
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -214,6 +216,8 @@ spec:
               value: /var/hyperledger/production/orderer/etcdraft/wal
             - name: ORDERER_CONSENSUS_SNAPDIR
               value: /var/hyperledger/production/orderer/etcdraft/snapshot
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7050

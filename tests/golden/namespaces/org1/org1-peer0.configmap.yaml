@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: apart
     org: org1
   annotations:
-    checksum/manifest: sha256-8becf223ed3e33a207a9
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-629850c799a3fe9dc3d8
 data:
   20-local.ini: |
     [chttpd]

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: apart
     org: org1
   annotations:
-    checksum/manifest: sha256-87d280bfb79cd86e1bad
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-f393c4b38371181e6065
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

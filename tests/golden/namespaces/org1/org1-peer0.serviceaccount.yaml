@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: apart
     org: org1
   annotations:
-    checksum/manifest: sha256-b2d5552dd1825ff53d59
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-dfa74597245633f23def
 automountServiceAccountToken: false

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: apart
     org: org1
   annotations:
-    checksum/manifest: sha256-cee561d14a9c548d4c1d
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-0174330b4efe230cf068
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -244,6 +248,8 @@ spec:
                 secretKeyRef:
                   name: org1-peer0-couchdb
                   key: password
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7051

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: apart
     org: org1
   annotations:
-    checksum/manifest: sha256-8d11280b0bc7a16a1fd6
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-4cf67de0ab322188a9c8
 data:
   20-local.ini: |
     [chttpd]

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: apart
     org: org1
   annotations:
-    checksum/manifest: sha256-3dd70cff1d7ac678b6b3
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-40b4117de8a3d950c6c4
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: orderer
   annotations:
-    checksum/manifest: sha256-246194b5c389a996a113
+    checksum/manifest: sha256-c18603ccafc94ae2d639
 spec:
   replicas: 1
   selector:
@@ -81,6 +81,8 @@ spec:
               value: info
             - name: ENDPOINTS
               value: /etc/hyperledger/roots/endpoints.sh
+            - name: NO_PROXY
+              value: "*"
             - name: HOME
               value: /work
             - name: CORE_PEER_LOCALMSPID

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4872b67d9818325d6ff7
+    checksum/manifest: sha256-4c2aae6ff76c205ca7c8
 spec:
   type: NodePort
   selector:

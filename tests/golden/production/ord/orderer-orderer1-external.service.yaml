@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-04c7dca807e394d1db02
+    checksum/manifest: sha256-b2843205ab3f3b3d09f7
 spec:
   type: NodePort
   selector:

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-22dbebfe9d71c50f74d3
+    checksum/manifest: sha256-4e0d35fa205016f483fb
 spec:
   type: ClusterIP
   selector:

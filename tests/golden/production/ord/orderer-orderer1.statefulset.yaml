@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-ccb78fbddcf9c64f8234
+    checksum/manifest: sha256-85f2d1f8cbb0fe7c6334
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -247,6 +249,8 @@ spec:
               value: /var/hyperledger/production/orderer/etcdraft/wal
             - name: ORDERER_CONSENSUS_SNAPDIR
               value: /var/hyperledger/production/orderer/etcdraft/snapshot
+            - name: NO_PROXY
+              value: "*"
             - name: GOMEMLIMIT
               value: 1800MiB
           ports:

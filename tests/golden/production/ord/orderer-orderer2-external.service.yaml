@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-fd18803a405d077de35a
+    checksum/manifest: sha256-769fd8ad0bdd132109f9
 spec:
   type: NodePort
   selector:

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: trade
   annotations:
-    checksum/manifest: sha256-fde38fc9ad792752067f
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-632b010dbb91bcf810ed
 spec:
   podSelector:
     matchLabels:

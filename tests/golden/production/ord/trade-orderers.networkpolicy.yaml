@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: trade
   annotations:
-    checksum/manifest: sha256-a23179ff5ea5a717e800
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-99680316b71cf8b08e92
 spec:
   podSelector:
     matchLabels:

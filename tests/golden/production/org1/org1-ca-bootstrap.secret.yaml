@@ -13,6 +13,11 @@ metadata:
     app.kubernetes.io/name: fabric-ca
     app.kubernetes.io/part-of: trade
     org: org1
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 type: kubernetes.io/basic-auth
 data:
   password: Zjc3MjM2NDU5YjZlZDU0NjA2NDhmODZhYWVmYzI4YjI=

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org1
   annotations:
-    checksum/manifest: sha256-7245ec2d32fd84c387dd
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-943a5f8535b26da992d9
 spec:
   podSelector:
     matchLabels:

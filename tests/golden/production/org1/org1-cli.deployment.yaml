@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org1
   annotations:
-    checksum/manifest: sha256-df101b4a380a461cb4b7
+    checksum/manifest: sha256-b5998e0feaf1abae18ef
 spec:
   replicas: 1
   selector:
@@ -81,6 +81,8 @@ spec:
               value: info
             - name: ENDPOINTS
               value: /etc/hyperledger/roots/endpoints.sh
+            - name: NO_PROXY
+              value: "*"
             - name: HOME
               value: /work
             - name: CORE_PEER_LOCALMSPID

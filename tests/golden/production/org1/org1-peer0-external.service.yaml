@@ -15,7 +15,11 @@ metadata:
     org: org1
   annotations:
     example.com/load-balancer: internal
-    checksum/manifest: sha256-ba5a5b47979e3120b88d
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-e9a3073cce6e489bed8e
 spec:
   type: LoadBalancer
   loadBalancerSourceRanges:

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org1
   annotations:
-    checksum/manifest: sha256-47fecd7cd41d5003452e
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-6a383348d7061f1d46e7
 data:
   20-local.ini: |
     [chttpd]

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org1
   annotations:
-    checksum/manifest: sha256-129ef2c22a63ff3e07c4
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-4fbdf39bfcead0e1bb24
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -15,7 +15,11 @@ metadata:
     org: org1
   annotations:
     example.com/load-balancer: internal
-    checksum/manifest: sha256-52210c3693d7457ef4e9
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-c2f7b7e2de359fe56349
 spec:
   type: LoadBalancer
   loadBalancerSourceRanges:

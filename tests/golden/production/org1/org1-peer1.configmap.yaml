@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org1
   annotations:
-    checksum/manifest: sha256-5576199c9fe81005ad4c
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-9d2e8fcd428b60906382
 data:
   20-local.ini: |
     [chttpd]

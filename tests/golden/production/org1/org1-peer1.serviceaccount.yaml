@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org1
   annotations:
-    checksum/manifest: sha256-19ddc915d3b7db012bfd
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-c54029a0a3c453886830
 automountServiceAccountToken: false

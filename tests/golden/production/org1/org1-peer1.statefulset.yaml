@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org1
   annotations:
-    checksum/manifest: sha256-1d157292220078f73434
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-d8edfc9b9b6859bfe606
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -279,6 +283,8 @@ spec:
                 secretKeyRef:
                   name: org1-peer1-couchdb
                   key: password
+            - name: NO_PROXY
+              value: "*"
             - name: GOMEMLIMIT
               value: 3600MiB
           ports:

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: trade
   annotations:
-    checksum/manifest: sha256-0ea9b71a71c9361a2631
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-89f3f5c29bbe7d74bd8f
 spec:
   podSelector:
     matchLabels:

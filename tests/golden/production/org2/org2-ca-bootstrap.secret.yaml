@@ -13,6 +13,11 @@ metadata:
     app.kubernetes.io/name: fabric-ca
     app.kubernetes.io/part-of: trade
     org: org2
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 type: kubernetes.io/basic-auth
 data:
   password: MmIyMWI4OGQ1NjIyZTQxNGI2ZDdkYWZkYTI3Njg3M2U=

@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org2
   annotations:
-    checksum/manifest: sha256-ec4363d28edf394d478d
+    checksum/manifest: sha256-3c6ad01861e367e3df37
 spec:
   replicas: 1
   selector:
@@ -81,6 +81,8 @@ spec:
               value: info
             - name: ENDPOINTS
               value: /etc/hyperledger/roots/endpoints.sh
+            - name: NO_PROXY
+              value: "*"
             - name: HOME
               value: /work
             - name: CORE_PEER_LOCALMSPID

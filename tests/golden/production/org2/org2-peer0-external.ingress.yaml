@@ -18,7 +18,11 @@ metadata:
     haproxy.org/ssl-passthrough: "true"
     nginx.ingress.kubernetes.io/backend-protocol: GRPCS
     nginx.ingress.kubernetes.io/ssl-passthrough: "true"
-    checksum/manifest: sha256-5187c38c989acb193c6f
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-9d08bea954bbecc75783
 spec:
   ingressClassName: haproxy
   tls:

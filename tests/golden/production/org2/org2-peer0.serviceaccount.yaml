@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org2
   annotations:
-    checksum/manifest: sha256-1782d037050a222c4c4c
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-66e4726e8989cd7dca08
 automountServiceAccountToken: false

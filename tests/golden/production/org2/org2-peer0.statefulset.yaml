@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org2
   annotations:
-    checksum/manifest: sha256-b7816cefa43270e08d4a
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-ef02dbf8f6b6eb7eedeb
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -279,6 +283,8 @@ spec:
                 secretKeyRef:
                   name: org2-peer0-couchdb
                   key: password
+            - name: NO_PROXY
+              value: "*"
             - name: GOMEMLIMIT
               value: 3600MiB
           ports:

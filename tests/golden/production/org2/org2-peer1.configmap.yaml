@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org2
   annotations:
-    checksum/manifest: sha256-678aa6b25e3e1b013cc3
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-a3e3ef6eaeb1abc8d012
 data:
   20-local.ini: |
     [chttpd]

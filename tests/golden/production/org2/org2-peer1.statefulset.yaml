@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: org2
   annotations:
-    checksum/manifest: sha256-8cca48f2c972f764e155
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-0b2a61f62b8f2afc6a54
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -279,6 +283,8 @@ spec:
                 secretKeyRef:
                   name: org2-peer1-couchdb
                   key: password
+            - name: NO_PROXY
+              value: "*"
             - name: GOMEMLIMIT
               value: 3600MiB
           ports:

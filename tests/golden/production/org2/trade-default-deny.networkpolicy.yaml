@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: trade
   annotations:
-    checksum/manifest: sha256-322e1e804ed09692097a
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-772692fc63ab52a5e23a
 spec:
   podSelector:
     matchLabels:

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-76d3a36ed024247c73f1
+    checksum/manifest: sha256-6e7e27d44f5f3495f72e
 spec:
   type: ClusterIP
   selector:

@@ -14,7 +14,9 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a6166fc2f78b3d072a28
+    checksum/manifest: sha256-7b88be4435855a2a4325
 automountServiceAccountToken: false

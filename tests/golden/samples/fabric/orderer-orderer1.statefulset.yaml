@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-fe686cb043c728d1c7e1
+    checksum/manifest: sha256-c819f9889480eefc8f5a
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -213,6 +215,8 @@ spec:
               value: /var/hyperledger/production/orderer/etcdraft/wal
             - name: ORDERER_CONSENSUS_SNAPDIR
               value: /var/hyperledger/production/orderer/etcdraft/snapshot
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7050

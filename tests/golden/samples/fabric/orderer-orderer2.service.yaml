@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-8b7da1c184d79bc6aceb
+    checksum/manifest: sha256-7423163cb0bcd08ef710
 spec:
   type: ClusterIP
   selector:

@@ -14,7 +14,9 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a93ae844b96379ea71d5
+    checksum/manifest: sha256-b6482ee044fb7bb4c500
 automountServiceAccountToken: false

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: org1
   annotations:
-    checksum/manifest: sha256-a1b6d75e77b146971619
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-cff4a3a3a4d2150c5225
 data:
   20-local.ini: |
     [chttpd]

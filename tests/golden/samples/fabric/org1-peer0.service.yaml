@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: org1
   annotations:
-    checksum/manifest: sha256-80b5de1595e7d9510cac
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-b1842ac6c318ee101649
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

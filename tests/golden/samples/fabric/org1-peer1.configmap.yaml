@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: org1
   annotations:
-    checksum/manifest: sha256-db773e999cb96402e4fc
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-384288225cff1e4b515b
 data:
   20-local.ini: |
     [chttpd]

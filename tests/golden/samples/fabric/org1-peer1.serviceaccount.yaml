@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: org1
   annotations:
-    checksum/manifest: sha256-c797b1135f6c3128d320
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-435f25514010052b9c4f
 automountServiceAccountToken: false

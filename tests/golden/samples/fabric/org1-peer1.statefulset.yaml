@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: org1
   annotations:
-    checksum/manifest: sha256-a1fe3a71613a24560bb4
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-4b75eaa069b78e71310e
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -244,6 +248,8 @@ spec:
                 secretKeyRef:
                   name: org1-peer1-couchdb
                   key: password
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7051

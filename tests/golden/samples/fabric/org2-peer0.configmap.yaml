@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: org2
   annotations:
-    checksum/manifest: sha256-01688db3d319db95fb9d
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-5c63066090660ff8702f
 data:
   20-local.ini: |
     [chttpd]

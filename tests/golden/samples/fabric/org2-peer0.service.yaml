@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: org2
   annotations:
-    checksum/manifest: sha256-5dc971a5858b976e7580
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-1e8156f6b26c6eeab253
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: org2
   annotations:
-    checksum/manifest: sha256-20aa0c2caef842779d1a
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-84ec3fbaa867c069ee08
 automountServiceAccountToken: false

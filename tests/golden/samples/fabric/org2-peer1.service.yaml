@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: org2
   annotations:
-    checksum/manifest: sha256-b59674b0d56471d7d265
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-3dc1a4d2e8fc0168fcef
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: org2
   annotations:
-    checksum/manifest: sha256-6ca3e7e9e6c64a3da8ab
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-155eb15854dc795fac03
 automountServiceAccountToken: false

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-97c1fa38cf
+  name: sample-job-70e6315abd
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -12,6 +12,9 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: sample
     fabkube/job: sample
+  annotations:
+    argocd.argoproj.io/sync-options: Force=true,ServerSideApply=false
+    kustomize.toolkit.fluxcd.io/force: enabled
 spec:
   backoffLimit: 6
   podFailurePolicy:
@@ -37,6 +40,9 @@ spec:
         app.kubernetes.io/name: fabric-flow
         app.kubernetes.io/part-of: sample
         fabkube/job: sample
+      annotations:
+        linkerd.io/inject: disabled
+        sidecar.istio.io/inject: "false"
     spec:
       restartPolicy: Never
       serviceAccountName: sample-job
@@ -61,7 +67,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "db7ca3016b6205bcc5aec37135f1d9c5dd4c36a1963732e31cf9cbec47673156"
+            - "5b3f47193fe5c3d24af0618ae9f1fb7057fc3b5a79f43a1d9d9e622e460bfc92"
           env:
             - name: NAMESPACE
               value: fabric
@@ -73,7 +79,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "407c14c60e3b0b121ad8d585a1d7484dc03bf50f5031da7fa126bb8a063c396a"
+              value: "7cc45a617c2827b9a7821e564b29be5468c8ec9afdb6d607143aa8fb9375988e"
           resources:
             requests:
               cpu: 50m

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-820273afbd0d94dbcb4b
+    checksum/manifest: sha256-282899a550868715a279
 spec:
   type: ClusterIP
   selector:

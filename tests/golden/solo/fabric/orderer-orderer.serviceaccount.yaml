@@ -14,7 +14,9 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-dd27e1cae6b118dd4b62
+    checksum/manifest: sha256-a6cb8aab379c18ea3034
 automountServiceAccountToken: false

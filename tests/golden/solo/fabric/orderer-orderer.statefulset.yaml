@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: orderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-20dd43029a6f8618183f
+    checksum/manifest: sha256-43ae036d4283a32c5cb4
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -189,6 +191,8 @@ spec:
               value: /var/hyperledger/production/orderer/etcdraft/wal
             - name: ORDERER_CONSENSUS_SNAPDIR
               value: /var/hyperledger/production/orderer/etcdraft/snapshot
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7050

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: org1
   annotations:
-    checksum/manifest: sha256-47b5c16154ca83168f7f
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-ba221b3cca138292c285
 data:
   20-local.ini: |
     [chttpd]

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: org1
   annotations:
-    checksum/manifest: sha256-c51cfb2b368000584cd2
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-9a9faae7751ad7b24332
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

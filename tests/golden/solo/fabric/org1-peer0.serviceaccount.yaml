@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: org1
   annotations:
-    checksum/manifest: sha256-64a4c55e12fc2f189aa9
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-c25cfc007a147616fef4
 automountServiceAccountToken: false

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: org2
   annotations:
-    checksum/manifest: sha256-7b38f99789f8df07c82e
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-91dc360b2b24c423cf21
 data:
   20-local.ini: |
     [chttpd]

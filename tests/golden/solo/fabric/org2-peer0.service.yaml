@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: org2
   annotations:
-    checksum/manifest: sha256-31dfb9dcea233fe2bf3b
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-2475e8ebd3e337b1a65e
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: org2
   annotations:
-    checksum/manifest: sha256-39febd42ce3e1c133267
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-b40845ce1d33e95e2f3a
 automountServiceAccountToken: false

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: org2
   annotations:
-    checksum/manifest: sha256-a00cfe270e74653612ec
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-b7e344949b95f1b46357
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -204,6 +208,8 @@ spec:
               value: prometheus
             - name: CORE_VM_ENDPOINT
               value: unix:///var/run/dind/docker.sock
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7051

@@ -49,7 +49,8 @@ fn collect(group: &ConfigGroup, found: &mut Vec<HostPort>) {
     }
 }
 
-fn listed(group: &ConfigGroup, key: &str) -> Vec<HostPort> {
+/// The addresses in one value of a group.
+pub(crate) fn listed(group: &ConfigGroup, key: &str) -> Vec<HostPort> {
     let list: OrdererAddresses = group.value(key).unwrap_or_default();
     let addresses = list.addresses.iter();
     addresses.filter_map(|text| text.parse().ok()).collect()

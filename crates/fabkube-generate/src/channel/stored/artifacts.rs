@@ -2,6 +2,7 @@
 
 use super::genesis::{as_created, sha256};
 use super::history::History;
+use super::overrides::OrdererHistory;
 use super::{drift, imported};
 use crate::channel::config::block;
 use crate::channel::encode::groups;
@@ -19,6 +20,8 @@ pub struct Artifacts {
     pub blocks: Vec<ChannelBlock>,
     /// The new files, to report to the user.
     pub made: Vec<String>,
+    /// How the orderers have changed since these blocks.
+    pub orderers: OrdererHistory,
 }
 
 impl Artifacts {
@@ -68,8 +71,12 @@ pub(crate) fn encode(
     let encoding = Encoding::new(network, public, AddressForm::Deployed);
     let mut blocks = Vec::new();
     let mut made = Vec::new();
+    let mut orderers = OrdererHistory::default();
     for (channel, stored) in network.channels_with_block().zip(history.blocks) {
         let group = groups::new_channel_group(channel, encoding, problems)?;
+        let first = stored.as_ref().map_or(&group, |stored| &stored.group);
+        let later = history.orderers.get(&channel.name).cloned();
+        orderers.add(&channel.name, first, later.unwrap_or_default(), &group);
         if let Some(stored) = stored {
             drift::check(&stored, channel, encoding, problems);
             problems.extend(imported::check(&stored, channel, network, group));
@@ -86,7 +93,11 @@ pub(crate) fn encode(
         }
     }
     problems.stop_on_errors()?;
-    Ok(Artifacts { blocks, made })
+    Ok(Artifacts {
+        blocks,
+        made,
+        orderers,
+    })
 }
 
 /// Orderers may have created the channel through a system channel. A second genesis block would

@@ -6,11 +6,12 @@ use super::genesis::{Stored, as_created, sha256};
 use crate::channel::config::consensus::consenters;
 use crate::channel::config::{block, orgs};
 use crate::crypto::{ConsenterKeyKind, KeyInBlock, OrgInBlock, key_fingerprint};
-use fabkube_model::lock::{ChannelLock, Lock};
+use fabkube_model::lock::{ChannelLock, Lock, OrdererStates};
 use fabkube_model::{
     Channel, Code, CreatedBy, HostPort, Network, Place, Problem, Problems, Role, SYSTEM_BLOCK,
     Stop, Store, start_again_or,
 };
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// The stored genesis blocks of a network, and what they contain.
@@ -27,6 +28,8 @@ pub(crate) struct History {
     pub orgs_in_blocks: Vec<OrgInBlock>,
     /// The name of the network's former system channel, if the files no longer define one.
     pub(super) former_system: Option<String>,
+    /// See [`Lock::orderer_history`].
+    pub(super) orderers: BTreeMap<String, OrdererStates>,
 }
 
 impl History {
@@ -73,7 +76,10 @@ pub(crate) fn history(
     lock: &Lock,
     problems: &mut Problems,
 ) -> Result<History, Stop> {
-    let mut history = History::default();
+    let mut history = History {
+        orderers: lock.orderer_history.clone(),
+        ..History::default()
+    };
     let is_system = |channel: &Channel| channel.created_by == CreatedBy::SystemBlock;
     if !network.channels.iter().any(is_system) {
         let known = Some(&lock.system_channel).filter(|name| !name.is_empty());

@@ -9,6 +9,7 @@ mod imported;
 mod brokers;
 mod description;
 mod drift;
+mod overrides;
 
 #[cfg(test)]
 mod tests;

@@ -19,11 +19,13 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) struct Document<'a> {
     /// Why the Job fails at once.
     obstacle: Option<String>,
+    cluster_domain: &'a str,
     /// Those with nodes.
     namespaces: Vec<&'a str>,
     /// The namespaces whose Leases it takes. That of the first keeps all other Jobs out.
     leases: BTreeSet<&'a str>,
     record_labels: Labels,
+    record_annotations: BTreeMap<&'static str, &'static str>,
     /// The checksum of the certificates in the nodes' Secrets.
     certificates: String,
     /// Whether chaincodes have the lifecycle of Fabric 1.4.
@@ -95,9 +97,11 @@ impl<'a> Document<'a> {
         let orgs = job.admins.iter().map(|org| network.org(*org));
         Self {
             obstacle: obstacle(generated, content),
+            cluster_domain: &network.cluster_domain,
             leases: [namespaces.first().copied().unwrap_or(namespace), namespace].into(),
             namespaces,
             record_labels: names::labels(&network.name, "fabkube", names::RECORD, None),
+            record_annotations: names::KEEP.into(),
             certificates,
             instantiates: network
                 .installed_chaincodes()

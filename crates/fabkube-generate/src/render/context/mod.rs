@@ -169,7 +169,7 @@ impl<'a> ScopeBuilder<'a> {
             scopes.push(Box::new(|_| scope));
         }
         for node in network.nodes() {
-            scopes.push(Box::new(move |builder| builder.node(node)));
+            scopes.push(Box::new(move |builder| builder.node(node, artifacts)));
         }
         if let Some(kafka) = &network.kafka {
             scopes.push(Box::new(move |builder| builder.zookeeper(kafka)));
@@ -332,7 +332,7 @@ impl<'a> ScopeBuilder<'a> {
         entries
     }
 
-    fn node(&self, node: &Node) -> Scope {
+    fn node(&self, node: &Node, artifacts: &Artifacts) -> Scope {
         let kind = match node.role {
             Role::Orderer => ScopeKind::Orderer,
             Role::Peer => ScopeKind::Peer,
@@ -376,7 +376,52 @@ impl<'a> ScopeBuilder<'a> {
                 .data
                 .insert("admins.crt".to_owned(), self.public_file(&admins));
         }
+        if node.role == Role::Peer {
+            let overrides = self.address_overrides(node, artifacts, &mut identity);
+            variables.push(("address_overrides", variable(overrides)));
+        }
         variables.push(("identity", variable(identity)));
         self.workload_scope(kind, node, variables)
+    }
+
+    fn is_own_address(&self, address: &str) -> bool {
+        let mut all = self
+            .network
+            .channels
+            .iter()
+            .flat_map(|channel| channel.config.addresses());
+        all.any(|known| known.node.is_some() && known.deployed().to_string() == address)
+    }
+
+    /// The `addressOverrides` of a peer. Adds their CAs to its TLS Secret, which is mounted as a
+    /// whole, so that a new file does not change the pod.
+    fn address_overrides(
+        &self,
+        peer: &Node,
+        artifacts: &Artifacts,
+        identity: &mut secrets::Identity,
+    ) -> Vec<Value> {
+        let mut entries = Vec::new();
+        for known in artifacts.orderers.overrides() {
+            // This would pin the TLS CA of a partner, whose next one peers must learn from the channel.
+            if known.from == known.to && !self.is_own_address(known.to) {
+                continue;
+            }
+            let pem = known.roots.pem.as_slice();
+            let mut entry = json!({ "from": known.from, "to": known.to });
+            if !pem.is_empty() {
+                let file = format!("orderer-{}.crt", known.roots.id);
+                entry["caCertsFile"] = format!("{}/{file}", peer.paths.tls).into();
+                identity.tls.data.insert(file, self.public_file(pem));
+            }
+            // Peers read overrides only when they start. An outdated one for a current address
+            // would cut them off, but a running peer no longer dials the former addresses.
+            if known.from == known.to {
+                identity.checksum =
+                    self.checksum([identity.checksum.as_bytes(), known.to.as_bytes(), pem]);
+            }
+            entries.push(entry);
+        }
+        entries
     }
 }

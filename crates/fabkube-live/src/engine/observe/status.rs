@@ -53,8 +53,38 @@ impl Live {
         }
 
         self.add_activity(&mut observed).await?;
+        self.add_missing_mounts(&mut observed).await?;
         self.add_certificates(&mut observed).await?;
         Ok(observed)
+    }
+
+    /// A pod keeps running without its Secrets and ConfigMaps, so its state does not show their loss.
+    async fn add_missing_mounts(&self, observed: &mut Observed) -> Result<(), cluster::Error> {
+        let mut mounts = BTreeMap::<_, Vec<&String>>::new();
+        for workload in &self.desired.workloads {
+            let Some(found) = observed.workloads.get(&workload.key) else {
+                continue;
+            };
+            let namespace = workload.key.namespace.as_str();
+            for (kind, name) in &found.mounts {
+                mounts.entry((*kind, namespace)).or_default().push(name);
+            }
+        }
+        for ((kind, namespace), names) in mounts {
+            let existing = match self.cluster.object_names(kind, namespace).await {
+                Err(cluster::Error::Forbidden(_)) => continue,
+                existing => existing?,
+            };
+            for name in names {
+                if !existing.contains(name) {
+                    observed
+                        .activity
+                        .missing
+                        .insert((kind, Key::new(namespace, name)));
+                }
+            }
+        }
+        Ok(())
     }
 
     async fn add_certificates(&self, observed: &mut Observed) -> Result<(), cluster::Error> {
@@ -127,6 +157,7 @@ impl Live {
             let notes = optional(notes)?.without_abandoned(&self.desired, &claims);
             observed.inventory.claims.extend(claims);
             observed.inventory.stopped.extend(notes.stopped);
+            observed.inventory.digests.extend(notes.digests);
             let own = notes.records.into_iter().filter(|(of, _)| of == network);
             observed
                 .inventory

@@ -42,6 +42,8 @@ pub enum Cause {
     /// A ledger has forked, or has lost data.
     Damaged,
     JobFailed,
+    /// A Secret or a ConfigMap that pods mount does not exist.
+    MissingMount,
     OperatorBlocked,
     CertificateExpired,
     MachineDown,
@@ -68,6 +70,8 @@ pub enum Cause {
     NoPackage,
     NoEndorsers,
     NotReady,
+    /// The files have a change that has not reached the network.
+    NotApplied,
     Unreadable,
     NoAccess,
     NoCredentials,
@@ -103,6 +107,13 @@ impl Cause {
 }
 
 impl Finding {
+    /// Whether a Job or the operator has stopped because the cluster has another DNS domain.
+    pub(super) fn blames_cluster_domain(&self) -> bool {
+        self.details
+            .iter()
+            .any(|line| line.contains("set `clusterDomain: "))
+    }
+
     pub(super) fn with_details(self, details: &[String]) -> Self {
         Self {
             details: details.to_vec(),

@@ -9,6 +9,7 @@ mod damage;
 mod findings;
 mod nodes;
 mod pods;
+mod rendered;
 mod workloads;
 #[cfg(test)]
 mod tests;
@@ -129,12 +130,27 @@ impl Status {
                 .problems
                 .retain(|other| other.cause != Cause::OtherNetwork);
         }
+        // The usual remedies would start the channels with addresses that do not resolve.
+        if status.problems.iter().any(Finding::blames_cluster_domain) {
+            status.problems.retain(Finding::blames_cluster_domain);
+            for problem in &mut status.problems {
+                "correct `clusterDomain` as described above".clone_into(&mut problem.help);
+            }
+        }
         status.health = match status.problems.first().map(|problem| problem.severity) {
             Some(Severity::Error) => Health::Unhealthy,
             Some(Severity::Unknown) => Health::Unknown,
             Some(Severity::Warning) | None => Health::Healthy,
         };
         status
+    }
+
+    /// Whether an error needs a person, unless a tool is just applying the remedy.
+    pub fn is_stuck(&self) -> bool {
+        self.problems.iter().any(|finding| {
+            let is_lasting = matches!(finding.cause, Cause::MissingMount | Cause::NoImage);
+            finding.severity == Severity::Error && is_lasting
+        })
     }
 
     /// The worst problem, unless the network is healthy or waiting cannot help.
@@ -147,6 +163,7 @@ impl Status {
             )
         };
         let has_ended = self.health == Health::Healthy
+            || first.blames_cluster_domain()
             || matches!(first.cause, Cause::NoCredentials | Cause::NoAccess)
             || self
                 .problems

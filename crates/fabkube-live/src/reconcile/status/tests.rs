@@ -468,3 +468,41 @@ fn an_image_for_another_cpu_leads_to_the_platform_setting() {
     let help = &case.expect("Unhealthy; Crashing a").problems[0].help;
     assert!(help.contains("platform: linux/amd64"), "{help}");
 }
+
+#[test]
+fn waiting_lasts_until_the_network_has_the_files() {
+    let awaited = |case: &Case| {
+        let mut status = case.expect("Healthy");
+        status.require_files(&case.desired, &case.observed, &Commands::default());
+        status.awaited().map(|finding| finding.subjects.join(" "))
+    };
+    let mut case = healthy();
+    let record = key(&fabkube_model::names::digests("sample", "trade"));
+    let digests = desired::Digests::parse("1 BatchTimeout\nran version 0 of assets");
+    case.observed.inventory.digests.insert(record, digests);
+    case.desired.channels[0].digests = desired::Digests::parse("1 BatchTimeout");
+    assert_eq!(awaited(&case), None);
+    case.desired.channels[0].digests = desired::Digests::parse("7 BatchTimeout");
+    assert_eq!(awaited(&case).as_deref(), Some("trade"));
+    case.desired.workloads[0].settings.insert("new".into());
+    assert_eq!(awaited(&case).as_deref(), Some("o0"));
+}
+
+#[test]
+fn a_pruned_secret_is_an_error_although_the_pods_run() {
+    let mut case = healthy();
+    case.observed.activity.missing = [("Secret", key("a-msp"))].into();
+    assert!(case.expect("Unhealthy; MissingMount a-msp").is_stuck());
+}
+
+#[test]
+fn apply_is_not_suggested_with_a_wrong_cluster_domain() {
+    let mut case = healthy();
+    let job = observed::Job {
+        name: "job".into(),
+        state: JobState::Failed("set `clusterDomain: corp.local`".into()),
+    };
+    case.observed.activity.jobs.insert("fabric".into(), job);
+    case.node("a").ledgers = Ok([].into());
+    case.expect("Unhealthy; JobFailed job");
+}

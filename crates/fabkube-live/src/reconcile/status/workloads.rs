@@ -150,6 +150,15 @@ impl Diagnosis<'_> {
         }
 
         let deploy = self.commands.deploy();
+        for (kind, key) in &self.observed.activity.missing {
+            let message = format!("missing {kind}: the pods that mount it cannot start");
+            let help = format!(
+                "apply your manifests again, including those of {}, or run {deploy}; if you have \
+                 created it yourself, create it again",
+                self.commands.fabkube("render --secrets only")
+            );
+            self.report(key, Cause::MissingMount.finding(message, help));
+        }
         for volume in self.observed.changed_volumes(self.desired) {
             let message = "has a volume with another size or class than your files say";
             let help = format!(

@@ -1,7 +1,10 @@
 FROM docker.io/library/gradle:9-jdk25 AS build
 WORKDIR /src
 COPY . .
-RUN --mount=type=cache,target=/root/.gradle gradle --no-daemon --gradle-user-home /root/.gradle shadowJar
+# Many repositories ignore the wrapper's jar, and Windows changes the line endings of its script.
+RUN --mount=type=cache,target=/root/.gradle gradle=gradle; \
+    if [ -f gradlew ] && [ -f gradle/wrapper/gradle-wrapper.jar ]; then sed -i 's/\r$//' gradlew; gradle='bash ./gradlew'; fi; \
+    $gradle --no-daemon --gradle-user-home /root/.gradle shadowJar
 
 FROM docker.io/library/eclipse-temurin:25-jre
 # Fabric's own builder expects the same name.

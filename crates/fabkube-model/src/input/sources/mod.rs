@@ -2,6 +2,7 @@
 //! that the image's tag is computed from, so the same tag always means the same sources.
 
 mod dockerignore;
+mod gradle;
 mod filter;
 mod folder;
 
@@ -210,6 +211,12 @@ impl Context {
     fn archive<W: Write>(&self, to: W) -> Result<W, Error> {
         let mut archive = tar::Builder::new(to);
         if let Some(text) = self.recipe.dockerfile {
+            let mut text = text.to_owned();
+            let wrapper = PathBuf::from(gradle::PROPERTIES);
+            if self.files.contains(&wrapper) {
+                let properties = self.folder.read(&self.dir, &wrapper)?;
+                text = gradle::adapt(&text, &String::from_utf8_lossy(&properties));
+            }
             archive.append_data(&mut header(0o644, text.len()), DOCKERFILE, text.as_bytes())?;
         }
         for file in &self.files {

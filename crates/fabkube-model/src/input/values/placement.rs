@@ -16,6 +16,8 @@ macro_rules! pod_section {
             pub tolerations: Vec<$crate::yaml::Spanned<$crate::input::values::TolerationSettings>>,
             pub affinity: $crate::yaml::FreeMap,
             pub priority_class_name: $crate::yaml::Spanned<String>,
+            pub pod_security_context: $crate::yaml::FreeMap,
+            pub security_context: $crate::yaml::FreeMap,
             pub pod_labels: $crate::yaml::Ordered<$crate::yaml::Spanned<String>>,
             pub pod_annotations: $crate::yaml::Ordered<$crate::yaml::Spanned<String>>,
         }

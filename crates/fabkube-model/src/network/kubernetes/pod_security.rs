@@ -42,6 +42,8 @@ const BASELINE_SELINUX_TYPES: &[&str] = &[
 ];
 /// Before Kubernetes 1.30, AppArmor profiles were set by annotations of pods, which still apply.
 pub(crate) const APPARMOR_ANNOTATION: &str = "container.apparmor.security.beta.kubernetes.io/";
+const MAY_ESCALATE: &str = "no `allowPrivilegeEscalation: false`";
+const KEEPS_CAPABILITIES: &str = "no `capabilities: {drop: [ALL]}`";
 const NOTHING: &Free = &Free::Null;
 
 /// A help text with the volumes that `restricted` allows.
@@ -87,6 +89,22 @@ pub(crate) fn of_container(container: &FreeMap) -> Found {
     let context = container
         .get("securityContext")
         .map_or(NOTHING, |context| &context.value);
+    with_context(container, context)
+}
+
+/// Checks fields that replace those of a `securityContext` that meets the strictest level.
+pub(crate) fn of_overrides(fields: &FreeMap) -> Found {
+    let context = Free::Map(fields.clone());
+    let mut found = with_context(&FreeMap::default(), &context);
+    found.beyond_restricted.retain(|reason| match *reason {
+        MAY_ESCALATE => context.get("allowPrivilegeEscalation") != NOTHING,
+        KEEPS_CAPABILITIES => context.get("capabilities") != NOTHING,
+        _ => true,
+    });
+    found
+}
+
+fn with_context(container: &FreeMap, context: &Free) -> Found {
     let added: Vec<&str> = context
         .get("capabilities")
         .get("add")
@@ -136,10 +154,10 @@ pub(crate) fn of_container(container: &FreeMap) -> Found {
 
     let mut beyond_restricted = Vec::new();
     if context.get("allowPrivilegeEscalation") != &Free::Bool(false) {
-        beyond_restricted.push("no `allowPrivilegeEscalation: false`");
+        beyond_restricted.push(MAY_ESCALATE);
     }
     if !dropped.iter().any(|word| word.text() == Some("ALL")) {
-        beyond_restricted.push("no `capabilities: {drop: [ALL]}`");
+        beyond_restricted.push(KEEPS_CAPABILITIES);
     }
     if added.iter().any(|word| *word != "NET_BIND_SERVICE") {
         beyond_restricted.push("added capabilities");

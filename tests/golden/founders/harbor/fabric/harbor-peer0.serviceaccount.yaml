@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: harbor
     org: harbor
   annotations:
-    checksum/manifest: sha256-16cf40b8f71f9294c6ea
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-12305e0f0d538257d151
 automountServiceAccountToken: false

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: harbor
     org: harbor
   annotations:
-    checksum/manifest: sha256-caa3fd0eec7ba6c42c73
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-4504b6209f8033a79ae6
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: harbor
     org: harbor
   annotations:
-    checksum/manifest: sha256-d4bc232343788d615001
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-7c99d2b728a7320d8290
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -244,6 +248,8 @@ spec:
                 secretKeyRef:
                   name: harbor-peer1-couchdb
                   key: password
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7051

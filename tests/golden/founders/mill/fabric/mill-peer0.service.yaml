@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: mill
     org: mill
   annotations:
-    checksum/manifest: sha256-e6d1a4d864e890640fe7
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-26dd9bfd717759b913b3
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: mill
     org: mill
   annotations:
-    checksum/manifest: sha256-b9a209702df66a77106e
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-8ecf9e2065b60b8e6e34
 data:
   20-local.ini: |
     [chttpd]

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: mill
     org: mill
   annotations:
-    checksum/manifest: sha256-f7b3929fcec667167cbe
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-720a4a28b971640b9619
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: mill
     org: mill
   annotations:
-    checksum/manifest: sha256-ad6abb0ef46f9b8555e7
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-58dfd39d627f227eb084
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -244,6 +248,8 @@ spec:
                 secretKeyRef:
                   name: mill-peer1-couchdb
                   key: password
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7051

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: mill
     org: millorderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-099d4ec1bcd61637ea7f
+    checksum/manifest: sha256-a056a25b45873eb98efe
 spec:
   type: LoadBalancer
   selector:

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: mill
     org: millorderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-cca9cd48397a23a85541
+    checksum/manifest: sha256-361ee1ff3e49d3cfc8a6
 spec:
   type: ClusterIP
   selector:

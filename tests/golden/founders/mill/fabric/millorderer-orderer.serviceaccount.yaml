@@ -14,7 +14,9 @@ metadata:
     app.kubernetes.io/part-of: mill
     org: millorderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a24d2179584dadf411b4
+    checksum/manifest: sha256-e78f1900190ba0829b96
 automountServiceAccountToken: false

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: quay
     org: quay
   annotations:
-    checksum/manifest: sha256-520d15a7c933e9f898f2
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-7185ea09c3f9936c918e
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true

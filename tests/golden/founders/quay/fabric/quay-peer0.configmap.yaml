@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: quay
     org: quay
   annotations:
-    checksum/manifest: sha256-b8e2b157a68107ce50be
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-348ea85137d412298ba9
 data:
   20-local.ini: |
     [chttpd]

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: quay
     org: quay
   annotations:
-    checksum/manifest: sha256-6b8a547baabe2e998cb6
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-6d3d3599628655306d4b
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

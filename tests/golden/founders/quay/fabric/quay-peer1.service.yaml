@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: quay
     org: quay
   annotations:
-    checksum/manifest: sha256-fad9a1db2bbfd52d1bac
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-c5863e4eea7691c205c4
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true

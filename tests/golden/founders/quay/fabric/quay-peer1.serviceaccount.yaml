@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: quay
     org: quay
   annotations:
-    checksum/manifest: sha256-560296602eaf71562c37
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-f93c779b83f3b20b6f02
 automountServiceAccountToken: false

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: quay
     org: quayorderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-01c5db9114b4196d7363
+    checksum/manifest: sha256-215a4ccc648584113ef1
 spec:
   type: LoadBalancer
   selector:

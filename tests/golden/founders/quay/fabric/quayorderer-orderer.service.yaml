@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: quay
     org: quayorderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-cc96570374d0b3caa3a7
+    checksum/manifest: sha256-46753ae815e6827fd51c
 spec:
   type: ClusterIP
   selector:

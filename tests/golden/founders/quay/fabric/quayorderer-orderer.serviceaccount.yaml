@@ -14,7 +14,9 @@ metadata:
     app.kubernetes.io/part-of: quay
     org: quayorderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-d9ad7056df9c72be9ac1
+    checksum/manifest: sha256-9a2f14c2357f5a8e8710
 automountServiceAccountToken: false

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: harbor
     org: harbor
   annotations:
-    checksum/manifest: sha256-4f9937f64205f158134b
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-cdfce60d3e999c557448
 data:
   20-local.ini: |
     [chttpd]

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: harbor
     org: harbor
   annotations:
-    checksum/manifest: sha256-f4df97d9a81628c8ce53
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-8ab8ff14904e8a232cb2
 data:
   20-local.ini: |
     [chttpd]

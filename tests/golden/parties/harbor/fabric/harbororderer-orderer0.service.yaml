@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: harbor
     org: harbororderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-7832fea1e09ab4bffc9a
+    checksum/manifest: sha256-5a49f3469c5b313c9091
 spec:
   type: ClusterIP
   selector:

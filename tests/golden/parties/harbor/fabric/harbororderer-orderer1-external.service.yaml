@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: harbor
     org: harbororderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b616f973513c2c294485
+    checksum/manifest: sha256-c2b71748a47c951227a9
 spec:
   type: LoadBalancer
   selector:

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: harbor
     org: harbororderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-7331aee14c66a9258bfe
+    checksum/manifest: sha256-c9ece66a2fe7365acef5
 spec:
   type: ClusterIP
   selector:

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: harbor
     org: harbororderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-f81a0d559b284d528d4f
+    checksum/manifest: sha256-9945ef7eff4785e52776
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -213,6 +215,8 @@ spec:
               value: /var/hyperledger/production/orderer/etcdraft/wal
             - name: ORDERER_CONSENSUS_SNAPDIR
               value: /var/hyperledger/production/orderer/etcdraft/snapshot
+            - name: NO_PROXY
+              value: "*"
           ports:
             - name: grpc
               containerPort: 7050

@@ -14,9 +14,11 @@ metadata:
     app.kubernetes.io/part-of: harbor
     org: harbororderer
   annotations:
-    argocd.argoproj.io/sync-options: Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-8b690be6446c973cb98a
+    checksum/manifest: sha256-170c4b12cbab6bbbbce5
 spec:
   type: LoadBalancer
   selector:

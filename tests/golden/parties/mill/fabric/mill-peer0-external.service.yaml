@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: mill
     org: mill
   annotations:
-    checksum/manifest: sha256-0f833512128648a8205e
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-a85e4133288bfaa07693
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true

@@ -14,7 +14,10 @@ metadata:
     app.kubernetes.io/part-of: mill
     org: mill
   annotations:
-    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
   password: ZWQxNTQ5N2UwY2Y1ZmM0NDhjM2Y3M2Y5NWU1YzQ2MDg=

@@ -14,7 +14,11 @@ metadata:
     app.kubernetes.io/part-of: mill
     org: mill
   annotations:
-    checksum/manifest: sha256-25c16f120f86b4aaa0eb
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-5603974d3855ec75c71a
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true

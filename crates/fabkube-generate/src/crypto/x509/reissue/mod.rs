@@ -245,10 +245,10 @@ fn merged_extensions(old: &[&[u8]], fresh: &[&[u8]], old_names: OldNames) -> Opt
     }
     for extension in old_extensions {
         let id = oid(extension)?;
-// Go refuses a certificate that has an extension twice, such as a user's attributes.
-let is_fresh = extensions.iter().any(|fresh| oid(fresh) == Some(id));
-if !is_fresh && !DECIDED.iter().any(|decided| decided == id) {
-extensions.push(extension);
+        // Go refuses a certificate that has an extension twice, such as a user's attributes.
+        let is_fresh = extensions.iter().any(|fresh| oid(fresh) == Some(id));
+        if !is_fresh && !DECIDED.iter().any(|decided| decided == id) {
+            extensions.push(extension);
         }
     }
     Some(extensions.concat())

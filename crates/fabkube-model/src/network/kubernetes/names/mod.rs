@@ -11,6 +11,24 @@ use crate::network::{FabricCaSecrets, Labels, NodeSecrets, OrgSecrets, PodSecuri
 use limits::is_lower_alphanumeric;
 use sha2::{Digest, Sha256};
 
+/// The annotation that keeps Helm from deleting an object.
+pub const HELM_KEEP: (&str, &str) = ("helm.sh/resource-policy", "keep");
+
+/// The annotation that keeps Flux from deleting an object.
+pub const FLUX_KEEP: (&str, &str) = ("kustomize.toolkit.fluxcd.io/prune", "disabled");
+
+/// The annotation that tells Argo CD how to apply and delete an object.
+pub const ARGO_CD_OPTIONS: &str = "argocd.argoproj.io/sync-options";
+
+/// The annotations of an object that Argo CD, Flux and Helm must never delete.
+pub const KEEP: [(&str, &str); 4] = [
+    // Otherwise, an object that is not in git leaves the application OutOfSync.
+    ("argocd.argoproj.io/compare-options", "IgnoreExtraneous"),
+    (ARGO_CD_OPTIONS, "Prune=false,Delete=false"),
+    HELM_KEEP,
+    FLUX_KEEP,
+];
+
 /// A text as a Kubernetes name: in lower case, with `-` for every character outside `[a-z0-9-]`.
 pub fn slug(text: &str) -> String {
     text.chars()
@@ -125,12 +143,24 @@ pub fn chaincode_server(whose: &str, name: &str, version: &str) -> String {
         .to_owned()
 }
 
-/// The same for a package that has changed within its version. `revision` is empty for the first.
-pub fn with_revision(server: String, revision: &str) -> String {
-    match revision {
-        "" => server,
-        _ => format!("{server}-{revision}"),
+/// What follows the org or the peer in the name of a server. `revision` is empty unless the package
+/// has changed within its version. A suffix that is longer than `room` is cut and ends with a hash,
+/// if there is room for that.
+pub fn server_suffix(name: &str, version: &str, revision: &str, room: usize) -> String {
+    let mut suffix = chaincode_server("", name, version);
+    if !revision.is_empty() {
+        suffix.extend(["-", revision]);
     }
+    if suffix.len() <= room {
+        return suffix;
+    }
+    let hash = hex::encode(&Sha256::digest(&suffix)[..4]);
+    let kept = room.saturating_sub(hash.len() + 1);
+    if kept < "-cc".len() {
+        return suffix;
+    }
+    let start: String = suffix.chars().take(kept).collect();
+    format!("{}-{hash}", start.trim_end_matches('-'))
 }
 
 /// The label of a chaincode's install package.

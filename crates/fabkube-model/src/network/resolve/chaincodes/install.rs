@@ -1,7 +1,7 @@
 //! How an org's peers run a chaincode: as a server that they connect to, as a Job that they start,
 //! or from sources that they build. `servers` builds the servers.
 
-use super::{ChaincodeReader, revision};
+use super::{ChaincodeReader, servers};
 use crate::diag::{Code, Place};
 use crate::input::choices::{RuntimeKind, Sharing};
 use crate::input::given_text;
@@ -112,10 +112,8 @@ impl ChaincodeReader<'_> {
         } else {
             &org.name
         };
-        let server = names::with_revision(
-            names::chaincode_server(whose, name, version),
-            revision(self.cx, org, name, version),
-        );
+        let suffix = servers::name_suffix(self.cx, org, name, version);
+        let server = format!("{whose}{suffix}");
         let host = self.cx.service_fqdn(&server, &org.namespace);
         let tls = if own.tls.enabled {
             ServerTls::On

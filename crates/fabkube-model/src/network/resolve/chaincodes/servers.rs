@@ -17,7 +17,6 @@ use crate::network::{
     OrgId, Stage, names,
 };
 use crate::yaml::Spanned;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The defaults of `chaincode.logging` in core.yaml.
@@ -29,14 +28,6 @@ const LOGGING: [(&str, &str); 3] = [
         "%{color}%{time:2006-01-02 15:04:05.000 MST} [%{module}] %{shortfunc} -> %{level:.4s} \
          %{id:03x}%{color:reset} %{message}",
     ),
-];
-
-/// Stops Argo CD, Helm and Flux from deleting a server that is no longer rendered: channels use it
-/// until its successor is approved.
-const KEEP: [(&str, &str); 3] = [
-    ("argocd.argoproj.io/sync-options", "Prune=false"),
-    ("helm.sh/resource-policy", "keep"),
-    ("kustomize.toolkit.fluxcd.io/prune", "disabled"),
 ];
 
 /// The registry in the names of images that are not pushed. Clusters cannot pull from it by
@@ -184,17 +175,12 @@ impl Servers<'_> {
             merged.requests.0.extend_from_slice(&resources.requests);
             merged.limits.0.extend_from_slice(&resources.limits);
         }
-        let whose: Vec<&str> = if own.servers.is(Sharing::Peer) {
-            org.nodes.iter().map(|node| node.name.as_str()).collect()
-        } else {
-            vec![&org.name]
-        };
         let Chaincode { name, version, .. } = self.chaincode;
         let revision = revision(self.cx, org, name, version);
-        whose
+        let suffix = name_suffix(self.cx, org, name, version);
+        owners(org, &own)
             .into_iter()
-            .map(|whose| names::chaincode_server(whose, name, version))
-            .map(|name| names::with_revision(name, revision))
+            .map(|owner| format!("{owner}{suffix}"))
             .filter(|name| self.check_name(name, org, &own))
             .map(|name| self.server(&name, revision, org, &own, &of_pod))
             .collect()
@@ -219,16 +205,9 @@ impl Servers<'_> {
             }),
             ..pod::Base::new(labels, image)
         };
-        let mut workload = pod::workload(self.cx, name, &org.namespace, of_pod, base);
-        let annotations =
-            BTreeMap::from(KEEP.map(|(key, value)| (key.to_owned(), value.to_owned())));
-        let of_account = &mut workload.template.pod.service_account_annotations;
-        for (key, value) in annotations.clone() {
-            of_account.entry(key).or_insert(value);
-        }
+        let workload = pod::workload(self.cx, name, &org.namespace, of_pod, base);
         ChaincodeServer {
             workload,
-            annotations,
             chaincode: self.chaincode.name.clone(),
             version: self.chaincode.version.clone(),
             revision: revision.to_owned(),
@@ -286,7 +265,9 @@ impl Servers<'_> {
         let mut env = connection_env(tls);
         env.push(EnvVar::plain("CORE_PEER_LOCALMSPID", &org.msp_id));
         let of_package = ChaincodeServer::ID_VARIABLES.map(|name| EnvVar::plain(name, ""));
-        let reserved = [env.as_slice(), &of_package].concat();
+        let mut reserved = [env.as_slice(), &of_package].concat();
+        // Node needs `[::]` for IPv6. That cannot be the default: it fails on machines without IPv6.
+        reserved.retain(|variable| variable.name != "CORE_CHAINCODE_ADDRESS");
 
         env.extend(self.logging_env(org));
         for level in [&own.extra_env, &self.entry.extra_env] {
@@ -338,8 +319,7 @@ impl Servers<'_> {
         };
         let Err(reason) = checked else { return true };
         let message = format!("invalid name `{name}` for a chaincode server: {reason}");
-        let help = "shorten the name or version of the chaincode, or the name of the org: `orgs: \
-                    {<Domain>: {name: …}}` in values.yaml";
+        let help = "shorten the name of the org: `orgs: {<Domain>: {name: …}}` in values.yaml";
         self.cx.report_at(
             Code::InvalidServerName,
             &self.chaincode.place,
@@ -348,6 +328,29 @@ impl Servers<'_> {
         );
         false
     }
+}
+
+/// The names of those who have a server each: the org, or its peers.
+fn owners<'a>(org: &'a OrgDraft, own: &ChaincodeSettings) -> Vec<&'a str> {
+    if own.servers.is(Sharing::Peer) {
+        org.nodes.iter().map(|node| node.name.as_str()).collect()
+    } else {
+        vec![org.name.as_str()]
+    }
+}
+
+/// What follows the owner in the names of an org's servers. It is the same for all peers, because
+/// they share one package.
+pub(super) fn name_suffix(cx: &Context<'_>, org: &OrgDraft, name: &str, version: &str) -> String {
+    let own = cx.inputs.values.chaincode(&org.domain);
+    let limit = if own.tls.enabled {
+        COMMON_NAME_LIMIT.saturating_sub(common_name("", &org.domain).chars().count())
+    } else {
+        names::LABEL_LIMIT
+    };
+    let longest = owners(org, &own).into_iter().map(str::len).max();
+    let room = limit.saturating_sub(longest.unwrap_or_default());
+    names::server_suffix(name, version, revision(cx, org, name, version), room)
 }
 
 /// `ub-common-name` of RFC 5280, appendix A.1.

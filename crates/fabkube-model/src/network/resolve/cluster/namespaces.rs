@@ -3,6 +3,7 @@
 use super::network_policies::Policies;
 use crate::diag::{Code, Place, Problem};
 use crate::input::values::{NamespaceSettings, is_default};
+use crate::network::pod_security::of_overrides;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::plan::Plan;
 use crate::network::resolve::pod::settings;
@@ -75,6 +76,7 @@ fn of_orgs(cx: &Context<'_>, plan: &Plan<'_>, all: &[Org]) -> Vec<Namespace> {
             .flat_map(|org| org.workloads())
             .map(|workload| workload.pod.security)
             .chain(has_jobs.then_some(OF_JOBS))
+            .chain(agent_levels(cx))
             .max()
             .unwrap_or(PodSecurity::Restricted);
         let mut namespace = Namespace {
@@ -91,6 +93,18 @@ fn of_orgs(cx: &Context<'_>, plan: &Plan<'_>, all: &[Org]) -> Vec<Namespace> {
         namespaces.push(namespace);
     }
     namespaces
+}
+
+/// The Pod Security levels of the Jobs and the operator, which belong to no org.
+fn agent_levels(cx: &Context<'_>) -> [PodSecurity; 4] {
+    let all = &cx.inputs.values.settings;
+    [
+        &all.jobs.pod_security_context,
+        &all.jobs.security_context,
+        &all.operator.pod_security_context,
+        &all.operator.security_context,
+    ]
+    .map(|fields| of_overrides(fields).level())
 }
 
 /// The namespace of Kafka, if no org is in it.

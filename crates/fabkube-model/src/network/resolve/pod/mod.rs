@@ -109,6 +109,9 @@ fn pod(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) -> Pod {
     for volume in &settings.extra_volumes {
         security = security.max(pod_security::of_volume(cx, volume));
     }
+    for context in [&settings.pod_security_context, &settings.security_context] {
+        security = security.max(pod_security::of_overrides(cx, context));
+    }
     let annotations = &settings.pod_annotations;
     security = security.max(pod_security::of_annotations(cx, annotations));
 
@@ -132,6 +135,8 @@ fn pod(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) -> Pod {
         volumes: data(&settings.extra_volumes),
         volume_mounts: data(&settings.extra_volume_mounts),
         expected_volumes: references::expected_volumes(settings),
+        security_context: settings.pod_security_context.data(),
+        container_security_context: settings.security_context.data(),
         security,
     }
 }
@@ -139,6 +144,8 @@ fn pod(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) -> Pod {
 /// Reports misspelt fields and wrong types in structures that are passed on.
 fn check_fields(cx: &Context<'_>, settings: &NodeSettings) {
     structures::check(cx, "Affinity", &settings.affinity);
+    structures::check(cx, "PodSecurityContext", &settings.pod_security_context);
+    structures::check(cx, "SecurityContext", &settings.security_context);
     let lists = [
         ("Container", &settings.extra_init_containers),
         ("Container", &settings.extra_containers),

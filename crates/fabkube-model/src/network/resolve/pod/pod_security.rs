@@ -17,6 +17,17 @@ pub(crate) fn of_container(cx: &Context<'_>, container: &Spanned<FreeMap>) -> Po
     report(cx, &found, &what, &container.place, help)
 }
 
+/// The level of a pod with the user's fields in a `securityContext`. Warns if it is lower than
+/// `restricted`.
+pub(crate) fn of_overrides(cx: &Context<'_>, fields: &FreeMap) -> PodSecurity {
+    let Some((first, _)) = fields.0.first() else {
+        return PodSecurity::Restricted;
+    };
+    let found = pod_security::of_overrides(fields);
+    let help = "remove the fields that the pod does not need: fabkube's own meet `restricted`";
+    report(cx, &found, "the security context", &first.place, help)
+}
+
 /// The level of a pod with the user's annotations. Warns if it is lower than `restricted`.
 pub(crate) fn of_annotations(
     cx: &Context<'_>,

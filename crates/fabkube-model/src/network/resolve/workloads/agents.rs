@@ -16,6 +16,12 @@ use std::collections::BTreeMap;
 const IN_FIRST_NAMESPACE: &str =
     "write the name of one that exists in the network's first namespace";
 
+/// Annotations that keep out the sidecars of service meshes, with which a Job would never end.
+const WITHOUT_MESH: [(&str, &str); 2] = [
+    ("linkerd.io/inject", "disabled"),
+    ("sidecar.istio.io/inject", "false"),
+];
+
 /// The pods of all Jobs. `hosts` has the IP address of each host that DNS does not resolve.
 pub(crate) fn job_pod(cx: &Context<'_>, hosts: &BTreeMap<String, String>) -> PodTemplate {
     let image = settings::image(cx, &cx.inputs.values.settings.jobs.image, "");
@@ -27,6 +33,10 @@ pub(crate) fn job_pod(cx: &Context<'_>, hosts: &BTreeMap<String, String>) -> Pod
     let mut template = pod::template(cx, &cx.inputs.values.pod("jobs"), base);
     // A Job has only one pod.
     template.pod.topology_spread_constraints.clear();
+    for (key, value) in WITHOUT_MESH {
+        let annotation = template.pod.annotations.entry(key.to_owned());
+        annotation.or_insert_with(|| value.to_owned());
+    }
     template
 }
 

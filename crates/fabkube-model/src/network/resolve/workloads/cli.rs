@@ -91,6 +91,8 @@ fn env(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft, own: &CliSettings) -> 
         ("FABRIC_CFG_PATH", PATHS.config.to_owned()),
         ("FABRIC_LOGGING_SPEC", own.log_spec.value.clone()),
         ("ENDPOINTS", format!("{}/endpoints.sh", PATHS.roots)),
+        // A proxy that the platform injects cannot reach the nodes.
+        ("NO_PROXY", "*".to_owned()),
         // Shells and other programs store their history there.
         ("HOME", PATHS.work.to_owned()),
     ]

@@ -230,6 +230,14 @@ pub(super) fn mutual_tls(cx: &Context<'_>, role: Role, own: &Overrides) -> Vec<E
     all
 }
 
+/// Bypasses a proxy that the platform injects, unless the user's `own` variables configure one. A
+/// list of the network's hosts would restart all nodes whenever an org joins.
+pub(super) fn no_proxy(own: &[EnvVar]) -> Option<EnvVar> {
+    let mut names = own.iter().map(|variable| variable.name.to_uppercase());
+    let is_configured = names.any(|name| name == "HTTPS_PROXY" || name == "NO_PROXY");
+    (!is_configured).then(|| EnvVar::plain("NO_PROXY", "*"))
+}
+
 /// A variable without its prefix, which is its key in [`Overrides`].
 fn key(variable: &str) -> &str {
     variable.split_once('_').map_or(variable, |(_, key)| key)

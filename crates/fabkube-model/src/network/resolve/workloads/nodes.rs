@@ -166,6 +166,7 @@ impl NodeBuilder<'_> {
             }
             _ => BTreeMap::new(),
         };
+        env.extend(environment::no_proxy(&own_env));
         env.extend(own_env);
         Configuration {
             env,

@@ -1,0 +1,48 @@
+//! Chooses the image that builds a project with a Gradle wrapper. Gradle does not start on a Java
+//! that is newer than itself (docs.gradle.org/current/userguide/compatibility.html).
+
+/// The file in which a wrapper names its version of Gradle.
+pub(super) const PROPERTIES: &str = "gradle/wrapper/gradle-wrapper.properties";
+
+/// The image in gradle.Dockerfile.
+const NEWEST: &str = "gradle:9-jdk25";
+
+/// Replaces Gradle's image in a Dockerfile with one that fits the wrapper's `properties`.
+pub(super) fn adapt(dockerfile: &str, properties: &str) -> String {
+    let image = match version(properties) {
+        Some((..=6, _)) => "gradle:6-jdk11",
+        Some((7, ..=2)) => "gradle:7-jdk11",
+        Some((7, _)) => "gradle:7-jdk17",
+        Some((8, ..=4)) => "gradle:8-jdk17",
+        Some((8, _)) => "gradle:8-jdk21",
+        Some((9, 0)) => "gradle:9-jdk21",
+        _ => NEWEST,
+    };
+    dockerfile.replace(NEWEST, image)
+}
+
+/// The major and the minor version.
+fn version(properties: &str) -> Option<(u32, u32)> {
+    let mut lines = properties.lines().map(str::trim);
+    let url = lines.find(|line| line.starts_with("distributionUrl"))?;
+    let mut numbers = url.rsplit_once("gradle-")?.1.split(['.', '-']);
+    Some((numbers.next()?.parse().ok()?, numbers.next()?.parse().ok()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn image_fits_the_version_of_the_wrapper() {
+        for (version, image) in [
+            ("7.0", "gradle:7-jdk11"),
+            ("8.11.1", "gradle:8-jdk21"),
+            ("custom", NEWEST),
+        ] {
+            let properties = format!("distributionUrl=https://a.org/gradle-{version}-bin.zip");
+            let dockerfile = adapt(include_str!("gradle.Dockerfile"), &properties);
+            assert!(dockerfile.contains(image), "{version}");
+        }
+    }
+}

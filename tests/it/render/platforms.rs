@@ -1,0 +1,78 @@
+//! Pods on platforms with meshes, proxies, IPv6 and their own security rules.
+
+use crate::support::Project;
+
+fn with_chaincode(name: &str) -> Project {
+    let project = Project::sample_with_stores();
+    let entry = format!("name: {name}, image: 'a:1', channels: [{{name: mychannel}}]");
+    project.append("network.yaml", &format!("  chaincodes: [{{{entry}}}]\n"));
+    project
+}
+
+/// The selected objects, on one line and without quotes.
+fn rendered(project: &Project, values: &str, selected: &str) -> String {
+    project.write("own.yaml", values);
+    let text = project.stdout(&format!("render -f own.yaml -s {selected}"));
+    let words: Vec<&str> = text.split_whitespace().collect();
+    words.join(" ").replace('"', "")
+}
+
+#[test]
+fn jobs_opt_out_of_meshes_unless_the_user_opts_in() {
+    let values = "jobs: {podAnnotations: {sidecar.istio.io/inject: 'true'}}";
+    let job = rendered(&Project::sample_with_stores(), values, "Job/*");
+    assert_contains!(job, "linkerd.io/inject: disabled");
+    assert_contains!(job, "sidecar.istio.io/inject: true");
+}
+
+#[test]
+fn nodes_bypass_proxies_unless_the_user_sets_one() {
+    let project = Project::sample_with_stores();
+    let values = "orderer: {extraEnv: [{name: https_proxy, value: 'proxy:3128'}]}";
+    let peer = rendered(&project, values, "StatefulSet/org1-peer0");
+    assert_contains!(peer, "NO_PROXY value: *");
+    let orderer = rendered(&project, values, "StatefulSet/orderer-orderer0");
+    assert!(!orderer.contains("NO_PROXY"));
+}
+
+#[test]
+fn node_chaincodes_can_listen_on_ipv6() {
+    let values = "chaincode: {extraEnv: [{name: CORE_CHAINCODE_ADDRESS, value: '[::]:9999'}]}";
+    let servers = rendered(&with_chaincode("basic"), values, "Deployment/*");
+    assert_contains!(servers, "CORE_CHAINCODE_ADDRESS value: [::]:9999");
+}
+
+#[test]
+fn server_names_are_shortened_only_when_they_outgrow_the_limit() {
+    let name = "a".repeat(51);
+    let project = with_chaincode(&name);
+    project.replace("network.yaml", "image: 'a:1'", "image: 'a:1', path: code");
+    let [first, second, third] = ["owner", "colour", "size"].map(|field| {
+        let file = format!("code/META-INF/statedb/couchdb/indexes/{field}.json");
+        project.write(&file, r#"{"index": {"fields": ["a"]}, "type": "json"}"#);
+        let text = project.stdout("render -s Deployment/*");
+        let server = text.lines().find_map(|line| line.strip_prefix("  name: "));
+        server.unwrap().to_owned()
+    });
+    assert!(first != second && second != third);
+    assert_eq!(third.len(), 63);
+
+    let unrevised = with_chaincode(&name).stdout("render -s Deployment/*");
+    assert_contains!(unrevised, &format!("name: org1-cc-{name}-1-0\n"));
+}
+
+#[test]
+fn security_contexts_replace_only_the_given_fields() {
+    let project = Project::sample_with_stores();
+    let values = "defaults: {podSecurityContext: {fsGroup: 11}, securityContext: {runAsUser: 12}}";
+    for selected in ["StatefulSet/org1-peer0", "Job/*"] {
+        let pod = rendered(&project, values, selected);
+        assert_contains!(pod, "fsGroup: 11 fsGroupChangePolicy");
+        let count = |text: &str| pod.matches(text).count();
+        assert_eq!(count("runAsUser: 12"), count("drop: - ALL"));
+    }
+    let namespace = |values: &str| rendered(&project, values, "Namespace/*");
+    assert_contains!(namespace(values), "enforce: restricted");
+    let escalating = "jobs: {securityContext: {allowPrivilegeEscalation: true}}";
+    assert_contains!(namespace(escalating), "enforce: baseline");
+}
