@@ -30,8 +30,11 @@ impl GitRules {
     pub(crate) fn of_commit(dir: &Dir, project: &Dir) -> Result<Self> {
         if let Some(tree) = dir.work_tree() {
             let mut rules = Self::new(tree)?;
-            // A repository that ignores the whole project, as in a home folder, is not its own.
-            if !rules.ignores(project.real(), tree)? {
+            // A repository that ignores the whole project, as in a home folder, is not its own,
+            // unless it tracks some of its files.
+            if !rules.ignores(project.real(), tree)?
+                || !project.tracked().is_ok_and(|files| files.is_empty())
+            {
                 return Ok(rules);
             }
         }
@@ -107,6 +110,8 @@ fn escape_braces(line: &str) -> Option<String> {
         match character {
             '\\' => escaped.extend([character, characters.next()?]),
             '{' | '}' => escaped.extend(['\\', character]),
+            // Git reads any longer run of stars as two.
+            '*' if escaped.ends_with("**") => {}
             _ => escaped.push(character),
         }
     }
