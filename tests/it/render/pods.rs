@@ -353,6 +353,10 @@ fn built_in_pod_names_are_reserved() {
             }
         }
         for variable in list(&main["env"]) {
+            // Users with a proxy of their own replace this one.
+            if variable["name"] == "NO_PROXY" {
+                continue;
+            }
             settings.insert(format!(
                 "{component}.extraEnv[0].name={}",
                 variable["name"].as_str().unwrap()
