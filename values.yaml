@@ -195,7 +195,7 @@ peer:
     label: ""
     # The name of your Secret with the user PIN as the key `pin`.
     pinSecret: ""
-  # How to make nodes reachable from outside the cluster (`fabkube explain exposure`). Also available for `orderer`, `gateway`, orgs and nodes.
+  # How to make nodes reachable from outside the cluster (`fabkube explain exposure`). Also available for `orderer`, `gateway`, `ca`, orgs and nodes.
   expose:
     # `none`, `nodePort` or `loadBalancer` (each with an additional Service `<node>-external`), `ingress` (with TLS passthrough) or
     # `tlsRoute` (Gateway API).
@@ -490,6 +490,8 @@ ca:
     tag: ""
   # Additional settings for fabric-ca-server-config.yaml, for both CAs: `{signing: {default: {expiry: 17520h}}}`.
   config: {}
+  # How to make the CA reachable from outside the cluster, as for `peer.expose`.
+  expose: {type: none}
   resources:
     requests: {cpu: 50m, memory: 64Mi}
   storage:

@@ -142,12 +142,6 @@ impl Args {
             written.files,
             dir.display()
         ));
-        for path in &written.left {
-            report::line(format!(
-                "note: `{}` is no longer rendered, but was not deleted",
-                dir.join(path).display()
-            ));
-        }
         let mut next = rendered.next.clone();
         if written.has_changed {
             if project.has_overrides() && !self.frozen {
@@ -163,12 +157,6 @@ impl Args {
                 SecretsArg::Only => format!("`kubectl apply -R -f {}`", dir.display()),
                 _ => format!("`kubectl apply -k {}`", dir.display()),
             });
-        }
-        if !written.left.is_empty() {
-            next.push(
-                "when their objects are no longer in use, delete these files, and render again"
-                    .to_owned(),
-            );
         }
         Ok(next)
     }

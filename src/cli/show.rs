@@ -124,7 +124,8 @@ fn tree(network: &Network) -> String {
             let _ = writeln!(text, "  {}  CLI pod of the administrator", cli.name);
         }
         if let Some(ca) = &org.fabric_ca {
-            let _ = writeln!(text, "  {}  Fabric CA, {}", ca.name, ca.address);
+            let outside = outside(ca.exposure.as_ref(), network);
+            let _ = writeln!(text, "  {}  Fabric CA, {}{outside}", ca.name, ca.address);
         }
     }
     if let Some(kafka) = &network.kafka {

@@ -1,6 +1,7 @@
 # Runs the steps that need a stopped peer, and then starts it.
 # Arguments: DATA_FOLDER REBUILD_FILE UNJOIN_FOLDER DATABASE [rebuild] STEP...
 ledgers=$1/ledgersData marker=$1/state-database rebuild_file=$2 unjoin_folder=$3 database=$4
+catching_up=$1/catching-up
 shift 4
 
 has_blocks() { ls -d "$ledgers"/chains/chains/* >/dev/null 2>&1; }
@@ -39,6 +40,8 @@ echo "$database" >"$marker"
 
 for step; do
   case $step in
+    # The startup probe removes this folder once the peer has the newest blocks.
+    catch-up) has_blocks || { rm -rf "$catching_up"; mkdir "$catching_up"; } ;;
     # Upgrades the databases of Fabric 1.4, and does not change newer ones.
     upgrade) peer node upgrade-dbs ;;
     # `fabkube apply` creates a file for each channel to leave, and restarts the peer. An old file

@@ -1,4 +1,5 @@
 # Succeeds once the peer answers, has joined a channel, and has a chaincode if its org uses any.
+# A peer that started without blocks must also catch up with the orderers, but only once.
 # Arguments: HOST PORT DATA_FOLDER AWAITED_FILE
 # The file lists the folders that must not be empty. A peer without channels does not have it.
 host=$1 port=$2 data=$3 awaited=$4
@@ -9,4 +10,57 @@ export CORE_PEER_ADDRESS="127.0.0.1:$port" CORE_PEER_TLS_SERVERHOSTOVERRIDE="$ho
 export CORE_PEER_TLS_CLIENTCERT_FILE="$CORE_PEER_TLS_CERT_FILE"
 export CORE_PEER_TLS_CLIENTKEY_FILE="$CORE_PEER_TLS_KEY_FILE"
 export CORE_PEER_CLIENT_CONNTIMEOUT=30s FABRIC_LOGGING_SPEC=error
-exec peer channel list
+peer channel list >/dev/null || exit
+progress=$data/catching-up
+[ -d "$progress" ] || exit 0
+
+# A peer that has caught up knows the current orderers and their CAs. The image cannot decode a
+# configuration, so this keeps only its text, which is also a valid CA file.
+read_config() {
+  peer chaincode query -C "$channel" -n cscc -c "{\"Args\":[\"GetChannelConfig\",\"$channel\"]}" 2>"$progress/.error" |
+    LC_ALL=C tr -c ' -~' '\n' | sed -E 's/.*(-----[A-Z]+ CERTIFICATE-----).*/\1/' >"$progress/.config"
+}
+
+# Each address follows its length, which is a printable byte from 32 on. Only the targets of
+# `addressOverrides` may be reachable.
+orderers() {
+  sed -En '/^.{33,127}$/s/.//; /^[][A-Za-z0-9_.:-]+:[0-9]+$/p' "$progress/.config"
+  grep -Eo '\bto"?: *[^,} ]+' "$FABRIC_CFG_PATH/core.yaml" | tr -d '" ' | cut -c 4-
+}
+
+# Arguments: ADDRESS
+fetch_newest() {
+  [ "$CORE_PEER_TLS_ENABLED" != true ] || set -- "$1" --tls --cafile "$progress/.config" \
+    --clientauth --certfile "$CORE_PEER_TLS_CERT_FILE" --keyfile "$CORE_PEER_TLS_KEY_FILE"
+  FABRIC_LOGGING_SPEC=info peer channel fetch newest /dev/null -c "$channel" -o "$@" 2>&1
+}
+
+# Waiting cannot help if the channel's ACLs forbid a question, so that counts as success.
+has_caught_up() {
+  read_config
+  ! grep -q 'access denied for' "$progress/.error" || return 0
+  # The order varies, because dead addresses could use up the probe's time.
+  for address in $(orderers | sort -u | shuf); do
+    newest=$(fetch_newest "$address" | sed -n 's/.*Received block: \([0-9]*\).*/\1/p')
+    [ -n "$newest" ] || continue
+    # In a busy channel, every peer is a little behind.
+    for pause in 0 1 2; do
+      sleep "$pause"
+      answer=$(peer channel getinfo -c "$channel" 2>&1)
+      case $answer in *'access denied for'*) return 0 ;; esac
+      height=$(echo "$answer" | sed -n 's/.*"height":\([0-9]*\).*/\1/p')
+      [ "0$height" -le "$newest" ] || return 0
+    done
+    break
+  done
+  return 1
+}
+
+# The peer does not list a channel while it joins, which takes long with a snapshot.
+for folder in "$data"/ledgersData/chains/chains/*; do
+  [ -d "$folder" ] || continue
+  channel=$(basename "$folder")
+  [ -e "$progress/$channel" ] || has_caught_up || { echo "the peer has not caught up with the orderers of $channel"; exit 1; }
+  touch "$progress/$channel"
+done
+rm -r "$progress"

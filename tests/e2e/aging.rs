@@ -2,27 +2,97 @@
 
 use crate::files::Files;
 use crate::network::{Network, eventually, within};
+use serde_json::json;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
+
+const GATEWAY: &str = "org1-peer-gateway-svc";
+
+/// One peer that stops quickly, and a pod for clients.
+fn small_network(name: &str) -> Network {
+    let mut files = Files {
+        orgs: [(1, 1)].into(),
+        ..Files::default()
+    };
+    files.values["peer"]["terminationGracePeriodSeconds"] = 1.into();
+    files.values["cli"]["enabled"] = true.into();
+    Network::piped(name, files)
+}
+
+/// Runs commands, which have no single quotes, as the org's administrator inside the cluster.
+fn in_cluster(network: &Network, commands: &str) -> Result<String, String> {
+    network.try_sh(&format!(
+        "timeout 60 kubectl -n $NS exec deploy/org1-cli -- sh -ec '{commands}'"
+    ))
+}
+
+/// Calls `assets` through the gateway Service. `verb` is `invoke` or `query`, with its options.
+fn call(network: &Network, verb: &str, arguments: &[&str]) -> Result<String, String> {
+    let input = json!({"Args": arguments}).to_string();
+    let command = format!(
+        "CORE_PEER_ADDRESS={GATEWAY}:7051 peer chaincode {verb} -C trade -n assets -c {input:?}"
+    );
+    in_cluster(network, &command)
+}
+
+/// Succeeds if a peer is a ready endpoint of the gateway Service.
+fn gets_calls(network: &Network, peer: u32) -> Result<String, String> {
+    network.try_sh(&format!(
+        "kubectl -n $NS get endpointslices -l kubernetes.io/service-name={GATEWAY} -o 'jsonpath={{.items[*].endpoints[?(@.conditions.ready==true)].targetRef.name}}' | grep org1-peer{peer}-0"
+    ))
+}
+
+#[test]
+#[ignore = "needs a cluster"]
+fn a_peer_gets_calls_once_it_has_caught_up() {
+    let network = small_network("catching-up");
+    in_cluster(&network, "peer channel fetch 0 first.block -c trade").unwrap();
+
+    network.sh(
+        "kubectl -n $NS scale statefulset/orderer-orderer0 --replicas 0
+        kubectl -n $NS delete pod orderer-orderer0-0 org1-peer0-0 --ignore-not-found --timeout 3m",
+    );
+    within(90, || gets_calls(&network, 0));
+
+    // The peer keeps its chaincode, so that only the missing blocks hold it back.
+    network.sh(
+        "timeout 30 kubectl -n $NS exec org1-peer0-0 -c peer -- rm -r /var/hyperledger/production/ledgersData
+        kubectl -n $NS delete pod org1-peer0-0 --timeout 3m",
+    );
+    within(90, || {
+        in_cluster(&network, "peer channel join -b first.block")
+    });
+    std::thread::sleep(Duration::from_secs(15));
+    assert!(gets_calls(&network, 0).is_err());
+
+    network.sh("kubectl -n $NS scale statefulset/orderer-orderer0 --replicas 1");
+    within(120, || gets_calls(&network, 0));
+    in_cluster(
+        &network,
+        "peer lifecycle chaincode querycommitted -C trade -n assets",
+    )
+    .unwrap();
+}
+
+/// Creates an asset. A call can be committed although its answer is lost.
+fn create(network: &Network, asset: &str) -> Result<String, String> {
+    let invoke = "invoke -o orderer-orderer-svc:7050 --tls --cafile $ORDERER_CA --waitForEvent";
+    call(network, invoke, &["Create", asset, "Ada"])
+        .or_else(|error| call(network, "query", &["Read", asset]).or(Err(error)))
+}
 
 #[test]
 #[ignore = "needs a cluster"]
 fn long_peers_join_at_any_age() {
-    let files = Files {
-        orgs: [(1, 1)].into(),
-        ..Files::default()
-    };
-    let mut network = Network::piped("aging", files);
+    let mut network = small_network("aging");
 
     network.sh("fabkube crypto renew --node orderer-orderer0 --node org1-peer0");
     age(&mut network, "renewed");
 
-    network.files.orderers = vec![1];
+    // Three, because they later get new TLS keys one by one, and must keep a quorum.
+    network.files.orderers = vec![1, 2, 3];
     age(&mut network, "replaced");
 
-    // Consenters get new TLS keys one by one, and the others must keep a quorum.
-    network.files.orderers = vec![1, 2, 3];
-    apply_with_client(&network, "grown");
     network.sh("fabkube crypto renew --new-key --ca tlsca.example.com");
     age(&mut network, "tlsca");
 
@@ -45,6 +115,7 @@ fn age(network: &mut Network, step: &str) {
 
     let height = network.height();
     for peer in [emptied, new] {
+        within(30, || gets_calls(network, peer));
         within(120, || {
             network.try_sh(&format!(
                 "timeout 30 kubectl -n $NS exec org1-peer{peer}-0 -c peer -- peer channel getinfo -c trade | grep '\"height\":{height},'"
@@ -55,7 +126,6 @@ fn age(network: &mut Network, step: &str) {
 
 /// Runs `apply` beside a client that retries. All its assets must exist afterwards.
 fn apply_with_client(network: &Network, step: &str) {
-    // The client reads the same project, so its files and keys must be complete.
     network.write();
     network.sh("fabkube render");
     let assets = std::thread::scope(|scope| {
@@ -65,9 +135,7 @@ fn apply_with_client(network: &Network, step: &str) {
             let mut assets = Vec::new();
             loop {
                 let asset = format!("{step}-{}", assets.len());
-                // A call can be committed although its answer is lost.
-                let call = format!("fabkube chaincode invoke assets Create {asset} Ada || fabkube chaincode query assets Read {asset}");
-                eventually(|| network.try_sh(&call));
+                eventually(|| create(network, &asset));
                 assets.push(asset);
                 if stopped.recv_timeout(Duration::from_secs(10)) != Err(RecvTimeoutError::Timeout) {
                     return assets;
@@ -79,6 +147,6 @@ fn apply_with_client(network: &Network, step: &str) {
         client.join().unwrap()
     });
     for asset in assets {
-        network.has_asset(&asset);
+        within(60, || call(network, "query", &["Read", &asset]));
     }
 }

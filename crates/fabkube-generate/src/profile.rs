@@ -277,13 +277,12 @@ impl<'a> View<'a> {
         Some((node.common_name.clone(), entry))
     }
 
-    /// The org's Fabric CA, which cannot be exposed. Of its two CAs, this is the one that issues
-    /// identities.
+    /// The org's Fabric CA. Of its two CAs, this is the one that issues identities.
     fn authority(&self) -> Option<(String, Value)> {
         let ca = self.org.fabric_ca.as_ref()?;
         let address = match self.reached {
             Reached::Within => ca.address.clone(),
-            Reached::Outside => return None,
+            Reached::Outside => ca.exposure.as_ref()?.address(Listener::Https)?.to_string(),
             Reached::Locally(forwards) => {
                 let forward = forwards
                     .iter()

@@ -11,7 +11,11 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-91c26a282326052293be
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-e6b20738cabb99ac257a
 automountServiceAccountToken: false
 ---
 # Source: network/secret-backup.yaml.j2
@@ -49,7 +53,11 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-f4b7116b6d93a01d0bef
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-7d7ed154085dace00869
 rules:
   - apiGroups:
       - ""
@@ -154,7 +162,11 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-99bcbc74b38b902a041e
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-5c8ab98d3a33fa5299a4
 rules:
   - apiGroups:
       - ""
@@ -258,7 +270,11 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-49a42f960f38ed5f730d
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-43b631db3c017ba83136
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -281,7 +297,11 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-a714427f48cb26e67a21
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-fcf313a97480bde7948b
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -304,7 +324,11 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-9b12ffc96fac933de22b
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-f45334eac25615df1f96
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/part-of: contracts
     fabkube/job: contracts
   annotations:
-    checksum/manifest: sha256-01cd50575d28d44f8e77
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-58f807bb3605fd44d551
 automountServiceAccountToken: false
 ---
 # Source: agent/role.yaml.j2
@@ -29,7 +33,11 @@ metadata:
     app.kubernetes.io/part-of: contracts
     fabkube/job: contracts
   annotations:
-    checksum/manifest: sha256-8bce28bd66b5ecd72e66
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-d97c434af6690c2a6434
 rules:
   - apiGroups:
       - ""
@@ -176,7 +184,11 @@ metadata:
     app.kubernetes.io/part-of: contracts
     fabkube/job: contracts
   annotations:
-    checksum/manifest: sha256-581a61eb619e098445a7
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-6286e67480211c58779f
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

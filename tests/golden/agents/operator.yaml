@@ -80,7 +80,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-7be1b69c93feb88ff841
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-d3b09a2f53514e9ea95a
 automountServiceAccountToken: false
 ---
 # Source: agent/serviceaccount.yaml.j2
@@ -97,7 +101,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-220f802a46307822fb1d
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-7fd56e084c136501c0ef
 automountServiceAccountToken: false
 ---
 # Source: agent/role.yaml.j2
@@ -114,7 +122,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-c3e7977fb2fc8461ea70
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-048b17e6e7f40ca7e54c
 rules:
   - apiGroups:
       - ""
@@ -252,7 +264,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-7cb8c757a171d953cb23
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-f65822679af90eb03a8b
 rules:
   - apiGroups:
       - ""
@@ -292,7 +308,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-affdf8a3e75243a26a6e
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-537bf6e847be5fc2bc7e
 rules:
   - apiGroups:
       - ""
@@ -425,7 +445,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-8d076c6c71bc4677e07b
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-8af0e3fe175c8739983f
 rules:
   - apiGroups:
       - ""
@@ -449,7 +473,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-42b07a8c79bbae5d1809
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-d9d189bc9565aa63dff7
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -473,7 +501,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-68f6bfda4375f8d0bb99
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-f11e70b39318a26889a8
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -497,7 +529,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-965b2be471f2783ef31b
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-e1b4415130cb72de1e25
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -521,7 +557,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-03be5961483d84693b57
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-d79009a8f77e40158970
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -545,7 +585,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-de615842b7ec954eb4e0
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-319d46170afa2a7db246
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true
@@ -572,7 +616,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-ab852da9a1d1ef2ef059
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-f52c0afbaa40505f0ca1
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true
@@ -599,7 +647,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-e6e55b5b06e9bcf5f13f
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-b4551de980bae7d41b88
 spec:
   replicas: 1
   strategy:
@@ -709,7 +761,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-44278ac178eb09b8ec8e
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-5197ccf24ad7feec3ce3
 spec:
   replicas: 1
   strategy:
@@ -819,7 +875,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-665b55053482451fc03e
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-1b0851a3a283bec3b1dd
 spec:
   groups:
     - name: ord/apart-operator
@@ -878,7 +938,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-e7515b34d1f726764b6b
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-f487be4350de49fb47a2
 spec:
   jobLabel: app.kubernetes.io/name
   selector:
@@ -920,7 +984,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-86bf002d3500769d301d
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-0cc4eef5fc1c7b5bab6f
 spec:
   groups:
     - name: org1/apart-operator
@@ -979,7 +1047,11 @@ metadata:
     app.kubernetes.io/name: fabkube
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-fd09d12a40afeb56bd33
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-805f5110373029a6b033
 spec:
   jobLabel: app.kubernetes.io/name
   selector:

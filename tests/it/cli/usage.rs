@@ -199,12 +199,8 @@ fn render_check_compares_the_output_folder() {
     let ran = check().wrong();
     assert_contains!(ran.stdout, "old.secret.yaml");
     assert_lacks!(ran.stdout, "c2VjcmV0");
-    let ran = project.ok("render --output-dir out");
-    assert_contains!(
-        ran.stderr,
-        "`out/fabric/old.secret.yaml` is no longer rendered"
-    );
-    assert!(project.join("out/fabric/old.secret.yaml").exists());
+    project.ok("render --output-dir out");
+    assert!(!project.join("out/fabric/old.secret.yaml").exists());
     check().ok();
 }
 

@@ -265,13 +265,13 @@ fn conflicts_in_the_users_files_are_errors() {
 #[test]
 fn rendering_again_resolves_a_folder() {
     let project = Project::sample_with_stores();
+    project.ok(RENDER);
+    let before = project.tree("out");
     let stale = "out/fabric/gone.service.yaml";
     project.write(
         stale,
         "---\n# Source: peer/service.yaml.j2\nkind: Service\n",
     );
-    project.ok(RENDER);
-    let before = project.tree("out");
     for file in [
         stale,
         "out/kustomization.yaml",

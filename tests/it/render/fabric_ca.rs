@@ -329,3 +329,26 @@ fn tls_certificate_is_reused_renewed_and_kept_when_disabled() {
     assert_contains!(off.stderr, "note[FK0343]");
     assert_contains!(off.stderr, "fabric-ca/fabric-ca.org1.example.com");
 }
+
+#[test]
+fn an_exposed_ca_is_in_its_certificate_and_in_the_profile() {
+    let project = Project::sample().with_values(
+        "peer: {expose: {type: ingress}}\norderer: {expose: {type: ingress}}\nca: {enabled: true}",
+    );
+    project.ok("render -f own.yaml");
+    let expose = "{type: nodePort, host: ca.example.net, nodePort: 30054}";
+    let org = format!("\norgs:\n  org1.example.com:\n    ca:\n      expose: {expose}\n");
+    project.append("own.yaml", &org);
+    assert_contains!(
+        project.fabkube("render -f own.yaml").stderr,
+        "--missing-sans"
+    );
+    project.ok("crypto renew --missing-sans -f own.yaml");
+
+    let ran = project.ok("render -f own.yaml -s Service/org1-ca-external");
+    assert_lacks!(ran.stderr, "--missing-sans");
+    assert_contains!(ran.stdout, "nodePort: 30054");
+    assert_lacks!(ran.stdout, "operations");
+    let profile = project.stdout("profile --org Org1 --outside -f own.yaml");
+    assert_contains!(profile, "https://ca.example.net:30054");
+}

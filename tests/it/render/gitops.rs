@@ -15,20 +15,20 @@ fn other_volumes_render_although_an_earlier_lock_file_has_the_old_ones() {
 }
 
 #[test]
-fn no_tool_deletes_namespaces_secrets_or_nodes() {
+fn no_tool_deletes_more_than_the_job() {
     let project = Project::sample_with_stores();
-    let kept = project.stdout("render -s Namespace/* -s Secret/* -s orderer/* -s peer/*");
-    for object in kept.split("\n---\n") {
+    let all = project.stdout("render --set jobs.enabled=true");
+    let (of_job, kept): (Vec<_>, Vec<_>) = all
+        .split("\n---\n")
+        .partition(|object| object.contains("# Source: job/"));
+    for object in kept {
         assert_contains!(object, "Prune=false,Delete=false");
         assert_contains!(object, "compare-options: IgnoreExtraneous");
         assert_contains!(object, "helm.sh/resource-policy: keep");
         assert_contains!(object, "fluxcd.io/prune: disabled");
     }
-    // These Services tell `destroy` that a Helm release is still installed.
-    assert_lacks!(
-        project.stdout("render -s org/service.yaml.j2"),
-        "resource-policy"
-    );
+    // These tell `destroy` that a Helm release is still installed.
+    assert_lacks!(of_job.concat(), "helm.sh/resource-policy: keep");
 }
 
 #[test]
@@ -50,6 +50,17 @@ fn a_removed_node_leaves_the_folder_so_that_no_controller_restores_it() {
     project.ok(render);
     assert!(!project.join(removed).exists());
     project.ok(&format!("{render} --check"));
+}
+
+#[test]
+fn no_file_is_left_for_the_user_to_delete() {
+    let project = Project::sample_with_stores();
+    let render = "render --secrets omit --output-dir out";
+    project.ok(render);
+    let before = project.tree("out");
+    project.ok(&format!("{render} --set cli.enabled=true"));
+    project.ok(render);
+    assert!(project.tree("out") == before);
 }
 
 #[test]

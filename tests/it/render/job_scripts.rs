@@ -408,3 +408,20 @@ fn a_cluster_domain_that_does_not_resolve_stops_the_job_with_jq() {
         "set `clusterDomain: corp.local`",
     );
 }
+
+#[test]
+#[ignore = "needs jq"]
+fn no_controller_prunes_the_record_with_jq() {
+    let record = Job::deployed().answer(&fabkube_model::names::digests("p", "mychannel"));
+    for (key, text) in fabkube_model::names::KEEP {
+        assert_eq!(record["metadata"]["annotations"][key], text);
+    }
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn the_job_bypasses_an_injected_proxy_with_jq() {
+    let first_step = "await() { printenv NO_PROXY; exit; }";
+    let commands = format!("export NO_PROXY=.svc; {first_step}; main");
+    assert_eq!(Job::new().prints(&commands), "*");
+}

@@ -97,11 +97,13 @@ fn former_addresses_lead_to_the_current_orderer() {
 }
 
 #[test]
-fn unchanged_addresses_get_the_new_tls_ca() {
-    let project = Project::sample_with_stores();
-    project.ok("crypto renew --new-key --ca tlsca.example.com");
-    let peer = Peer::render(&project);
-    assert_eq!(peer.overrides.len(), 3);
-    assert_eq!(peer.services("from"), peer.services("to"));
-    peer.assert_trusts_current_ca(&project);
+fn unchanged_addresses_get_a_new_or_renewed_tls_ca() {
+    for options in ["--new-key --ca", "--ca"] {
+        let project = Project::sample_with_stores();
+        project.ok(&format!("crypto renew {options} tlsca.example.com"));
+        let peer = Peer::render(&project);
+        assert_eq!(peer.overrides.len(), 3);
+        assert_eq!(peer.services("from"), peer.services("to"));
+        peer.assert_trusts_current_ca(&project);
+    }
 }

@@ -30,7 +30,7 @@ fn a_filter_leaves_the_rest_of_a_folder_alone() {
     let render = "render --output-dir out --secrets omit";
     project.ok(render);
     let before = project.tree("out");
-    assert_lacks!(project.stderr(&format!("{render} -s peer/*")), "no longer");
+    project.ok(&format!("{render} -s peer/*"));
     assert_eq!(project.tree("out"), before);
 
     project.append("values.yaml", "peer: {logSpec: debug}\n");

@@ -104,6 +104,39 @@ fn a_peer_rebuilds_and_leaves_channels_only_when_it_must() {
     assert_eq!(start("couchdb unjoin"), "start\n");
 }
 
+/// Whether the startup probe succeeds. `newest` is the orderer's last block, or empty if it is down.
+/// The peer lists no channel, as during a join, and a member has put an error's text into it.
+fn has_started(volume: &Project, height: u64, newest: &str) -> bool {
+    let stubs = format!(
+        r#"trap 'echo "exit $?"; exit 0' EXIT
+        sleep() {{ :; }}
+        shuf() {{ cat; }}
+        peer() {{
+          case $* in
+            *cscc*) printf '\n\006dead:1\n\055orderer-orderer0.trade.svc.cluster.local:7050\032access denied for' ;;
+            *getinfo*) echo '"height":{height},' ;;
+            *'-o orderer-orderer0.'*) echo 'Received block: {newest}' ;;
+          esac
+        }}"#
+    );
+    let arguments = ["host", "7051", ".", "awaited"];
+    run(volume, &stubs, "peer/_startup-probe.sh", &arguments) == "exit 0\n"
+}
+
+#[test]
+fn a_peer_without_blocks_must_catch_up_once() {
+    let volume = Project::empty();
+    start_peer(&volume, "leveldb catch-up");
+    volume.write("ledgersData/chains/chains/trade/block", "");
+    start_peer(&volume, "leveldb catch-up");
+    assert!(!has_started(&volume, 9, ""));
+    assert!(!has_started(&volume, 9, "9"));
+    assert!(has_started(&volume, 10, "9"));
+
+    start_peer(&volume, "leveldb catch-up");
+    assert!(has_started(&volume, 10, ""));
+}
+
 #[test]
 fn the_folders_of_an_older_volume_show_its_database() {
     for (folder, steps, expected) in [

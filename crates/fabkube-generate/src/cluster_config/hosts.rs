@@ -68,8 +68,13 @@ fn declared(network: &Network) -> BTreeMap<String, Vec<[String; 4]>> {
             &org.namespace,
         ))
     });
+    let authorities = network
+        .orgs
+        .iter()
+        .flat_map(|org| &org.fabric_ca)
+        .map(|ca| (ca.exposure.as_ref(), &ca.name, &ca.namespace));
     let mut hosts: BTreeMap<String, Vec<[String; 4]>> = BTreeMap::new();
-    for (exposure, service, namespace) in nodes.chain(gateways) {
+    for (exposure, service, namespace) in nodes.chain(gateways).chain(authorities) {
         let Some(host) = exposure
             .and_then(|Exposure { host, .. }| host.as_deref())
             .filter(|host| is_name(host))

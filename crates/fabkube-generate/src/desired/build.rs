@@ -61,6 +61,7 @@ impl Desired {
                 partner_namespaces: partner_namespaces(network),
                 job_secrets: job_secrets(network),
                 jobs_run_loop: network.agents.has_jobs && network.agents.image.is_some(),
+                jobs: BTreeSet::new(),
             },
             limits: RunLimits::default(),
         }

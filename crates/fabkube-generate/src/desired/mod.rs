@@ -72,6 +72,8 @@ pub struct Local {
     pub job_secrets: BTreeSet<Key>,
     /// Whether Jobs run the loop, and so keep a record in each namespace.
     pub jobs_run_loop: bool,
+    /// The names of the Jobs that carry out these files. Only `status --wait` needs them.
+    pub jobs: BTreeSet<String>,
 }
 
 /// What one run may change, and by which means. By default: the whole network, without signatures.

@@ -1,8 +1,6 @@
 //! Compares a folder of manifests with what would be rendered now. Writes nothing.
 
-use super::directory::{
-    KUSTOMIZATION, files, is_obsolete, kustomization, read_text, read_to_compare, stale,
-};
+use super::directory::{KUSTOMIZATION, files, kustomization, obsolete, read_text, read_to_compare};
 use super::stream::document;
 use crate::render::{Manifest, REDACTED, SecretsMode};
 use fabkube_model::fs::{self, Dir};
@@ -27,15 +25,10 @@ pub fn compare(
 ) -> Result<Differences, fs::Error> {
     let wanted = files(objects);
     let mut differences = compare_only(objects, dir, secrets)?;
-    let mut stale = stale(dir, &wanted, secrets)?;
-    for (path, old) in &stale {
-        if is_obsolete(old, secrets) || Conflict::find(old.as_bytes()).is_some() {
-            differences.add(&dir.path(path), old, "", Content::of(secrets, old, None))?;
-        }
+    for (path, old) in &obsolete(dir, &wanted, secrets)? {
+        differences.add(&dir.path(path), old, "", Content::of(secrets, old, None))?;
     }
-    stale.retain(|_, text| !is_obsolete(text, secrets));
-    let stale: Vec<_> = stale.into_keys().collect();
-    if let Some(new) = kustomization(objects, &stale, dir, secrets)? {
+    if let Some(new) = kustomization(objects, dir, secrets)? {
         let path = dir.path(KUSTOMIZATION.as_ref());
         let old = read_text(dir, KUSTOMIZATION.as_ref())?;
         if old != new {

@@ -22,8 +22,6 @@ pub struct Written {
     pub files: usize,
     /// Whether any of them is new or differs from before.
     pub has_changed: bool,
-    /// Manifests in the folder that are no longer rendered. They are not deleted.
-    pub left: Vec<PathBuf>,
 }
 
 /// Opens a folder of manifests. Fails if it contains a link: that could lead to any file.
@@ -102,58 +100,38 @@ pub fn write_only(objects: &[Manifest], dir: &Dir) -> Result<bool, fs::Error> {
 pub fn write(objects: &[Manifest], dir: &Dir, secrets: SecretsMode) -> Result<Written, fs::Error> {
     let files = files(objects);
     let has_changed = write_only(objects, dir)?;
-    let mut left = Vec::new();
-    for (path, text) in stale(dir, &files, secrets)? {
-        if is_obsolete(&text, secrets) {
-            dir.remove(&path)?;
-        } else {
-            if Conflict::find(text.as_bytes()).is_some() {
-                // It cannot be rendered again, and either version keeps its object alive.
-                let mode = if fs::is_key_file(&path) {
-                    Mode::Secret
-                } else {
-                    Mode::Public
-                };
-                dir.write(&path, our_side(&text).as_bytes(), mode)?;
-            }
-            left.push(path);
-        }
+    for path in obsolete(dir, &files, secrets)?.keys() {
+        dir.remove(path)?;
     }
-    if let Some(text) = kustomization(objects, &left, dir, secrets)? {
+    if let Some(text) = kustomization(objects, dir, secrets)? {
         dir.write(KUSTOMIZATION.as_ref(), text.as_bytes(), Mode::Public)?;
     }
     Ok(Written {
         files: files.len(),
         has_changed,
-        left,
     })
 }
 
-/// Whether to delete the file of an object that is no longer rendered. In a folder that is deployed,
-/// a file stays if a controller would prune its object, which nodes may still need. Those of
-/// protected objects go, or the controller would restore what `apply` deletes. Those of Jobs and
-/// operators go, because they would undo the work of their successors.
-pub(super) fn is_obsolete(text: &str, secrets: SecretsMode) -> bool {
-    let text = our_side(text);
-    let Some(template) = text.strip_prefix(MARK) else {
-        return false;
-    };
-    let folder = template.split('/').next().unwrap_or_default();
-    let (key, value) = names::FLUX_KEEP;
-    // The files that stay need their namespace.
-    let is_protected = text.contains(&format!("\n    {key}: {value}\n"))
-        && text.contains("Prune=false")
-        && !text.contains("\nkind: Namespace\n");
-    secrets == SecretsMode::Redact
-        || secrets != SecretsMode::Only && (is_protected || ["agent", "job"].contains(&folder))
+/// The files to delete, with their text: a controller would restore their objects after `apply` has
+/// deleted them. Until then, annotations keep the objects.
+pub(super) fn obsolete(
+    dir: &Dir,
+    wanted: &BTreeMap<PathBuf, &Manifest>,
+    secrets: SecretsMode,
+) -> Result<BTreeMap<PathBuf, String>, fs::Error> {
+    let mut files = stale(dir, wanted, secrets)?;
+    // One folder can have the Secrets from one run, and the other objects from another.
+    files.retain(|path, text| match secrets {
+        SecretsMode::Only => path.to_string_lossy().ends_with(".secret.yaml"),
+        _ => text != UNOPENED,
+    });
+    Ok(files)
 }
 
 /// The text of [`KUSTOMIZATION`]; `None` for reviews, for only the Secrets, and if the folder has
-/// the user's own. It also lists the `stale` files, because Argo CD and Flux would otherwise delete
-/// objects that may still be in use.
+/// the user's own.
 pub(super) fn kustomization(
     objects: &[Manifest],
-    stale: &[PathBuf],
     dir: &Dir,
     secrets: SecretsMode,
 ) -> Result<Option<String>, fs::Error> {
@@ -165,14 +143,9 @@ pub(super) fn kustomization(
         return Ok(None);
     }
 
-    // Secrets from a run with other options may be outdated, and git ignores them.
-    let listed_stale = stale.iter().filter(|path| {
-        secrets == SecretsMode::Include || !path.to_string_lossy().ends_with(".secret.yaml")
-    });
     let paths: BTreeSet<_> = objects
         .iter()
         .map(path)
-        .chain(listed_stale.cloned())
         .map(|path| fs::slashed(&path))
         .collect();
     let mut resources = String::new();
@@ -196,7 +169,7 @@ resources:
 
 /// The manifests in a folder that are no longer rendered, with their text. Files without our mark
 /// belong to the user.
-pub(super) fn stale(
+fn stale(
     dir: &Dir,
     wanted: &BTreeMap<PathBuf, &Manifest>,
     secrets: SecretsMode,

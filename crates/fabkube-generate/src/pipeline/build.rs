@@ -158,6 +158,15 @@ impl Build {
         Ok((self.generated, manifests))
     }
 
+    /// The names of the Jobs, which end with a digest of the manifests.
+    pub fn job_names(&self) -> impl Iterator<Item = &str> {
+        let jobs = self
+            .objects
+            .iter()
+            .filter(|object| object.manifest.kind == "Job");
+        jobs.map(|job| job.manifest.name.as_str())
+    }
+
     /// What `apply` creates: all objects but the Jobs and their Secrets.
     pub fn manifests_without_jobs(
         &self,

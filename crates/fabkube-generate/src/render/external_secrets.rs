@@ -2,7 +2,6 @@
 //! Operator takes them.
 
 use super::Manifest;
-use super::gitops;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::{Code, ExternalSecrets, Problem, Problems, Stop, names, yaml};
 use serde_json::json;
@@ -35,10 +34,12 @@ fn external(secret: &Manifest, settings: &ExternalSecrets) -> Result<Manifest, S
     let data = secret.value();
     let labels = &data["metadata"]["labels"];
     let mut annotations = json!(data["metadata"]["annotations"].as_mapping());
+    let is_for_nodes = matches!(
+        secret.template.split_once('/'),
+        Some(("orderer" | "peer" | "chaincode" | "namespace", _) | ("org", "secret-msp.yaml.j2"))
+    );
     // `apply` deletes no ExternalSecret, so controllers must be able to withdraw the keys of users.
-    if !gitops::serves_channels(&secret.template)
-        && let Some(all) = annotations.as_object_mut()
-    {
+    if !is_for_nodes && let Some(all) = annotations.as_object_mut() {
         all.retain(|key, _| names::KEEP.iter().all(|(kept, _)| kept != key));
     }
     // The operator reads the store again when this changes.

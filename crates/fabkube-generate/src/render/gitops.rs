@@ -6,8 +6,8 @@ use super::metadata::annotate;
 use fabkube_model::names;
 use fabkube_model::yaml::Value;
 
-/// Keeps an object of this template from being deleted, if that would do harm, and lets the Job be
-/// replaced.
+/// Lets controllers delete only what runs once, and replace the Job. As with kubectl, all other
+/// objects stay until `fabkube apply` or `destroy` deletes them.
 pub(super) fn protect(object: &mut Value, template: &str) {
     // Deleting a namespace deletes its claims. Those of StatefulSets need no annotations: they have
     // no owner, and only the labels of the selector. Secrets are often not in git at all.
@@ -15,10 +15,11 @@ pub(super) fn protect(object: &mut Value, template: &str) {
         object["kind"].as_str(),
         Some("Namespace" | "PersistentVolumeClaim" | "Secret")
     );
-    // Nodes that stay must remain isolated, and able to restart.
-    let is_for_nodes =
-        object["kind"] == "NetworkPolicy" || template == "namespace/configmap-hosts.yaml.j2";
-    if has_data || is_for_nodes || serves_channels(template) {
+    // `apply` cannot find the objects of users' templates that lack this label.
+    let is_ours = object["metadata"]["labels"]["app.kubernetes.io/managed-by"] == "fabkube";
+    let runs_once =
+        template.starts_with("job/") || matches!(object["kind"].as_str(), Some("Job" | "Workflow"));
+    if has_data || is_ours && !runs_once {
         for (key, text) in names::KEEP {
             annotate(object, key, text);
         }
@@ -32,15 +33,6 @@ pub(super) fn protect(object: &mut Value, template: &str) {
         );
         annotate(object, "kustomize.toolkit.fluxcd.io/force", "enabled");
     }
-}
-
-/// Whether a template is for a node or a server. Only `fabkube apply` can see when the channels no
-/// longer need these.
-pub(super) fn serves_channels(template: &str) -> bool {
-    matches!(
-        template.split_once('/'),
-        Some(("orderer" | "peer" | "chaincode", _))
-    )
 }
 
 /// Keeps Flux from changing the text of an object. Call it when the object is complete.

@@ -6,9 +6,12 @@ use super::{Cluster, Error, objects};
 use crate::reconcile::observed::{Job, JobState};
 use kube::api::ListParams;
 
+/// The names of the container that does the work. Admission webhooks can put others before it.
+const MAIN: [&str; 2] = ["main", "fabkube"];
+
 impl Cluster {
-    /// `None` if the namespace has no such Job, or if that has completed.
-    pub async fn open_job(&self, network: &str, namespace: &str) -> Result<Option<Job>, Error> {
+    /// `None` if the namespace has no such Job.
+    pub async fn last_job(&self, network: &str, namespace: &str) -> Result<Option<Job>, Error> {
         let Some(name) = self.current_job(network, namespace).await? else {
             return Ok(None);
         };
@@ -20,13 +23,13 @@ impl Cluster {
             }
             jobs => jobs?,
         };
-        let Some(job) = jobs
-            .iter()
-            .find(|job| job.metadata.name == name && job.condition("Complete").is_none())
-        else {
+        let Some(job) = jobs.iter().find(|job| job.metadata.name == name) else {
             return Ok(None);
         };
-        let state = self.job_state(namespace, job).await?;
+        let state = match job.condition("Complete") {
+            Some(_) => JobState::Complete,
+            None => self.job_state(namespace, job).await?,
+        };
         Ok(Some(Job { name, state }))
     }
 
@@ -39,6 +42,9 @@ impl Cluster {
         if let Some(failed) = job.condition("Failed") {
             let reason = last_line(&pods).unwrap_or(&failed.message);
             return Ok(JobState::Failed(reason.to_owned()));
+        }
+        if let Some(sidecar) = pods.iter().find_map(lingering_sidecar) {
+            return Ok(JobState::Held(sidecar.to_owned()));
         }
 
         let obstacle = match pods.iter().find(|pod| pod.status.phase == "Pending") {
@@ -53,14 +59,24 @@ impl Cluster {
     }
 }
 
-/// The end of the termination message of the first container, in the last attempt.
+fn end_of_work(pod: &objects::Pod) -> Option<&objects::StateDetails> {
+    let main = pod
+        .status
+        .containers()
+        .find(|one| MAIN.contains(&one.name.as_str()))?;
+    main.state.terminated.as_ref()
+}
+
+/// A container that keeps a pod from ending. Kubernetes stops those among the init containers.
+fn lingering_sidecar(pod: &objects::Pod) -> Option<&str> {
+    end_of_work(pod)?;
+    let mut all = pod.status.container_statuses.iter();
+    Some(&all.find(|one| one.state.running.is_some())?.name)
+}
+
+/// The end of the termination message, in the last attempt.
 fn last_line(pods: &[objects::Pod]) -> Option<&str> {
-    let ends = pods.iter().filter_map(|pod| {
-        // Statuses are sorted by name.
-        let first = &pod.spec.containers.first()?.name;
-        let status = pod.status.containers().find(|one| one.name == *first)?;
-        status.state.terminated.as_ref()
-    });
+    let ends = pods.iter().filter_map(end_of_work);
     let last = ends.max_by_key(|end| &end.finished_at)?;
     last.message.trim_end().lines().next_back()
 }
@@ -71,13 +87,24 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn the_first_container_of_the_last_attempt_says_why_a_job_has_failed() {
+    fn a_sidecar_lingers_only_after_the_work_has_ended() {
+        for (state, expected) in [("running", None), ("terminated", Some("proxy"))] {
+            let pod = json!({"status": {"containerStatuses": [
+                {"name": "proxy", "state": {"running": {}}},
+                {"name": "main", "state": {state: {}}},
+            ]}});
+            let pod = serde_json::from_value(pod).unwrap();
+            assert_eq!(lingering_sidecar(&pod), expected);
+        }
+    }
+
+    #[test]
+    fn the_main_container_of_the_last_attempt_says_why_a_job_has_failed() {
         let pod = |time: &str, message: &str| {
             let pod = json!({
-                "spec": {"containers": [{"name": "z"}, {"name": "a"}]},
                 "status": {"containerStatuses": [
                     {"name": "a", "state": {"terminated": {"message": "other"}}},
-                    {"name": "z", "state": {"terminated": {"finishedAt": time, "message": message}}},
+                    {"name": "fabkube", "state": {"terminated": {"finishedAt": time, "message": message}}},
                 ]},
             });
             serde_json::from_value(pod).unwrap()

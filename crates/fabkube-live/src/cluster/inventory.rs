@@ -2,7 +2,7 @@
 
 use super::admission::{Existence, POD_SECURITY};
 use super::labels::{
-    MANAGED_BY, MANAGER, NETWORK, NOTE, PART_OF, is_kubectl, label, managers, name_of, selector,
+    MANAGED_BY, MANAGER, NETWORK, NOTE, PART_OF, is_kubectl, label, managers, name_of,
 };
 use super::manifests::{ESSENTIAL, EXTERNAL_SECRET, Manifests, PRUNED, collection};
 use super::tools::{self, Applied, HELM};
@@ -54,9 +54,9 @@ fn owner<'a>(live: &'a Value, manifest: &Value, network: &str) -> Owner<'a> {
     let whole = label(live, PART_OF);
     let is_of_fabkube =
         !instance.is_empty() && (label(live, MANAGED_BY) == MANAGER || whole == instance);
-    let is_other = is_of_fabkube
-        && ![instance, whole].contains(&network)
-        && label(manifest, NETWORK) == network;
+    let networks = tools::networks(live);
+    let is_other =
+        is_of_fabkube && !networks.contains(&network) && label(manifest, NETWORK) == network;
     if manifest["kind"] == "Namespace" {
         // The files name it, and its administrator often creates it.
         return if is_other { Owner::Shared } else { Owner::This };
@@ -64,7 +64,7 @@ fn owner<'a>(live: &'a Value, manifest: &Value, network: &str) -> Owner<'a> {
     // Objects of the user's own templates may have no labels.
     let is_applied_by_fabkube = managers(live).any(|entry| entry["manager"] == MANAGER);
     if is_other {
-        Owner::Network(instance)
+        Owner::Network(networks[0])
     } else if is_of_fabkube || is_applied_by_fabkube {
         Owner::This
     } else {
@@ -201,8 +201,8 @@ impl Cluster {
                 items => items?,
             };
             for item in items {
-                // Nodes outlive their release, but the Services of their orgs do not.
-                if kind == "Service" && tools::is_in_release(&item, network) {
+                // Nodes outlive their release, but the ConfigMaps of Jobs do not.
+                if kind == "ConfigMap" && tools::is_in_release(&item, network) {
                     found.in_release = Some(ObjectKey::new(kind, namespace, name_of(&item)));
                 }
                 if !tools::is_deletable(&item, network) {
@@ -226,7 +226,8 @@ impl Cluster {
         namespace: &str,
     ) -> Result<Vec<Vec<u8>>, Error> {
         let path = collection("v1", "Secret", namespace).url_path;
-        let selection = ListParams::default().labels(&selector(network));
+        let selector = format!("{MANAGED_BY}={MANAGER},{PART_OF}={network}");
+        let selection = ListParams::default().labels(&selector);
         let secrets: Vec<objects::Data> = self.list(path, &selection).await?;
         Ok(secrets
             .into_iter()

@@ -19,7 +19,7 @@ pub(super) const CLAIM_OWNER: &str = "fabkube/network";
 /// The component of records and other notes. They are never rendered or pruned.
 pub(super) const NOTE: &str = fabkube_model::names::RECORD;
 
-/// Selects everything that fabkube has created for a network.
+/// Selects the pods and flows of a network. On objects from git, Argo CD can replace [`NETWORK`].
 pub(super) fn selector(network: &str) -> String {
     format!("{MANAGED_BY}={MANAGER},{NETWORK}={network}")
 }

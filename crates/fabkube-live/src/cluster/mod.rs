@@ -8,6 +8,7 @@ mod claims;
 mod clock;
 mod current_job;
 mod diff;
+mod domain;
 mod exec;
 mod forward;
 mod history;
@@ -102,6 +103,8 @@ pub enum Error {
     Restoring(String),
     #[error("the record in the ConfigMap `{}` is damaged, or from a newer fabkube", .0.qualified())]
     Record(Key),
+    #[error("the cluster's DNS domain is `{0}`, so the nodes cannot reach each other")]
+    OtherDomain(String),
     #[error("unexpected answer from the cluster: {0}")]
     Unexpected(String),
 }
@@ -142,6 +145,11 @@ impl Error {
             Self::Restoring(_) => {
                 "finish it with `fabkube backup restore NAME`, or restore another backup of the \
                  same nodes"
+            }
+            Self::OtherDomain(_) => {
+                "set `clusterDomain` to this domain in values.yaml; if the network has never run, \
+                 then run `fabkube destroy --delete-volumes`, `fabkube crypto generate \
+                 --new-network` and `fabkube apply`"
             }
             Self::Record(_) => {
                 "use the fabkube that has last changed this network; if the record is damaged, \

@@ -17,10 +17,23 @@ pub(super) fn applier(live: &Value) -> Option<&'static str> {
     }
 }
 
+/// The names that an object's network can have. An overlay can replace [`PART_OF`]. If Argo CD tracks
+/// by label, [`NETWORK`] is the name of its application, which can be that of another network.
+pub(super) fn networks(live: &Value) -> [&str; 2] {
+    let is_tracked_by_label = managers(live).any(|entry| entry["manager"] == "argocd-controller")
+        && live["metadata"]["annotations"]["argocd.argoproj.io/tracking-id"].is_null();
+    let first = if is_tracked_by_label {
+        PART_OF
+    } else {
+        NETWORK
+    };
+    [first, PART_OF].map(|name| label(live, name))
+}
+
 /// Whether an object is a network's, and fabkube's to delete. Helm deletes its own, except those
 /// that the manifests tell it to keep.
 pub(super) fn is_deletable(live: &Value, network: &str) -> bool {
-    let owners = [NETWORK, PART_OF].map(|name| label(live, name));
+    let owners = networks(live);
     match label(live, MANAGED_BY) {
         MANAGER => owners.contains(&network),
         HELM => owners == [network; 2] && is_kept(live),
@@ -156,6 +169,17 @@ mod tests {
         }
         assert!(!is_in_release(&live, "net") && is_deletable(&live, "net"));
         assert!(!is_deletable(&live, "other"));
+    }
+
+    #[test]
+    fn the_name_of_an_application_is_not_that_of_a_network() {
+        let mut live = json!({"metadata": {
+            "labels": {MANAGED_BY: MANAGER, NETWORK: "a", PART_OF: "b"},
+            "managedFields": [{"manager": "argocd-controller"}],
+        }});
+        assert!(is_deletable(&live, "b") && !is_deletable(&live, "a"));
+        live["metadata"]["annotations"]["argocd.argoproj.io/tracking-id"] = "id".into();
+        assert!(is_deletable(&live, "a"));
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Stops StatefulSets, and mounts their volumes in helper pods. A helper has the image, the user
 //! and the placement of the container that owns the volume, so it needs no other image.
 
-use super::labels::{NETWORK, items, name_of, selector};
+use super::labels::{NETWORK, items, label, name_of, selector};
 use super::manifests::collection;
 use super::{Backoff, Cluster, Error, objects};
 use crate::reconcile::observed::Revision;
@@ -73,7 +73,7 @@ impl StatefulSet {
             items(&container["volumeMounts"]).any(|mount| mount["name"] == volume)
         });
         let owner = owner.unwrap_or(&template["containers"][0]);
-        let network = metadata["labels"][NETWORK].as_str().unwrap_or_default();
+        let network = label(&self.found["spec"]["template"], NETWORK);
         json!({
             "apiVersion": "v1",
             "kind": "Pod",

@@ -5,6 +5,7 @@ use super::manifests::{Manifests, annotated, collection};
 use super::tools::autoscaled;
 use super::{Backoff, Cluster, Error, REQUEST_DEADLINE, objects};
 use fabkube_generate::desired::{Key, ObjectKey};
+use fabkube_model::names;
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams, Preconditions};
 use kube::core::Request;
 use serde::de::IgnoredAny;
@@ -138,7 +139,8 @@ impl Cluster {
         let Some(live) = self.get(&Manifests::default(), set).await? else {
             return Ok(());
         };
-        let patch = json!({"metadata": {"labels": {CLAIM_OWNER: label(&live, NETWORK)}}});
+        let network = label(&live["spec"]["template"], NETWORK);
+        let patch = json!({"metadata": {"labels": {CLAIM_OWNER: network}}});
         let claims = collection("v1", "PersistentVolumeClaim", &set.key.namespace);
         let selection = ListParams::default().labels(&format!("app={}", set.key));
         let listed: Vec<objects::PersistentVolumeClaim> =
@@ -186,8 +188,10 @@ impl Cluster {
         namespaces: &BTreeSet<&str>,
     ) -> Result<(), Error> {
         for namespace in namespaces {
-            self.remove_all(collection("batch/v1", "Job", namespace), selector(network))
-                .await?;
+            for labels in [selector(network), format!("{}={network}", names::JOB)] {
+                self.remove_all(collection("batch/v1", "Job", namespace), labels)
+                    .await?;
+            }
             let workflows = collection("argoproj.io/v1alpha1", "Workflow", namespace);
             match self.remove_all(workflows, selector(network)).await {
                 // Most clusters do not have this kind. If a Workflow stays, so do its pods.

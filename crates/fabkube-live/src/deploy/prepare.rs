@@ -130,7 +130,9 @@ pub fn rendered(options: Options, problems: &mut Problems) -> Result<Desired, St
         checksums.insert(Key::new(namespace, &manifest.name), settings.digests());
     }
 
+    let jobs = build.job_names().map(str::to_owned).collect();
     let mut desired = assemble(build, options, problems)?.desired;
+    desired.local.jobs = jobs;
     for workload in &mut desired.workloads {
         workload.settings = checksums.remove(&workload.key).unwrap_or_default();
     }

@@ -46,6 +46,7 @@ impl State {
                 live: &target.live,
                 deployment: &target.deployment,
                 journal: &self.journal,
+                doubts_domain: true.into(),
             },
             consent,
             timeout: user.timeout(),

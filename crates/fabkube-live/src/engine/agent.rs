@@ -295,6 +295,7 @@ impl Agent {
                 live: &self.live,
                 deployment: &self.deployment,
                 journal: &self.journal,
+                doubts_domain: false.into(),
             },
             // An agent's plans hold back what needs consent.
             consent: &Consent::All,

@@ -8,6 +8,7 @@ use crate::cluster;
 use crate::reconcile::Observed;
 use crate::reconcile::action::Step;
 use fabkube_generate::desired::Desired;
+use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -16,6 +17,8 @@ pub(crate) struct ClusterDriver<'a> {
     pub live: &'a Rc<Live>,
     pub deployment: &'a Deployment,
     pub journal: &'a Journal,
+    /// Whether `clusterDomain` is still to be checked. Agents check it in their own pod.
+    pub doubts_domain: Cell<bool>,
 }
 
 impl Driver for ClusterDriver<'_> {
@@ -24,7 +27,24 @@ impl Driver for ClusterDriver<'_> {
     }
 
     async fn observe(&self, objects: Option<Objects>) -> Result<Observed, cluster::Error> {
-        self.live.survey_with(self.deployment, objects).await
+        let observed = self.live.survey_with(self.deployment, objects).await?;
+        let desired = self.desired();
+        // No channel can start before a node runs. A deployment that has written digests has worked.
+        if observed.inventory.digests.is_empty()
+            && let Some(node) = desired.nodes.iter().find(|node| {
+                observed
+                    .nodes
+                    .get(&node.key)
+                    .is_some_and(|found| found.ledgers.is_ok())
+            })
+            && self.doubts_domain.take()
+        {
+            self.live
+                .cluster
+                .check_domain(node, &desired.cluster_domain)
+                .await?;
+        }
+        Ok(observed)
     }
 
     async fn execute(&self, step: &Step, observed: &Observed) -> Result<(), execute::Error> {

@@ -55,19 +55,22 @@ pub struct Activity {
     pub certificates: BTreeMap<Key, Vec<Certificate>>,
 }
 
-/// The Job of the manifests that were applied last, until it has completed.
+/// The Job of the manifests that were applied last.
 #[derive(Clone, Debug)]
 pub struct Job {
     pub name: String,
     pub state: JobState,
 }
 
-/// Why a Job does not count as completed.
+/// How far a Job has got.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum JobState {
     Running,
+    Complete,
     /// Its pod has not started, for this reason.
     Stuck(String),
+    /// Its own container has ended, but the container with this name still runs.
+    Held(String),
     /// With its last line, or else the reason that Kubernetes gives.
     Failed(String),
     /// The user may not list Jobs.

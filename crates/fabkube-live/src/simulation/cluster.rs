@@ -58,7 +58,10 @@ fn manifest(files: &Files, object: &ObjectKey) -> Value {
     manifest["spec"] = json!({
         "replicas": 1,
         "selector": {"matchLabels": {"app": name}},
-        "template": {"spec": {"containers": [{"name": "main", "env": [variable]}]}},
+        "template": {
+            "metadata": {"labels": labels},
+            "spec": {"containers": [{"name": "main", "env": [variable]}]},
+        },
     });
     if is_node {
         manifest["spec"]["volumeClaimTemplates"] = json!([{"metadata": {"name": "data"}}]);

@@ -135,6 +135,7 @@ async fn apply(fake: &Fake) -> Exit {
             live,
             deployment: &deployment,
             journal,
+            doubts_domain: false.into(),
         },
         consent: &Consent::Only([].into()),
         timeout: TIMEOUT,

@@ -1,7 +1,7 @@
 //! An organization's Fabric CA: a server that runs the org's CA and its TLS CA.
 
 use super::monitoring::ServiceMonitor;
-use super::{Port, ServicePort, Storage, Workload, workload::embeds};
+use super::{Exposure, Port, ServicePort, Storage, Workload, workload::embeds};
 use crate::input::choices::CaLogLevel;
 use crate::yaml::Value;
 use serde::Serialize;
@@ -16,6 +16,8 @@ pub struct FabricCa {
     pub common_name: String,
     /// Its address in the cluster, without `https://`.
     pub address: String,
+    /// How it is reached from outside the cluster.
+    pub exposure: Option<Exposure>,
     /// Every host that it is dialled by.
     pub dialled: Vec<String>,
     /// The names in a generated TLS certificate.

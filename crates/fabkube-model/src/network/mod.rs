@@ -281,11 +281,13 @@ impl Network {
         self.orgs.iter().flat_map(|org| &org.nodes)
     }
 
-    /// The exposures of all nodes and gateways.
+    /// The exposures of all nodes, gateways and Fabric CAs.
     pub fn exposures(&self) -> impl Iterator<Item = &Exposure> {
+        let authorities = self.orgs.iter().flat_map(|org| &org.fabric_ca);
         self.nodes()
             .filter_map(|node| node.exposure.as_ref())
             .chain(self.orgs.iter().filter_map(|org| org.exposure.as_ref()))
+            .chain(authorities.flat_map(|ca| &ca.exposure))
     }
 
     /// Hosts of nodes that the cluster's DNS does not resolve, each with its node.

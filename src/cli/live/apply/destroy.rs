@@ -123,12 +123,13 @@ impl Args {
                 problem.message
             ));
         }
-        let selector = format!("app.kubernetes.io/instance={name}");
+        let selector = format!("app.kubernetes.io/part-of={name}");
         for namespace in &teardown.former_namespaces {
             report::error(format!(
                 "warning: the network may have objects in the namespace `{namespace}`, which \
-                 stay because your files do not name it\n  help: list them with {}",
-                commands.kubectl(namespace, &format!("get all,secrets,pvc -l {selector}"))
+                 stay because your files do not name it\n  help: list them with {} and {}",
+                commands.kubectl(namespace, &format!("get all,secrets -l {selector}")),
+                commands.kubectl(namespace, "get pvc")
             ));
         }
         for copy in &teardown.copies {

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: blue
   annotations:
-    checksum/manifest: sha256-5893dd2248063487d96c
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-57a89a8d1e3b5871cab4
 spec:
   type: ClusterIP
   selector:

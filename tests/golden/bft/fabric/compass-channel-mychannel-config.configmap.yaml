@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: compass
   annotations:
-    checksum/manifest: sha256-cde61c6d88083b92772f
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-4df05ac26a906aa0195b
 data:
   mychannel.yaml: |
     FirstBlock: sha256:b626134523a6c75631c76f2634fdea3bd637adb86c2c4572b8ef3babdbccb817

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: east
   annotations:
-    checksum/manifest: sha256-6c5aa804cbb0137036a6
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-5baa2e2e2e5079a94364
 spec:
   type: ClusterIP
   selector:

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: north
   annotations:
-    checksum/manifest: sha256-5ef3546a994f96a66709
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-7bfef9d2b9e9f15bd21d
 spec:
   type: ClusterIP
   selector:

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: south
   annotations:
-    checksum/manifest: sha256-29d921da0a0999b9e8a5
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-4cbca9a591df170a423b
 spec:
   type: ClusterIP
   selector:

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: compass
     org: west
   annotations:
-    checksum/manifest: sha256-274adbf5ef6ece3000fb
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-d447156c239a6580c643
 spec:
   type: ClusterIP
   selector:

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-fda59372e3c5022bfc93
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-07201fec8718d18f47a5
 data:
   mychannel.yaml: |
     FirstBlock: sha256:e0830716df0713bf379eed2017c924b26762cd3e0fb8ec22e07217c477a0fc08

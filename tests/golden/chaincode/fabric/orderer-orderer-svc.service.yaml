@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: orderer
   annotations:
-    checksum/manifest: sha256-3f4210bad0ae6cdf00c4
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-5c3ce19deeff4a7570d2
 spec:
   type: ClusterIP
   selector:

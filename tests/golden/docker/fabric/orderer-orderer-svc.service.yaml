@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: workshop
     org: orderer
   annotations:
-    checksum/manifest: sha256-3b21da69c210996f0c44
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-75117203461cf16876b9
 spec:
   type: ClusterIP
   selector:

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: workshop
   annotations:
-    checksum/manifest: sha256-d1e0055af7dc419db812
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-aacf3a0c783394f92c20
 data:
   mychannel.yaml: |
     Name: mychannel

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: workshop
   annotations:
-    checksum/manifest: sha256-c67422fc777c62a509ef
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-a932cef9b08c6a090f8f
 data:
   mychannel.yaml: |
     FirstBlock: sha256:571d3ba29bedbf1cf00b58b8632a3ee0aa2136b8edacb4ff834a2f5d37b0e5db

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: workshop
   annotations:
-    checksum/manifest: sha256-3acfcf6c3671b9ebd535
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-fea0f2c024ed0ba699bf
 spec:
   maxUnavailable: 0
   selector:

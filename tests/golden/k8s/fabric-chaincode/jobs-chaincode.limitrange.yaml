@@ -15,7 +15,11 @@ metadata:
     pod-security.kubernetes.io/enforce: baseline
     pod-security.kubernetes.io/warn: baseline
   annotations:
-    checksum/manifest: sha256-0b61655d224a90994004
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-ef7e77c04e36c090c42a
 spec:
   limits:
     - type: Container

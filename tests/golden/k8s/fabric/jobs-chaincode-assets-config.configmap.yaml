@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: jobs
   annotations:
-    checksum/manifest: sha256-45a0921364b1f8e7ca47
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-dcbbf907fab50ff1f5b1
 data:
   assets.yaml: |
     channels:

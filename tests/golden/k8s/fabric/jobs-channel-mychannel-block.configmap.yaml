@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: jobs
   annotations:
-    checksum/manifest: sha256-4f444fc8d336838890e9
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-fa58b900a9eecc2abb0d
 data:
   mychannel.yaml: |
     Name: mychannel

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: jobs
   annotations:
-    checksum/manifest: sha256-e943a30b2483dba34943
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-6dcb247f395ef5afef95
 data:
   mychannel.yaml: |
     FirstBlock: sha256:17957fc071d16fea527763c6fe84605f7b64e64ae219496acbc819456b5f8e19

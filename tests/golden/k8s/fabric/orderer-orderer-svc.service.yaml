@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: jobs
     org: orderer
   annotations:
-    checksum/manifest: sha256-45bbdbb1318aad0f73f1
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-782967b295e2e045cee9
 spec:
   type: ClusterIP
   selector:

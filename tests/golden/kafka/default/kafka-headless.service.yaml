@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/name: kafka
     app.kubernetes.io/part-of: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-1b6f5a8cd49b3a6b0f05
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-0ccd5d94e3996fe86aea
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/name: zookeeper
     app.kubernetes.io/part-of: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-c30ddc105ad145126e54
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-51727336701e73783ac3
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/name: zookeeper
     app.kubernetes.io/part-of: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-eefdbcfd6644779b0adf
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-41b87380715ed5e0359d
 data:
   log4j.properties: |
     log4j.rootLogger=INFO, stdout

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: zookeeper
     app.kubernetes.io/part-of: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-0096a5428fcc53b6d909
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-626bc7752975212be0e7
 spec:
   maxUnavailable: 1
   selector:

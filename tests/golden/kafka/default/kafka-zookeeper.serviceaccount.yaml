@@ -13,5 +13,9 @@ metadata:
     app.kubernetes.io/name: zookeeper
     app.kubernetes.io/part-of: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-4f5ad14a6b8ab44e21be
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-f7c05c370e70a81c9755
 automountServiceAccountToken: false

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/name: zookeeper
     app.kubernetes.io/part-of: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-dc0807ab0c35468c47d2
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-a76769c3c984b98c21dc
 spec:
   replicas: 3
   serviceName: kafka-zookeeper-headless

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/name: kafka
     app.kubernetes.io/part-of: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-015af173568621f795c9
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-0720ed7548a83cfbf35a
 data:
   log4j.properties: |
     log4j.rootLogger=INFO, stdout

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: kafka
     app.kubernetes.io/part-of: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-b8c68d73016a29be0997
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-40a759a1aad59c0d0431
 spec:
   maxUnavailable: 1
   selector:

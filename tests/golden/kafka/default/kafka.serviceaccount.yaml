@@ -13,5 +13,9 @@ metadata:
     app.kubernetes.io/name: kafka
     app.kubernetes.io/part-of: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-3ef40f1337bc0aba5a2f
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-10632d95d6e44bd12548
 automountServiceAccountToken: false

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/name: kafka
     app.kubernetes.io/part-of: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-c56644777ad1f17e4974
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-8bd9bb1297c833760cb9
 spec:
   replicas: 3
   serviceName: kafka-headless

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-aca28576049a465d517c
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-261f682bc1033fa331e5
 data:
   testchainid.yaml: |
     FirstBlock: sha256:d5562b3a239598331857fa9090ad606191ef42675dcadce368795a6f8a4ce316

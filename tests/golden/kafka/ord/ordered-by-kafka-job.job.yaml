@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-17dd21548a
+  name: ordered-by-kafka-job-fab7d1d09f
   namespace: ord
   labels:
     app.kubernetes.io/component: flow

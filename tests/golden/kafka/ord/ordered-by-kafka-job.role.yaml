@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-55c4c3ea739f12b51d58
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-958f65740b81d6c3c844
 rules:
   - apiGroups:
       - ""

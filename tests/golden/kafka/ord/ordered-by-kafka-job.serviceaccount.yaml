@@ -13,5 +13,9 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-3eb25abb2276c61baab1
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-7475a0800ddf5bf3f79f
 automountServiceAccountToken: false

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
   annotations:
-    checksum/manifest: sha256-b1bacdf782fb0afc39e1
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-7908dd3cc822ce2cd63d
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

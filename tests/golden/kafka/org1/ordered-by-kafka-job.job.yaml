@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-bcadd01ed0
+  name: ordered-by-kafka-job-ebde9446e3
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -79,7 +79,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "fbb7acd516854ae326cd9f2996d8070b6ba96509ebd80ce23f0ad580773e31df"
+              value: "d378387d1ccc1a191f91e06060ce357d255250adadc50b31d7a609f9e0eb2dec"
           resources:
             requests:
               cpu: 50m

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: apart
   annotations:
-    checksum/manifest: sha256-e76c9c9806d5b1f19a38
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-0e62836f3554c85251a9
 data:
   mychannel.yaml: |
     FirstBlock: sha256:231af82c0c133e1f3d5189b2b9ba0c8df114ea25cf091759066af61f69c8a047

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: apart
     org: orderer
   annotations:
-    checksum/manifest: sha256-484a9b6c66e165f8a00e
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-5380286f2db9ece8e474
 spec:
   type: ClusterIP
   selector:

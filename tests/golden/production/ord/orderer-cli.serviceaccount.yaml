@@ -14,5 +14,9 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: orderer
   annotations:
-    checksum/manifest: sha256-2debc56b223105d9f0d2
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-c8e66d1219d8bc5cd493
 automountServiceAccountToken: false

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: trade
     org: orderer
   annotations:
-    checksum/manifest: sha256-1f5e34fafa80e3c155a1
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-e232f30ba23e04e5f83a
 spec:
   type: ClusterIP
   selector:

@@ -14,7 +14,11 @@ metadata:
     org: orderer
     release: kube-prometheus-stack
   annotations:
-    checksum/manifest: sha256-8c85749cb5a1f35d3598
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-9814bcc6c3d6bc5055ea
 spec:
   groups:
     - name: ord/orderer-orderers

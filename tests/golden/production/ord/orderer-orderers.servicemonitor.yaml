@@ -14,7 +14,11 @@ metadata:
     org: orderer
     release: kube-prometheus-stack
   annotations:
-    checksum/manifest: sha256-edecc37004241c84d1cb
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-fbe072ae84851b689a93
 spec:
   jobLabel: app.kubernetes.io/name
   selector:

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: trade
   annotations:
-    checksum/manifest: sha256-ba56bfebfc6ac20bf811
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-7106c5bfd0ab49431bab
 data:
   mychannel.yaml: |
     Name: mychannel

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: trade
   annotations:
-    checksum/manifest: sha256-9dc5685624629bbaccc6
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-096a0da3c3e5dc4db88b
 data:
   mychannel.yaml: |
     FirstBlock: sha256:5f977260477b4a64bad3d3a6d7c8a922ea0cc5a56693762e0e2094aedf41ec7b

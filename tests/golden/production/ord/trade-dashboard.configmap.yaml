@@ -13,8 +13,12 @@ metadata:
     app.kubernetes.io/part-of: trade
     grafana_dashboard: "1"
   annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
     kustomize.toolkit.fluxcd.io/substitute: disabled
-    checksum/manifest: sha256-3d3299b0141cb08a9f30
+    checksum/manifest: sha256-8cc7735571718ebcb3a9
 data:
   trade-dashboard.json: |
     {

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: trade
     release: kube-prometheus-stack
   annotations:
-    checksum/manifest: sha256-4acfcabc73a756f12a50
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-3e9c97368f93331bcacf
 spec:
   groups:
     - name: ord/trade
@@ -57,7 +61,7 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $labels.node }} refuses {{ $value | humanize }} calls per second"
-            description: It is overloaded, or a client lacks permission. `fabkube logs` shows the reason, and `fabkube explain performance` the remedies.
+            description: It is overloaded, or a client lacks permission. `fabkube logs` shows the reason, and `fabkube explain monitoring` the remedies.
         - alert: FabricCertificateExpires
           expr: (fabkube_certificate_not_after{network="trade",namespace=~"ord|org1|org2"} - time()) / 86400 < 30
           labels:

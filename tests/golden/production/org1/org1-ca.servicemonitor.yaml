@@ -14,7 +14,11 @@ metadata:
     org: org1
     release: kube-prometheus-stack
   annotations:
-    checksum/manifest: sha256-2a3ea72d5e21c47dc901
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-9b017b51607b9c751852
 spec:
   jobLabel: app.kubernetes.io/name
   selector:

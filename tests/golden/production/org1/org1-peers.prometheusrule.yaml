@@ -14,7 +14,11 @@ metadata:
     org: org1
     release: kube-prometheus-stack
   annotations:
-    checksum/manifest: sha256-f991dc02d2160d1af16f
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-a068ad8eaad502ebb035
 spec:
   groups:
     - name: org1/org1-peers

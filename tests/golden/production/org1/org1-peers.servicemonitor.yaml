@@ -14,7 +14,11 @@ metadata:
     org: org1
     release: kube-prometheus-stack
   annotations:
-    checksum/manifest: sha256-051a218a8c10b8dfb933
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-2c5a289ca263ca2d61b3
 spec:
   jobLabel: app.kubernetes.io/name
   selector:

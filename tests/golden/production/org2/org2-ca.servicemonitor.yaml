@@ -14,7 +14,11 @@ metadata:
     org: org2
     release: kube-prometheus-stack
   annotations:
-    checksum/manifest: sha256-5100cb3b25382d3e2e3d
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-2e7f66967cac4b043de6
 spec:
   jobLabel: app.kubernetes.io/name
   selector:

@@ -14,7 +14,11 @@ metadata:
     org: org2
     release: kube-prometheus-stack
   annotations:
-    checksum/manifest: sha256-fffc79b10b873a93f5f4
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-c60badc5dfb78b690afd
 spec:
   groups:
     - name: org2/org2-peers

@@ -14,7 +14,11 @@ metadata:
     org: org2
     release: kube-prometheus-stack
   annotations:
-    checksum/manifest: sha256-e5cb68e7b9788f37d6f4
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-839b46215b8f26804f4e
 spec:
   jobLabel: app.kubernetes.io/name
   selector:

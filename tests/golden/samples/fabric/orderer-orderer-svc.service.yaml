@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: sample
     org: orderer
   annotations:
-    checksum/manifest: sha256-08cbdea59e306af2de22
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-3068c69b9672a73936dc
 spec:
   type: ClusterIP
   selector:

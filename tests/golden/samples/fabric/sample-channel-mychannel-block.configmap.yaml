@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: sample
   annotations:
-    checksum/manifest: sha256-79deb2db8411edbca2b3
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-62d4c4cbeaae3d439611
 data:
   mychannel.yaml: |
     Name: mychannel

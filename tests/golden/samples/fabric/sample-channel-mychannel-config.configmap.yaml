@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: sample
   annotations:
-    checksum/manifest: sha256-997eaecd9956a3dcf175
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-e37a233b0b2d160d95ba
 data:
   mychannel.yaml: |
     FirstBlock: sha256:451412f8610573649bbe55e2ce3e13fb1e20b98fbfb55ae9f9009a29f167d407

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-70e6315abd
+  name: sample-job-73dc3cb84d
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -79,7 +79,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "7cc45a617c2827b9a7821e564b29be5468c8ec9afdb6d607143aa8fb9375988e"
+              value: "1e8801fcb7daa5bfb3678d455ee783d0c620b4d41a8b770edd4d5bca1ac02334"
           resources:
             requests:
               cpu: 50m

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: sample
     fabkube/job: sample
   annotations:
-    checksum/manifest: sha256-ae54586e5e518084e78c
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-9d586917cbfaef7398ca
 rules:
   - apiGroups:
       - ""

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: sample
     fabkube/job: sample
   annotations:
-    checksum/manifest: sha256-57d2850a81d190626e72
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-3e8dbc3689a9166f5b3b
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

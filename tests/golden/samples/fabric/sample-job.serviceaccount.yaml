@@ -13,5 +13,9 @@ metadata:
     app.kubernetes.io/part-of: sample
     fabkube/job: sample
   annotations:
-    checksum/manifest: sha256-d4dfff9306ff3b8bc7e1
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-e6838f3255062ecee82a
 automountServiceAccountToken: false

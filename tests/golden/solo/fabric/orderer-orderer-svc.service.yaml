@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: orderer
   annotations:
-    checksum/manifest: sha256-4cb217cd0dab3ad29fe2
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-710679f6c43354a00f33
 spec:
   type: ClusterIP
   selector:

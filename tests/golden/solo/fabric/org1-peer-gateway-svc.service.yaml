@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: solo
     org: org1
   annotations:
-    checksum/manifest: sha256-ba0068d2578cf7396963
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-d5672840a076023c930a
 spec:
   type: ClusterIP
   selector:

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: solo
   annotations:
-    checksum/manifest: sha256-eccc95b98b93b353aaca
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-39c36d70a0bb367b03c8
 data:
   mychannel.yaml: |
     FirstBlock: created by the orderers

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: solo
   annotations:
-    checksum/manifest: sha256-8385348b45c049a9609e
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-213294593f6edd7c93a4
 data:
   system.yaml: |
     FirstBlock: sha256:31a69ea1b7abd5f6d4f0623c601a52f96c9dd8be6e8b6623effc9f261c7f8ddb

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: solo
   annotations:
-    checksum/manifest: sha256-b3f048d669ef48b9bc3d
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-275c46320faa65ad781c
 spec:
   maxUnavailable: 0
   selector:

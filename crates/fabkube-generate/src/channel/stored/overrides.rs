@@ -2,7 +2,7 @@
 //! trusts only the TLS CAs of that time. Its `addressOverrides` lead it to the current orderers.
 
 use crate::channel::config::addresses::listed;
-use crate::channel::config::orgs::{key_of, msp_of, orgs_in};
+use crate::channel::config::orgs::{msp_of, orgs_in};
 use fabkube_model::lock::{Lock, OrdererStates};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::pem;
@@ -15,7 +15,8 @@ const REMOVED: &str = "removed";
 /// The CAs with which peers verify an orderer.
 #[derive(Clone, Debug)]
 pub struct TlsRoots {
-    /// A digest of their keys, which a renewal does not change.
+    /// A digest of their certificates. A renewal changes it too, because those in old blocks
+    /// expire.
     pub id: String,
     pub pem: Vec<u8>,
 }
@@ -27,10 +28,14 @@ impl TlsRoots {
             certificates.extend(msp.tls_root_certs);
             certificates.extend(msp.tls_intermediate_certs);
         }
-        let keys: BTreeSet<_> = certificates.iter().map(|pem| key_of(pem)).collect();
-        let keys: Vec<u8> = keys.into_iter().flatten().collect();
+        let sorted: BTreeSet<Vec<u8>> = certificates
+            .iter()
+            .flat_map(|file| pem::read(file).unwrap_or_default())
+            .map(|block| block.der.to_vec())
+            .collect();
+        let bytes: Vec<u8> = sorted.into_iter().flatten().collect();
         Self {
-            id: format!("ca-{:.16}", hex::encode(Sha256::digest(keys))),
+            id: format!("ca-{:.16}", hex::encode(Sha256::digest(bytes))),
             pem: pem::join(certificates.iter().map(Vec::as_slice)),
         }
     }

@@ -125,7 +125,7 @@ impl Live {
                 cluster.history(network, namespace),
                 cluster.pods(network, namespace),
                 cluster.notes(namespace),
-                cluster.open_job(network, namespace),
+                cluster.last_job(network, namespace),
                 cluster.claims(namespace, &[]),
             );
             (namespace.to_owned(), answers)

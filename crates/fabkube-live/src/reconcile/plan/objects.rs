@@ -23,6 +23,14 @@ fn applied_by(tool: &str) -> String {
     format!("{tool} has applied this object: let it apply the change, and add `--skip-manifests`")
 }
 
+/// The same while consenters get new keys. The tool would replace all keys at once.
+fn must_take_over(tool: &str) -> String {
+    format!(
+        "{tool} has applied this object, but orderers must get their new keys one by one: pause \
+         Argo CD or Flux, and accept this step"
+    )
+}
+
 impl<'a> Planner<'a> {
     /// Applies namespaces first, and workloads after everything that their pods mount.
     pub(super) fn objects(&self) -> Objects {
@@ -34,6 +42,14 @@ impl<'a> Planner<'a> {
             plan.refusals.extend(self.refused_volume());
         }
 
+        let mut held = self.rotation.held.iter();
+        let is_rotating =
+            self.rotation.turn.is_some() || held.any(|node| node.role == Role::Orderer);
+        let advice = if is_rotating {
+            must_take_over
+        } else {
+            applied_by
+        };
         let mut steps = Vec::new();
         for object in self.desired.objects() {
             let found = self
@@ -43,7 +59,7 @@ impl<'a> Planner<'a> {
                 .get(object)
                 .unwrap_or(&Object::Missing);
             plan.refusals.extend(refusal(object, found));
-            match apply(object, found) {
+            match apply(object, found, advice) {
                 Some(step) if self.rotation.holds_object(object) => plan.add(step.later()),
                 Some(step) => steps.push((object, step)),
                 None => {}
@@ -255,8 +271,8 @@ impl<'a> Planner<'a> {
     }
 }
 
-/// The step that makes an object equal to its manifest.
-fn apply(object: &ObjectKey, found: &Object) -> Option<Step> {
+/// The step that makes an object equal to its manifest. `advice` is for objects of other tools.
+fn apply(object: &ObjectKey, found: &Object, advice: fn(&str) -> String) -> Option<Step> {
     let ObjectKey { kind, key } = object;
     let (effect, verb) = match found {
         Object::Missing => (Effect::Add, "create"),
@@ -277,7 +293,7 @@ fn apply(object: &ObjectKey, found: &Object) -> Option<Step> {
     let mut step = Step::new(Action::Apply(object.clone()), effect, title, key);
     if let Object::Changed(changed) = found {
         step.details.clone_from(&changed.fields);
-        step.details.extend(changed.applier.map(applied_by));
+        step.details.extend(changed.applier.map(advice));
         if changed.claims.is_some() {
             step.action = Action::Recreate(object.clone());
         }

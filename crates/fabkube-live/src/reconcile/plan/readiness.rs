@@ -3,6 +3,7 @@
 use super::draft::Plan;
 use super::planner::Planner;
 use crate::reconcile::action::{Action, Effect, Step};
+use fabkube_generate::desired::Key;
 use fabkube_model::Role;
 use std::collections::BTreeSet;
 
@@ -59,9 +60,26 @@ impl Planner<'_> {
                 && is_needed
                 && !explained.contains(&workload.key)
             {
-                plan.add(Step::waiting(&workload.key, reason));
+                plan.add(Step {
+                    others: self.awaited_companies(&workload.key, other),
+                    ..Step::waiting(&workload.key, reason)
+                });
             }
         }
         plan
+    }
+
+    /// The companies whose orderers a peer's channel waits for. A new peer cannot catch up without
+    /// them, so it does not become ready.
+    fn awaited_companies(&self, workload: &Key, other: &Plan) -> Vec<String> {
+        let node = self.desired.node(workload);
+        let Some(peer) = node.filter(|node| node.role == Role::Peer) else {
+            return Vec::new();
+        };
+        other
+            .waits()
+            .find(|(step, _)| self.observed.ledger(peer, &step.subject).is_some())
+            .map(|(step, _)| step.others.clone())
+            .unwrap_or_default()
     }
 }

@@ -71,11 +71,17 @@ impl<'a> Diagnosis<'a> {
                 .kubectl(namespace, &format!("{verb} job {}", job.name))
         };
         let finding = match &job.state {
+            JobState::Complete => return,
             JobState::Running => Cause::JobUnfinished
                 .finding("the Job has not finished", format!("wait, or see {logs}")),
             JobState::Stuck(reason) => Cause::JobUnfinished.finding(
                 format!("the Job's pod cannot start: {reason:.400}"),
                 "create what is missing; or correct your files, and apply the manifests again",
+            ),
+            JobState::Held(sidecar) => Cause::JobHeld.finding(
+                format!("the sidecar `{sidecar}` keeps the Job from ending"),
+                "turn off its injection with `jobs.podAnnotations` or `jobs.podLabels` in \
+                 values.yaml, and apply the manifests again",
             ),
             // Its advice to delete the volumes is meant for the other project.
             JobState::Failed(reason)

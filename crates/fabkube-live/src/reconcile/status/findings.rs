@@ -42,6 +42,8 @@ pub enum Cause {
     /// A ledger has forked, or has lost data.
     Damaged,
     JobFailed,
+    /// A sidecar keeps the Job from ending.
+    JobHeld,
     /// A Secret or a ConfigMap that pods mount does not exist.
     MissingMount,
     OperatorBlocked,
@@ -72,6 +74,8 @@ pub enum Cause {
     NotReady,
     /// The files have a change that has not reached the network.
     NotApplied,
+    /// Nothing says from which files the channels were deployed.
+    NoRecord,
     Unreadable,
     NoAccess,
     NoCredentials,
@@ -109,9 +113,11 @@ impl Cause {
 impl Finding {
     /// Whether a Job or the operator has stopped because the cluster has another DNS domain.
     pub(super) fn blames_cluster_domain(&self) -> bool {
-        self.details
-            .iter()
-            .any(|line| line.contains("set `clusterDomain: "))
+        self.cause != Cause::NotApplied
+            && self
+                .details
+                .iter()
+                .any(|line| line.contains("set `clusterDomain: "))
     }
 
     pub(super) fn with_details(self, details: &[String]) -> Self {

@@ -148,7 +148,10 @@ impl Status {
     /// Whether an error needs a person, unless a tool is just applying the remedy.
     pub fn is_stuck(&self) -> bool {
         self.problems.iter().any(|finding| {
-            let is_lasting = matches!(finding.cause, Cause::MissingMount | Cause::NoImage);
+            let is_lasting = matches!(
+                finding.cause,
+                Cause::JobHeld | Cause::MissingMount | Cause::NoImage | Cause::NoRecord
+            );
             finding.severity == Severity::Error && is_lasting
         })
     }

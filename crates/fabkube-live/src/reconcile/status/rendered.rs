@@ -1,8 +1,9 @@
 //! Whether the files have reached the network, whichever tool deploys them.
 
 use super::findings::Findings;
-use super::{Cause, Commands, Health, Status};
+use super::{Cause, Commands, Finding, Health, Status};
 use crate::reconcile::Observed;
+use crate::reconcile::observed::JobState;
 use fabkube_generate::desired::{Desired, Key};
 use fabkube_model::names;
 
@@ -11,14 +12,24 @@ impl Status {
     /// the settings of workloads and the digests of channels. Other errors come first, because they
     /// usually explain the difference.
     pub fn require_files(&mut self, rendered: &Desired, observed: &Observed, commands: &Commands) {
-        if self.health == Health::Unhealthy {
-            return;
-        }
         let help = format!(
             "deploy your files, or wait for the tool that does; give `status` the same options as \
              `render`; {} shows what is left",
             commands.on_cluster("plan")
         );
+        if self.health == Health::Unhealthy {
+            for finding in &mut self.problems {
+                if is_of_other_files(finding, rendered, observed) {
+                    finding.cause = Cause::NotApplied;
+                    finding
+                        .message
+                        .insert_str(0, "with other manifests than yours, ");
+                    finding.help.clone_from(&help);
+                }
+            }
+            return;
+        }
+
         let mut findings = Findings::default();
         for workload in &rendered.workloads {
             let Some(found) = observed.workloads.get(&workload.key) else {
@@ -48,6 +59,23 @@ impl Status {
                 findings.add(&channel.name, Cause::NotApplied.finding(message, &help));
             }
         }
+        // Only a Job's name shows changes to other objects, such as network policies. `apply`
+        // deletes the Job when it changes anything.
+        let wanted = &rendered.local.jobs;
+        for (namespace, job) in &observed.activity.jobs {
+            if job.state == JobState::Complete && !wanted.is_empty() && !wanted.contains(&job.name)
+            {
+                let message = "the last Job was rendered from other files";
+                let delete = commands.kubectl(namespace, &format!("delete job {}", job.name));
+                let help = format!("{help}; if you now deploy only with `apply`, run {delete}");
+                findings.add(&job.name, Cause::NotApplied.finding(message, help));
+            }
+        }
+        if has_lost_records(rendered, observed) {
+            let message = "the records of the channels are missing; a tool may have pruned them";
+            let help = format!("run {}", commands.on_cluster("apply --skip-manifests"));
+            findings.add(&rendered.name, Cause::NoRecord.finding(message, help));
+        }
 
         let mut errors = findings.into_sorted();
         if !errors.is_empty() {
@@ -56,4 +84,32 @@ impl Status {
             self.health = Health::Unhealthy;
         }
     }
+}
+
+/// Whether a failure that would end the wait is that of manifests which these files replace.
+fn is_of_other_files(finding: &Finding, rendered: &Desired, observed: &Observed) -> bool {
+    finding.subjects.iter().all(|name| match finding.cause {
+        Cause::JobFailed | Cause::JobHeld => !rendered.local.jobs.contains(name),
+        Cause::NoImage | Cause::Crashing => rendered.workloads.iter().any(|workload| {
+            let found = observed.workloads.get(&workload.key);
+            workload.key.name == *name
+                && found.is_some_and(|found| !workload.settings.is_subset(&found.settings))
+        }),
+        _ => false,
+    })
+}
+
+/// Whether a working network has no records at all. A run that acts for only some orgs, or waits
+/// for other companies, writes no digests.
+fn has_lost_records(rendered: &Desired, observed: &Observed) -> bool {
+    let mut jobs = observed.activity.jobs.values();
+    observed.inventory.digests.is_empty()
+        && observed.inventory.records.is_empty()
+        && observed.hidden.is_empty()
+        && observed.activity.unread.is_empty()
+        && observed.activity.holders.is_empty()
+        && jobs.all(|job| job.state == JobState::Complete)
+        && rendered.channels.iter().any(|channel| {
+            !channel.digests.is_empty() && rendered.members(channel).next().is_some()
+        })
 }

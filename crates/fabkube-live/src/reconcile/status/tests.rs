@@ -506,3 +506,47 @@ fn apply_is_not_suggested_with_a_wrong_cluster_domain() {
     case.node("a").ledgers = Ok([].into());
     case.expect("Unhealthy; JobFailed job");
 }
+
+#[test]
+fn only_the_job_of_these_files_ends_the_wait() {
+    for (state, summary) in [
+        (
+            JobState::Failed("set `clusterDomain: a`".into()),
+            "Unhealthy; JobFailed job",
+        ),
+        (JobState::Held("proxy".into()), "Unhealthy; JobHeld job"),
+        (JobState::Complete, "Healthy"),
+    ] {
+        let mut case = healthy();
+        let job = observed::Job {
+            name: "job".into(),
+            state,
+        };
+        case.observed.activity.jobs.insert("fabric".into(), job);
+        let ends = ["job", "newer"].map(|rendered| {
+            case.desired.local.jobs = [rendered.to_owned()].into();
+            let mut status = case.expect(summary);
+            status.require_files(&case.desired, &case.observed, &Commands::default());
+            status.awaited().is_none() || status.is_stuck()
+        });
+        assert_eq!(ends, [true, false], "{summary}");
+    }
+}
+
+#[test]
+fn pruned_records_end_the_wait() {
+    let mut case = healthy();
+    case.desired.channels[0].digests = desired::Digests::parse("1 BatchTimeout");
+    let mut status = case.expect("Healthy");
+    status.require_files(&case.desired, &case.observed, &Commands::default());
+    assert!(status.is_stuck());
+
+    case.observed
+        .inventory
+        .records
+        .entry("trade".into())
+        .or_default();
+    let mut status = case.expect("Healthy");
+    status.require_files(&case.desired, &case.observed, &Commands::default());
+    assert!(status.awaited().is_none());
+}

@@ -1,7 +1,9 @@
 //! The settings of Fabric CAs, for all orgs or for one.
 
 use super::placement::pod_section;
-use super::{ImageSettings, ResourceSettings, ServiceAccountSettings, StorageSettings};
+use super::{
+    ExposureSettings, ImageSettings, ResourceSettings, ServiceAccountSettings, StorageSettings,
+};
 use crate::input::choices::CaLogLevel;
 use crate::yaml::{Choice, FreeMap, Spanned};
 
@@ -13,6 +15,7 @@ pod_section! {
         log_level: Spanned<Choice<CaLogLevel>>,
         image: ImageSettings,
         config: FreeMap,
+        expose: ExposureSettings,
         resources: ResourceSettings,
         storage: StorageSettings,
         topology_spread_constraints: Vec<Spanned<FreeMap>>,

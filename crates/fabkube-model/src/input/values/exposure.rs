@@ -4,7 +4,7 @@ use crate::input::choices::{ExposeType, TrafficPolicy};
 use crate::yaml::{Choice, Ordered, Spanned};
 use serde::Deserialize;
 
-/// `expose` of a node or a gateway.
+/// `expose` of a node, a gateway or a Fabric CA.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct ExposureSettings {

@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: mill
   annotations:
-    checksum/manifest: sha256-a4382e8aab5e553c92ae
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-6a4025bad1971b74b01f
 data:
   trade.yaml: |
     FirstBlock: sha256:e0407cbf0d9e77c50112615dc7a61d0a5989682ae6a370a4613084464de91360

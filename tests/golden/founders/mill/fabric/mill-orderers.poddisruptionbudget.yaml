@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: mill
   annotations:
-    checksum/manifest: sha256-2d3b93cfc0e35fdbfc09
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-ec5e0985c1b7e63236e6
 spec:
   maxUnavailable: 1
   selector:

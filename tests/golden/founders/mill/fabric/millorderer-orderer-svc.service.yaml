@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: mill
     org: millorderer
   annotations:
-    checksum/manifest: sha256-159c36effd7113f2f54a
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-f855d8ef5dff2dbfd684
 spec:
   type: ClusterIP
   selector:

@@ -13,7 +13,11 @@ metadata:
     app.kubernetes.io/part-of: quay
     org: quayorderer
   annotations:
-    checksum/manifest: sha256-b299b2c27972d6a4aedc
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-11cbfc79ab66a45dea64
 spec:
   type: ClusterIP
   selector:

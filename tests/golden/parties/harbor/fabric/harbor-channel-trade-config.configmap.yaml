@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric
     app.kubernetes.io/part-of: harbor
   annotations:
-    checksum/manifest: sha256-37cadf473f52820d42f6
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-a62043a03b1ef1b2cbd6
 data:
   trade.yaml: |
     FirstBlock: sha256:352dc37f46b96136c517628dcca32ba106e1897360068e7caeeec4ab5905e346

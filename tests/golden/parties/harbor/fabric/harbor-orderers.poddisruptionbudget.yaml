@@ -12,7 +12,11 @@ metadata:
     app.kubernetes.io/name: fabric-orderer
     app.kubernetes.io/part-of: harbor
   annotations:
-    checksum/manifest: sha256-bb9e0f4eaf7e344ff48a
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-1aa7f67c183c8ad5df91
 spec:
   maxUnavailable: 1
   selector:

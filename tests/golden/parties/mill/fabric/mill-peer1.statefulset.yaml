@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-5ed4e76721742b5fc61f
+    checksum/manifest: sha256-52bfe283c7666a07b39c
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -139,6 +139,7 @@ spec:
             - -c
             - |
               ledgers=$1/ledgersData marker=$1/state-database rebuild_file=$2 unjoin_folder=$3 database=$4
+              catching_up=$1/catching-up
               shift 4
 
               has_blocks() { ls -d "$ledgers"/chains/chains/* >/dev/null 2>&1; }
@@ -173,6 +174,7 @@ spec:
 
               for step; do
                 case $step in
+                  catch-up) has_blocks || { rm -rf "$catching_up"; mkdir "$catching_up"; } ;;
                   upgrade) peer node upgrade-dbs ;;
                   unjoin)
                     find "$unjoin_folder" -type f -mmin +3 -delete 2>/dev/null
@@ -191,6 +193,7 @@ spec:
             - couchdb
             - rebuild
             - unjoin
+            - catch-up
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
@@ -280,7 +283,51 @@ spec:
                   export CORE_PEER_TLS_CLIENTCERT_FILE="$CORE_PEER_TLS_CERT_FILE"
                   export CORE_PEER_TLS_CLIENTKEY_FILE="$CORE_PEER_TLS_KEY_FILE"
                   export CORE_PEER_CLIENT_CONNTIMEOUT=30s FABRIC_LOGGING_SPEC=error
-                  exec peer channel list
+                  peer channel list >/dev/null || exit
+                  progress=$data/catching-up
+                  [ -d "$progress" ] || exit 0
+
+                  read_config() {
+                    peer chaincode query -C "$channel" -n cscc -c "{\"Args\":[\"GetChannelConfig\",\"$channel\"]}" 2>"$progress/.error" |
+                      LC_ALL=C tr -c ' -~' '\n' | sed -E 's/.*(-----[A-Z]+ CERTIFICATE-----).*/\1/' >"$progress/.config"
+                  }
+
+                  orderers() {
+                    sed -En '/^.{33,127}$/s/.//; /^[][A-Za-z0-9_.:-]+:[0-9]+$/p' "$progress/.config"
+                    grep -Eo '\bto"?: *[^,} ]+' "$FABRIC_CFG_PATH/core.yaml" | tr -d '" ' | cut -c 4-
+                  }
+
+                  fetch_newest() {
+                    [ "$CORE_PEER_TLS_ENABLED" != true ] || set -- "$1" --tls --cafile "$progress/.config" \
+                      --clientauth --certfile "$CORE_PEER_TLS_CERT_FILE" --keyfile "$CORE_PEER_TLS_KEY_FILE"
+                    FABRIC_LOGGING_SPEC=info peer channel fetch newest /dev/null -c "$channel" -o "$@" 2>&1
+                  }
+
+                  has_caught_up() {
+                    read_config
+                    ! grep -q 'access denied for' "$progress/.error" || return 0
+                    for address in $(orderers | sort -u | shuf); do
+                      newest=$(fetch_newest "$address" | sed -n 's/.*Received block: \([0-9]*\).*/\1/p')
+                      [ -n "$newest" ] || continue
+                      for pause in 0 1 2; do
+                        sleep "$pause"
+                        answer=$(peer channel getinfo -c "$channel" 2>&1)
+                        case $answer in *'access denied for'*) return 0 ;; esac
+                        height=$(echo "$answer" | sed -n 's/.*"height":\([0-9]*\).*/\1/p')
+                        [ "0$height" -le "$newest" ] || return 0
+                      done
+                      break
+                    done
+                    return 1
+                  }
+
+                  for folder in "$data"/ledgersData/chains/chains/*; do
+                    [ -d "$folder" ] || continue
+                    channel=$(basename "$folder")
+                    [ -e "$progress/$channel" ] || has_caught_up || { echo "the peer has not caught up with the orderers of $channel"; exit 1; }
+                    touch "$progress/$channel"
+                  done
+                  rm -r "$progress"
                 - sh
                 - mill-peer1.fabric.svc.cluster.local
                 - "7051"

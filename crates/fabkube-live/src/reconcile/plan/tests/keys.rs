@@ -50,6 +50,21 @@ fn raft_changes_one_consenter_in_the_channel_and_then_its_secret() {
 }
 
 #[test]
+fn a_controller_must_pause_only_for_the_keys_of_consenters() {
+    for (node, advice) in [("o1", "pause"), ("a1", "--skip-manifests")] {
+        let mut case = Case::with_new_keys(&[node]);
+        for object in case.observed.inventory.objects.values_mut() {
+            if let observed::Object::Changed(changed) = object {
+                changed.applier = Some("Kustomize");
+            }
+        }
+        let plan = case.plan();
+        let mut details = plan.steps.iter().flat_map(|step| &step.details);
+        assert!(details.any(|line| line.contains(advice)), "{node}");
+    }
+}
+
+#[test]
 fn bft_restarts_a_consenter_before_the_channel_changes() {
     let mut case = Case::with_new_keys(&["o0", "o1", "o2"]);
     case.desired.channels[0].is_bft = true;

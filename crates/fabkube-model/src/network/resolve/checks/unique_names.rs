@@ -106,6 +106,7 @@ fn of_org(org: &Org) -> Vec<(Kind, String)> {
         } = &ca.secrets;
         all.extend([keys, tls, bootstrap, config].map(|name| secret(name)));
         all.push(workload(&ca.name));
+        all.extend(ca.exposure.iter().map(|exposure| workload(&exposure.name)));
     }
     if let Some(cli) = &org.cli {
         all.extend([workload(&cli.name), secret(&cli.roots_secret)]);

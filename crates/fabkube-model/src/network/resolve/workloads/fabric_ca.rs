@@ -8,7 +8,9 @@ use crate::network::addresses::{self, port};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
 use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{FabricCa, FabricCaPaths, KeyAlgorithm, Listener, Port, ServicePort, names};
+use crate::network::{
+    Exposure, FabricCa, FabricCaPaths, KeyAlgorithm, Listener, Port, ServicePort, names,
+};
 use crate::yaml::{Free, FreeMap, Spanned};
 
 /// The sections of fabric-ca-server-config.yaml (fabric-ca `cmd/fabric-ca-server/config.go` and the
@@ -85,7 +87,11 @@ const GIVEN: &str =
     "remove it: the server uses the org's own CA and TLS CA from the `crypto-config` folder";
 
 /// The Fabric CA of an org, if it is enabled.
-pub(super) fn fabric_ca(cx: &Context<'_>, org: &OrgDraft) -> Option<FabricCa> {
+pub(super) fn fabric_ca(
+    cx: &Context<'_>,
+    org: &OrgDraft,
+    exposure: Option<&Exposure>,
+) -> Option<FabricCa> {
     let own = cx.inputs.values.ca(&org.domain);
     if !own.enabled.value {
         return None;
@@ -105,12 +111,16 @@ pub(super) fn fabric_ca(cx: &Context<'_>, org: &OrgDraft) -> Option<FabricCa> {
         (Listener::Operations, port::OPERATIONS),
     ];
     let of_pod = cx.inputs.values.pod_of(&org.domain, "ca");
+    let outside = exposure.and_then(|exposure| exposure.host.clone());
+    let mut sans = sans(cx, &name, org);
+    sans.extend(outside.clone().filter(|host| !sans.contains(host)));
     Some(FabricCa {
         workload: pod::workload(cx, &name, &org.namespace, &of_pod, base),
         common_name: format!("fabric-ca.{}", org.domain),
         address: format!("{host}:{}", port::FABRIC_CA),
-        sans: sans(cx, &name, org),
-        dialled: vec![host],
+        exposure: exposure.cloned(),
+        sans,
+        dialled: [host].into_iter().chain(outside).collect(),
         secrets: names::fabric_ca_secrets(&name),
         user,
         password: Some(own.initial_password.value.clone()).filter(|password| !password.is_empty()),

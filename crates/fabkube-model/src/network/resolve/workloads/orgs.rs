@@ -44,7 +44,7 @@ fn org(
         .iter()
         .map(|node| builder.node(node, databases))
         .collect();
-    let fabric_ca = fabric_ca::fabric_ca(cx, draft);
+    let fabric_ca = fabric_ca::fabric_ca(cx, draft, plan.exposures.fabric_ca(draft.id));
     let has_profile = cx.inputs.values.settings.connection_profile.enabled && draft.has_peers();
     let org = Org {
         id: draft.id,

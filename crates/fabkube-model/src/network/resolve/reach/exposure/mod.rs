@@ -14,7 +14,7 @@ use crate::network::{AllottedPort, Exposure, HostPort, Listener, NodeId, OrgId};
 use std::collections::BTreeMap;
 use target::Target;
 
-/// Every node and gateway that is reached from outside.
+/// Every node, gateway and Fabric CA that is reached from outside.
 #[derive(Debug)]
 pub(crate) struct Exposures {
     /// Those of nodes first.
@@ -37,6 +37,7 @@ enum Owner {
     Node(NodeId),
     /// The Service for all nodes of an org.
     Service(OrgId),
+    FabricCa(OrgId),
 }
 
 /// External hosts that belong to exactly one node: the user's files may use them as its name.
@@ -67,7 +68,7 @@ pub(crate) fn hosts(cx: &Context<'_>, orgs: &[OrgDraft]) -> Vec<(NodeId, String)
 }
 
 impl Exposures {
-    /// Reads `expose` of every node and gateway.
+    /// Reads `expose` of every node, gateway and Fabric CA.
     pub(crate) fn new(cx: &Context<'_>, orgs: &[OrgDraft], ordering: &Ordering) -> Self {
         let values = &cx.inputs.values;
         let mut found: Vec<(Owner, Target, Exposure)> = Vec::new();
@@ -85,6 +86,11 @@ impl Exposures {
                 let settings = values.gateway(&org.domain).expose;
                 let target = Target::gateway(cx, org);
                 targets.push((Owner::Service(org.id), target, settings));
+            }
+            let ca = values.ca(&org.domain);
+            if ca.enabled.value {
+                let target = Target::fabric_ca(cx, org);
+                targets.push((Owner::FabricCa(org.id), target, ca.expose));
             }
             for (owner, target, settings) in targets {
                 if let Some(exposure) = target.exposure(cx, &settings) {
@@ -124,6 +130,10 @@ impl Exposures {
 
     pub(crate) fn gateway(&self, id: OrgId) -> Option<&Exposure> {
         self.all.get(&Owner::Service(id))
+    }
+
+    pub(crate) fn fabric_ca(&self, id: OrgId) -> Option<&Exposure> {
+        self.all.get(&Owner::FabricCa(id))
     }
 
     /// The declared external addresses of nodes.

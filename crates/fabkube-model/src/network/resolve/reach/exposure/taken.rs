@@ -94,7 +94,7 @@ fn check_names(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
                 [peer] => Some(Owner::Node(peer.id)),
                 _ => None,
             },
-            Owner::Node(_) => None,
+            Owner::Node(_) | Owner::FabricCa(_) => None,
         };
         let is_own = holders
             .iter()

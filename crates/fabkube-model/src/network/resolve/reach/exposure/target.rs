@@ -1,4 +1,4 @@
-//! Reads the `expose` settings of one node or gateway.
+//! Reads the `expose` settings of one node, gateway or Fabric CA.
 
 use super::checks::{self, ByName};
 use super::node_ports::WantedPort;
@@ -21,17 +21,14 @@ use crate::yaml::Spanned;
 /// The TLS port of Ingress controllers and Gateways.
 const HTTPS: u16 = 443;
 
-/// Annotations that make ingress-nginx forward TLS (its
+/// The annotation that makes ingress-nginx forward TLS (its
 /// `docs/user-guide/nginx-configuration/annotations.md`).
-const PASSTHROUGH: [(&str, &str); 2] = [
-    ("nginx.ingress.kubernetes.io/backend-protocol", "GRPCS"),
-    ("nginx.ingress.kubernetes.io/ssl-passthrough", "true"),
-];
+const PASSTHROUGH: (&str, &str) = ("nginx.ingress.kubernetes.io/ssl-passthrough", "true");
 
 /// The same for the Route that OpenShift creates for an Ingress.
 const PASSTHROUGH_OPENSHIFT: (&str, &str) = ("route.openshift.io/termination", "passthrough");
 
-/// A node, or the gateway of an org.
+/// A node, or the gateway or Fabric CA of an org.
 pub(super) struct Target {
     /// Its folder in cryptogen's tree.
     pub folder: String,
@@ -97,6 +94,23 @@ impl Target {
         }
     }
 
+    pub(super) fn fabric_ca(cx: &Context<'_>, org: &OrgDraft) -> Self {
+        let service = names::fabric_ca(&org.name);
+        Self {
+            // The listener tells its node port from that of the gateway.
+            folder: org.folder(),
+            namespace: org.namespace.clone(),
+            common_name: Some(org.ca.common_name.clone()),
+            labels: names::labels(&cx.network, "fabric-ca", names::CA, Some(&org.name)),
+            selector: names::node_selector(&service),
+            service,
+            listeners: vec![(Listener::Https, port::FABRIC_CA)],
+            behind: SelectedPods::Ready,
+            session_affinity: None,
+            place: org.place.clone(),
+        }
+    }
+
     /// The kind of exposure with its own settings; `None` if it is not exposed.
     fn exposed_by(&self, cx: &Context<'_>, settings: &ExposureSettings) -> Option<ExposedBy> {
         let kind = &settings.kind;
@@ -156,7 +170,9 @@ impl Target {
             ExposedBy::NodePort { .. } | ExposedBy::LoadBalancer { .. } => ByName::No,
             ExposedBy::Ingress { .. } | ExposedBy::TlsRoute { .. } => ByName::Yes,
         };
-        if by_name == ByName::Yes && cx.tls == Tls::Off {
+        // A Fabric CA uses TLS in every network.
+        let is_https = matches!(self.listeners[..], [(Listener::Https, _)]);
+        if by_name == ByName::Yes && cx.tls == Tls::Off && !is_https {
             let message = format!(
                 "`type: {kind}` selects nodes by TLS host name, but TLS is off in this network"
             );
@@ -168,7 +184,9 @@ impl Target {
         if let ExposedBy::Ingress { .. } = by {
             let openshift = cx.inputs.values.settings.openshift.enabled;
             let of_openshift = openshift.then_some(PASSTHROUGH_OPENSHIFT);
-            for (key, value) in PASSTHROUGH.into_iter().chain(of_openshift) {
+            let protocol = if is_https { "HTTPS" } else { "GRPCS" };
+            let backend = ("nginx.ingress.kubernetes.io/backend-protocol", protocol);
+            for (key, value) in [backend, PASSTHROUGH].into_iter().chain(of_openshift) {
                 annotations
                     .entry(key.to_owned())
                     .or_insert_with(|| value.to_owned());
@@ -190,7 +208,7 @@ impl Target {
         })
     }
 
-    /// The node ports that it needs. A declared `nodePort` is for the gRPC listener.
+    /// The node ports that it needs. A declared `nodePort` is for the main listener.
     pub(super) fn wanted_ports(
         &self,
         cx: &Context<'_>,
@@ -203,7 +221,9 @@ impl Target {
         let declared = checks::port(cx, &settings.node_port);
         let wanted = self.listeners.iter().map(|&(listener, _)| {
             let (declared, place) = match declared {
-                Some(port) if listener == Listener::Grpc => (Some(port), &settings.node_port.place),
+                Some(port) if listener != Listener::Cluster => {
+                    (Some(port), &settings.node_port.place)
+                }
                 _ => (None, &self.place),
             };
             WantedPort {
@@ -239,7 +259,7 @@ impl Target {
         })
     }
 
-    /// A declared `port` is for the gRPC listener. Port 0 is replaced by the node port later.
+    /// A declared `port` is for the main listener. Port 0 is replaced by the node port later.
     fn ports(&self, cx: &Context<'_>, by: &ExposedBy, declared: &Spanned<i64>) -> Vec<ExposedPort> {
         let declared = checks::port(cx, declared);
         let listeners = match by {
@@ -256,7 +276,7 @@ impl Target {
             service_port: *service_port,
             node_port: None,
             port: match (declared, by) {
-                (Some(port), _) if *name == Listener::Grpc => port,
+                (Some(port), _) if *name != Listener::Cluster => port,
                 (_, ExposedBy::NodePort { .. }) => 0,
                 (_, ExposedBy::LoadBalancer { .. }) => *service_port,
                 (_, ExposedBy::Ingress { .. } | ExposedBy::TlsRoute { .. }) => HTTPS,

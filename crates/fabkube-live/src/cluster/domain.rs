@@ -1,0 +1,50 @@
+//! Finds out whether the cluster's DNS knows the domain in the addresses of nodes.
+
+use super::{Cluster, Error, Script};
+use fabkube_generate::desired::Node;
+
+/// Prints the domain in the resolver's file `$2`, if it resolves and the domain `$1` does not. A
+/// cluster can serve several domains, and a single query can fail. BusyBox has no getent.
+const OTHER_DOMAIN: &str = r#"
+    command -v getent >/dev/null || getent() { nslookup "$2" | grep '^Name:'; }
+    resolves() { getent hosts "kubernetes.default.svc.$1." >/dev/null; }
+    found=$(grep '^search' "$2" | tr ' \t' '\n\n' | sed -n 's/\.$//; s/^svc\.//p' | head -n 1)
+    if [ "${found:-$1}" != "$1" ] && ! resolves "$1" && resolves "$found" && ! resolves "$1"; then
+        echo "$found"
+    fi"#;
+
+impl Cluster {
+    /// Fails only if a running node proves that `domain` is wrong. Users may lack the right to run
+    /// commands in pods, and images may lack the programs.
+    pub(crate) async fn check_domain(&self, node: &Node, domain: &str) -> Result<(), Error> {
+        let script = Script {
+            pod: &node.pod(),
+            container: node.role.as_str(),
+            text: OTHER_DOMAIN,
+            arguments: &[domain, "/etc/resolv.conf"],
+        };
+        match self.exec(script).await.unwrap_or_default().trim() {
+            "" => Ok(()),
+            found => Err(Error::OtherDomain(found.escape_debug().to_string())),
+        }
+    }
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+    use std::process::Command;
+
+    #[test]
+    fn a_domain_is_wrong_only_if_another_one_resolves_instead() {
+        for (known, expected) in [("*.corp.", "corp\n"), ("*", ""), ("nothing", "")] {
+            let script = format!(
+                "getent() {{ case $2 in {known}) ;; *) return 2 ;; esac; }}
+                 echo search p.svc.corp svc.corp svc.host | ({OTHER_DOMAIN})"
+            );
+            let arguments = ["-ec", &script, "sh", "cluster.local", "/dev/stdin"];
+            let output = Command::new("sh").args(arguments).output().unwrap();
+            assert_eq!(String::from_utf8_lossy(&output.stdout), expected, "{known}");
+        }
+    }
+}
