@@ -1,7 +1,8 @@
 //! Commands for a running network when the cluster is unusable.
 
 use crate::support::Project;
-use fabkube_model::names;
+use fabkube_live::deploy;
+use fabkube_model::{Problems, names};
 use serde_json::{Value, json};
 use std::fmt::Display;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -283,4 +284,13 @@ fn history_lists_runs_with_their_changes() {
     let expected = "2026-01-02 03:04 UTC  apply    failed   abc1234  ann\n    \
                     restart: o1 forged\n    reason: timed out\n";
     expect(&run(&server, "{}", "history"), '0', expected);
+}
+
+#[test]
+fn administrators_can_sign_in_the_run_that_generates_their_keys() {
+    let project = Project::sample();
+    let options = deploy::Options::new(fabkube_model::Project::in_dir(project.path()));
+    let prepared = deploy::prepare(options, &mut Problems::new()).unwrap();
+    assert!(!project.join("crypto-config").exists());
+    assert_eq!(prepared.deployment.administrators.len(), 3);
 }

@@ -111,7 +111,7 @@ impl Sign {
                 let store = Store::with_keys(&project.named(dir))?;
                 fabkube_generate::warn_of_committable_keys(&store, problems);
                 Ok(Signers {
-                    identities: SigningIdentity::read(store.dir(), id, problems)?,
+                    identities: SigningIdentity::read(&store, id, problems)?,
                     msp_ids: vec![id.clone()],
                 })
             }

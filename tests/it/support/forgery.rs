@@ -3,7 +3,8 @@
 use crate::support::Project;
 use fabkube_generate::SigningIdentity;
 use fabkube_model::Problems;
-use fabkube_model::fs::Dir;
+use fabkube_model::Store;
+use fabkube_model::fs::NamedPath;
 use fabric_proto::Signer;
 use fabric_proto::common::{Block, BlockData, BlockHeader, BlockMetadata, Envelope};
 use fabric_proto::msp::SerializedIdentity;
@@ -33,7 +34,7 @@ pub fn put(key: &str, value: &str) -> Vec<u8> {
 pub fn peer(project: &Project, org: u8) -> SigningIdentity {
     let domain = format!("org{org}.example.com");
     let path = format!("crypto-config/peerOrganizations/{domain}/peers/peer0.{domain}/msp");
-    let dir = Dir::anywhere(&project.join(path)).unwrap();
+    let dir = Store::with_keys(&NamedPath::without_project(project.join(path))).unwrap();
     let read = SigningIdentity::read(&dir, &format!("Org{org}MSP"), &mut Problems::new());
     read.unwrap().remove(0)
 }

@@ -176,10 +176,7 @@ fn assemble(build: Build, options: Options, problems: &mut Problems) -> Result<P
 
     let mut signers = signers(network, &wallets, only);
     let mut administrators = fabkube_generate::administrators(&keys, problems)?;
-    administrators.extend(fabkube_generate::former_administrators(
-        network,
-        store.dir(),
-    )?);
+    administrators.extend(fabkube_generate::former_administrators(network, store)?);
     if only.is_none() {
         let removed = fabkube_generate::removed_administrators(&keys);
         signers.extend(removed.iter().map(|admin| admin.msp_id().to_owned()));

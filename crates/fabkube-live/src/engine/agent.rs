@@ -11,8 +11,8 @@ use crate::reconcile::status::Commands;
 use fabkube_generate::desired::{Bundle, Key, Mode, Org, RunLimits, digest};
 use fabkube_generate::{Credentials, SigningIdentity, Wallet};
 use fabkube_model::agent::KEYS;
-use fabkube_model::fs::{Dir, NamedPath};
-use fabkube_model::{Code, Problem, Problems, first};
+use fabkube_model::fs::NamedPath;
+use fabkube_model::{Code, Problem, Problems, Store, first};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -153,7 +153,7 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
 /// know that administrator. `None` unless the newest one is that of the files.
 fn mounted_admin(org: &Org, dir: &Path) -> Option<(Credentials, Vec<SigningIdentity>)> {
     let dir = NamedPath::without_project(dir);
-    let msp = Dir::named(&dir.join("msp")).ok()?;
+    let msp = Store::with_keys(&dir.join("msp")).ok()?;
     let identities = SigningIdentity::read(&msp, &org.msp_id, &mut Problems::new()).ok()?;
     let newest = identities
         .last()

@@ -7,9 +7,8 @@ use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::key::signer::MessageSigner;
 use crate::crypto::x509::key::{Fit, PrivateKey};
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::fs::Dir;
 use fabkube_model::lock::{OrgLock, RotationStage};
-use fabkube_model::{Code, Network, Place, Problems, Stop};
+use fabkube_model::{Code, Network, Place, Problems, Stop, Store};
 use fabric_proto::msp::SerializedIdentity;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -36,14 +35,15 @@ impl fmt::Debug for SigningIdentity {
 impl SigningIdentity {
     /// Reads the first certificate in `signcerts/`, as Fabric does, and its key in `keystore/`,
     /// whatever the key's file name. Older certificates for the same key come first: until a
-    /// channel is updated, it knows an administrator by one of these.
-    pub fn read(dir: &Dir, msp_id: &str, problems: &mut Problems) -> Result<Vec<Self>, Stop> {
-        Self::read_below(dir, Path::new(""), msp_id, problems)
+    /// channel is updated, it knows an administrator by one of these. The folder must come from
+    /// [`Store::with_keys`].
+    pub fn read(msp: &Store, msp_id: &str, problems: &mut Problems) -> Result<Vec<Self>, Stop> {
+        Self::read_below(msp, Path::new(""), msp_id, problems)
     }
 
     /// The same for an MSP folder in a store.
     fn read_below(
-        store: &Dir,
+        store: &Store,
         dir: &Path,
         msp_id: &str,
         problems: &mut Problems,
@@ -146,8 +146,8 @@ pub fn administrators(
         {
             dir = kept.dir.join("msp");
         }
-        if !files(store.dir(), &dir.join("keystore"))?.is_empty() {
-            let read = SigningIdentity::read_below(store.dir(), &dir, &org.msp_id, problems);
+        if !files(store, &dir.join("keystore"))?.is_empty() {
+            let read = SigningIdentity::read_below(store, &dir, &org.msp_id, problems);
             found.extend(read?);
         }
     }
@@ -156,7 +156,10 @@ pub fn administrators(
 
 /// The replaced keys of administrators whom channels know by their certificates. Only these can
 /// sign the update with the new ones.
-pub fn former_administrators(network: &Network, store: &Dir) -> Result<Vec<SigningIdentity>, Stop> {
+pub fn former_administrators(
+    network: &Network,
+    store: &Store,
+) -> Result<Vec<SigningIdentity>, Stop> {
     let mut found = Vec::new();
     for org in &network.orgs {
         if !org.node_ous.lists_admins() {
@@ -183,14 +186,14 @@ pub fn removed_administrators(request: &Request<'_>) -> Vec<SigningIdentity> {
             network.has_member(msp_id) || network.orgs.iter().any(|org| org.msp_id == *msp_id);
         if !msp_id.is_empty() && !is_in_files {
             let dir = layout::admin_msp(Path::new(folder));
-            found.extend(readable(store.dir(), &dir, msp_id));
+            found.extend(readable(store, &dir, msp_id));
         }
     }
     found
 }
 
 /// The identities of an MSP folder; none if it cannot sign, as after a renewal, which keeps no key.
-fn readable(store: &Dir, dir: &Path, msp_id: &str) -> Vec<SigningIdentity> {
+fn readable(store: &Store, dir: &Path, msp_id: &str) -> Vec<SigningIdentity> {
     SigningIdentity::read_below(store, dir, msp_id, &mut Problems::new()).unwrap_or_default()
 }
 
@@ -201,7 +204,7 @@ fn unsupported_key(certificate: &Certificate) -> String {
     )
 }
 
-fn signcert(store: &Dir, dir: &Path, problems: &mut Problems) -> Result<Certificate, Stop> {
+fn signcert(store: &Store, dir: &Path, problems: &mut Problems) -> Result<Certificate, Stop> {
     let signcerts = dir.join("signcerts");
     let mut reason = "`signcerts` is empty".to_owned();
     for path in files(store, &signcerts)? {
@@ -223,7 +226,7 @@ fn signcert(store: &Dir, dir: &Path, problems: &mut Problems) -> Result<Certific
 
 /// The key of a certificate, whatever its file name.
 fn key_of(
-    store: &Dir,
+    store: &Store,
     dir: &Path,
     certificate: &Certificate,
     problems: &mut Problems,
@@ -231,7 +234,7 @@ fn key_of(
     let keystore = dir.join("keystore");
     let mut passed_through = None;
     for path in files(store, &keystore)? {
-        let bytes = fabkube_model::fs::KeyDir::new(store).read(&path)?;
+        let bytes = store.read_secret(&path)?;
         let Some(key) = bytes.and_then(|bytes| PrivateKey::parse(bytes.expose())) else {
             continue;
         };
@@ -256,10 +259,10 @@ fn key_of(
 }
 
 /// The files of a folder, sorted by name.
-fn files(store: &Dir, dir: &Path) -> Result<Vec<PathBuf>, Stop> {
+fn files(store: &Store, dir: &Path) -> Result<Vec<PathBuf>, Stop> {
     let mut files = Vec::new();
     for path in store.list(dir)?.into_iter().map(|name| dir.join(name)) {
-        if !store.is_dir(&path)? {
+        if !store.dir().is_dir(&path)? {
             files.push(path);
         }
     }
@@ -277,7 +280,7 @@ mod tests {
             .join("tests/fixtures/bft/crypto-config/ordererOrganizations/east.example.com");
         let msp = org.join("orderers/orderer.east.example.com/msp");
         let pem = signcert(
-            &Dir::named(&plain_path(&org)).unwrap(),
+            &Store::open(&plain_path(&org)).unwrap(),
             msp.strip_prefix(&org).unwrap(),
             &mut Problems::new(),
         )

@@ -4,7 +4,6 @@ use super::*;
 use crate::channel::testing::group_of;
 use crate::crypto::SigningIdentity;
 use crate::crypto::tests::Case;
-use fabkube_model::fs::Dir;
 use fabkube_model::fs::testing::plain_path;
 use fabric_proto::configtx::ConfigSignature;
 use fabric_proto::orderer::BatchSize;
@@ -225,7 +224,7 @@ fn only_an_administrator_asks_for_the_signatures_of_others() {
     let mut signer = |case: &Case, user: &str, signed: &[u8]| {
         let folder =
             format!("peerOrganizations/org1.example.com/users/{user}@org1.example.com/msp");
-        let folder = Dir::named(&plain_path(case.path(&folder))).unwrap();
+        let folder = fabkube_model::Store::with_keys(&plain_path(case.path(&folder))).unwrap();
         let identities = SigningIdentity::read(&folder, "Org1MSP", problems).unwrap();
         let signature = ConfigSignature::new(signed, &identities[0]).unwrap();
         current.signer(wanted, &edit, &signature)
