@@ -213,9 +213,8 @@ fn renew_reuses_keys_and_keeps_old_certificates() {
     assert_contains!(ran.stderr, "server.crt; now names `org1-peer0.other` and ");
     assert_contains!(
         ran.stderr,
-        "\nnext: deploy them: `fabkube apply -n other`, which restarts"
+        "\nnext: deploy them: `fabkube render -n other | kubectl apply -f -`, which restarts"
     );
-    assert_contains!(ran.stderr, "`fabkube render -n other | kubectl apply -f -`");
     assert!(ran.stdout.is_empty());
     let kept = project
         .tree(PEER)
@@ -336,7 +335,7 @@ fn not_after(project: &Project) -> BTreeMap<String, String> {
 
 /// Runs fabkube as a user to whom file permissions apply. If the tests run as root, that is
 /// `nobody`, who becomes the owner of the project.
-fn run_unprivileged(project: &Project, args: &[&str]) -> Ran {
+pub(super) fn run_unprivileged(project: &Project, args: &[&str]) -> Ran {
     const NOBODY: u32 = 65534;
     let folder = tempfile::tempdir().unwrap();
     let is_root = folder.path().metadata().unwrap().uid() == 0;

@@ -1,7 +1,11 @@
 //! Sealed keys and the key for backups, also after a stranger's pull request.
 
+use super::certificates::run_unprivileged;
 use crate::support::{Project, Ran, read, root};
+use fabkube_model::fs::NamedPath;
+use fabkube_model::{Code, Problems, Store};
 use std::collections::BTreeMap;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -281,4 +285,51 @@ fn the_key_of_an_application_is_needed_like_that_of_a_node() {
     project.remove_private_keys(&format!("{ORG}/users/shop@org1.example.com"));
     assert_contains!(project.stdout("check"), "FK0375");
     assert_contains!(project.refusal("render --frozen"), "shop@org1.example.com");
+}
+
+#[test]
+fn only_their_owner_can_read_unsealed_keys_and_rendered_secrets() {
+    let clone = clone(&sealed());
+    unseal(&clone, "ci.txt").ok();
+    clone.ok("render --output-dir out");
+    for file in [
+        &format!("{ORG}/{USER_KEY}"),
+        "out/fabric/org1-peer0-tls.secret.yaml",
+    ] {
+        let mode = clone.join(file).metadata().unwrap().mode();
+        assert_eq!(mode & 0o077, 0, "{file}");
+    }
+}
+
+#[test]
+fn sealing_keeps_the_copy_of_a_key_that_is_not_here() {
+    let project = sealed();
+    let key = format!("{ORG}/ca/priv_sk");
+    let copy = sealed_file(&project, &key);
+    project.remove(&key);
+    seal(&project).ok();
+    assert!(project.join(copy).exists());
+}
+
+#[test]
+fn sealing_reports_a_key_that_it_may_not_read() {
+    let project = Project::sample_with_stores();
+    let key = project.join(ORG).join("ca/priv_sk");
+    std::fs::set_permissions(key, PermissionsExt::from_mode(0o000)).unwrap();
+    let ran = run_unprivileged(&project, &["crypto", "seal", "--to", &public("owner")]);
+    assert_contains!(ran.stderr, "FK0375");
+}
+
+#[test]
+fn checks_of_plain_and_of_sealed_keys_warn_if_the_repository_is_unreadable() {
+    let project = Project::sample_with_stores();
+    project.write(".git/index", "damaged");
+    assert_contains!(project.stderr("crypto verify"), "FK1075");
+
+    seal(&project).ok();
+    let store = Store::open(&NamedPath::without_project(project.join("crypto-config"))).unwrap();
+    let mut problems = Problems::new();
+    fabkube_generate::warn_of_unsealed(&store, &mut problems).unwrap();
+    let codes: Vec<_> = problems.iter().map(|problem| problem.code).collect();
+    assert_eq!(codes, [Code::UnreadableRepository]);
 }

@@ -53,6 +53,8 @@ fn a_diff_hides_secrets_that_were_rendered_earlier() {
         "manifests/fabric/org1-peer0-couchdb.secret.yaml",
         "kind: Secret\ndata: {password: hunter2}\n",
     );
+    // Only its content shows that this file is a Secret.
+    project.write(MANIFEST, "kind: Secret\ndata: {password: hunter2}\n");
     let ran = project.fabkube(&format!("{RENDER} --check --templates own"));
     let diff = ran.wrong().stdout;
     assert_contains!(diff, "peer0-couchdb");

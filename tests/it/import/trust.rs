@@ -1,6 +1,6 @@
 //! What a dishonest or outdated partner can and cannot make a company accept.
 
-use crate::support::{Project, Ran, root};
+use crate::support::{Project, Ran, copy_tree, root};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use fabkube_generate::{Current, Review, Signable, Standing};
 use fabkube_live::deploy::{self, Options};
@@ -521,4 +521,24 @@ fn a_block_without_us_is_accepted_with_a_warning() {
     let (mill, import) = found_without("Mill");
     assert!(import.stderr.contains("warning[FK0932]"), "{import:?}");
     mill.ok("render");
+}
+
+#[test]
+fn a_revoked_administrator_does_not_count() {
+    let project = Project::sample_with_stores();
+    let admin = "Admin@org1.example.com";
+    let msp = format!("crypto-config/peerOrganizations/org1.example.com/users/{admin}/msp");
+    copy_tree(&project.join(&msp), &project.join("revoked"));
+    project.ok(&format!("crypto renew --new-key --node {admin}"));
+    project.ok("channel genesis --replace");
+    project.replace("configtx.yaml", "MAJORITY Admins", "ANY Admins");
+    let block = "channel-artifacts/mychannel.block";
+    project.ok(&format!("channel update --from {block} -o update.pb"));
+    for (signer, count) in [(&*msp, 1), ("revoked", 0)] {
+        project.ok(&format!(
+            "channel sign update.pb --msp-dir {signer} --msp-id Org1MSP -o {count}.pb"
+        ));
+        let signed = proposal(&project.bytes(&format!("{count}.pb")));
+        assert_eq!(review(&project.bytes(block), &signed).signers.len(), count);
+    }
 }

@@ -18,14 +18,15 @@ fn with_secret(fields: &str) -> Project {
 #[test]
 fn redaction_hides_the_values_of_a_users_secret_but_shows_that_they_change() {
     let own = |fields| with_secret(fields).stdout("render --secrets redact -s peer/own*");
-    // `admin` is also the public name of CouchDB's user.
-    let redacted = own("data: {password: {{ 'admin' | b64encode }}}\nstringData: {token: made-up}");
-    for value in ["admin", "YWRtaW4", "made-up", "stringData"] {
+    // `fabric` is also the public name of CouchDB's user.
+    let redacted =
+        own("data: {password: {{ 'fabric' | b64encode }}}\nstringData: {token: made-up}");
+    for value in ["text: fabric", "ZmFicmlj", "made-up", "stringData"] {
         assert_lacks!(redacted, value);
     }
     assert_ne!(
         redacted,
-        own("data: {password: {{ 'admin' | b64encode }}}\nstringData: {token: other}")
+        own("data: {password: {{ 'fabric' | b64encode }}}\nstringData: {token: other}")
     );
 }
 
@@ -112,4 +113,28 @@ fn redaction_shows_the_settings_of_a_fabric_ca_without_passwords() {
     let redacted = project.stdout("render --secrets redact -f own.yaml");
     assert_contains!(redacted, "crlsizelimit: 77");
     assert_lacks!(redacted, "hunter2");
+}
+
+#[test]
+fn the_digest_of_a_password_depends_on_its_field_and_its_network() {
+    let digest = |project: &Project| {
+        let text = project.stdout(&format!("{REDACT} -s peer/own*"));
+        text.split_once("redacted:").unwrap().1[..64].to_owned()
+    };
+    let project = with_secret("data: {token: abcd}");
+    let first = digest(&project);
+    assert_ne!(first, digest(&with_secret("stringData: {token: abcd}")));
+    // Otherwise, anybody who sees the manifests could test guesses.
+    for generated in ["crypto-config", "channel-artifacts", "fabkube.lock"] {
+        project.remove(generated);
+    }
+    assert_ne!(first, digest(&project));
+}
+
+/// Redaction would show only one of the two.
+#[test]
+fn a_file_in_both_fields_of_a_config_map_is_refused() {
+    let project = with_secret("data: {a: abcd}\nbinaryData: {a: abcd}");
+    project.replace("templates/peer/own.yaml.j2", "Secret", "ConfigMap");
+    assert_contains!(project.refusal(REDACT), "FK0503");
 }

@@ -110,3 +110,17 @@ impl Differences {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_old_file_with_a_key_is_hidden_whatever_its_kind() {
+        let old = format!("kind: Note\nkey: AGE-SECRET-KEY-1{}\n", "Q".repeat(58));
+        assert_eq!(
+            Content::of(SecretsMode::Redact, &old, None),
+            Content::Hidden
+        );
+    }
+}

@@ -70,3 +70,15 @@ fn describe(encoded: &str) -> String {
         _ => format!("{REDACTED}sha256:{}", hex::encode(Sha256::digest(&bytes))),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_that_was_pasted_into_a_public_file_is_not_shown() {
+        let key = "Q".repeat(58);
+        let file = BASE64_STANDARD.encode(format!("# AGE-SECRET-KEY-1{key}"));
+        assert!(!describe(&file).contains(&key));
+    }
+}

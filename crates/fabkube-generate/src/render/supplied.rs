@@ -116,3 +116,18 @@ pub(super) fn has_encoded_placeholder(text: &str) -> bool {
         .iter()
         .any(|encoded| text.contains(encoded))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_placeholder_is_found_at_each_offset_in_base64() {
+        let mut supplied = Supplied::default();
+        let placeholder = supplied.add_secret(&Secret::given("hunter2", "password"));
+        for prefix in ["", "a", "ab"] {
+            let encoded = BASE64_STANDARD.encode(format!("{prefix}{placeholder}"));
+            assert!(supplied.has_secret_in(&encoded), "{prefix}");
+        }
+    }
+}

@@ -1,7 +1,7 @@
 use super::testing::{make_dir, write};
 use super::*;
 use crate::fs::testing::plain_path;
-use std::os::unix::fs::symlink;
+use std::os::unix::fs::{MetadataExt, symlink};
 use tempfile::TempDir;
 
 /// A folder with these files; `name -> target` is a link.
@@ -162,4 +162,37 @@ fn a_pipe_in_a_project_is_not_opened() {
     assert_eq!(outcome(named::read(&plain_path(&path))), "Special");
     let dir = Dir::named(&plain_path(root.path())).unwrap();
     assert_eq!(outcome(dir.read("values.yaml".as_ref())), "Special");
+}
+
+#[test]
+fn other_users_cannot_enter_a_private_folder() {
+    let root = tree(&[]);
+    let path = root.path().join("private");
+    let dir = Dir::named(&plain_path(&path)).unwrap();
+    dir.make_private().unwrap();
+    assert_eq!(path.metadata().unwrap().mode() & 0o077, 0);
+}
+
+#[test]
+fn a_public_file_cannot_get_a_private_key() {
+    let root = tree(&[]);
+    let dir = Dir::named(&plain_path(root.path())).unwrap();
+    let key = format!("AGE-SECRET-KEY-1{}", "Q".repeat(58));
+    let written = dir.write("notes".as_ref(), key.as_bytes(), Mode::Public);
+    assert_eq!(outcome(written), "PrivateKey");
+}
+
+#[test]
+fn three_stars_in_a_gitignore_match_any_folders() {
+    let rules = gitignore::parse("***/.env").unwrap();
+    assert!(rules.matched("a/b/.env", false).is_ignore());
+}
+
+#[test]
+fn the_rules_of_a_clone_apply_if_git_does_not_answer() {
+    // Git refuses this repository.
+    let root = tree(&[".git/HEAD", "keys/cert.pem", "keys/priv_sk"]);
+    let dir = Dir::named(&plain_path(root.path().join("keys"))).unwrap();
+    dir.exclude(&["*_sk"]).unwrap();
+    assert_eq!(dir.ignored().unwrap(), [Path::new("priv_sk")]);
 }

@@ -2,6 +2,8 @@
 
 use super::{CHECK, ORG, clone, commit, git, repository};
 use crate::support::{Project, Ran, program, words};
+use fabkube_model::fs::{Dir, NamedPath};
+use fabkube_model::sources::{Filter, Folder};
 use std::process::Command;
 
 const REVIEW: &str = "render --output-dir manifests --secrets redact";
@@ -101,4 +103,40 @@ fn a_file_whose_checkout_would_delete_a_key_is_reported_with_git() {
     }
     stranger.write(&format!("{ORG}/{keystore}/.gitkeep"), "");
     stranger.ok(CHECK);
+}
+
+#[test]
+#[ignore = "needs git"]
+fn a_tracked_secret_is_found_in_any_case_with_git() {
+    let project = Project::sample_with_stores();
+    project.write("Manifests/fabric/ORG1-peer0-tls.secret.yaml", "");
+    git(&project, "init -q");
+    git(&project, "add Manifests");
+    for ran in [project.fabkube(REAL), run_with(&project, NO_GIT, REAL)] {
+        assert_contains!(ran.wrong().stderr, "FK1022");
+    }
+}
+
+#[test]
+#[ignore = "needs git"]
+fn an_ignored_project_follows_the_rules_above_it_only_if_it_is_tracked_with_git() {
+    let home = Project::empty();
+    home.write(".gitignore", "net/\n.env\n");
+    home.write("net/cc/.env", "TOKEN=private");
+    home.write("net/network.yaml", "");
+    let named = |path| NamedPath::without_project(home.join(path));
+    let folder = Folder {
+        base: named("net"),
+        path: "cc".into(),
+        ..Folder::default()
+    };
+    let is_left_out = || {
+        let dir = Dir::named(&named("net/cc")).unwrap();
+        let mut filter = Filter::new(&dir, &folder).unwrap();
+        filter.skips(".env".as_ref()).unwrap()
+    };
+    git(&home, "init -q");
+    assert!(!is_left_out());
+    git(&home, "add -f net/network.yaml");
+    assert!(is_left_out());
 }

@@ -286,3 +286,17 @@ fn an_ignored_build_file_is_reported() {
         [Code::UnbuildableSources]
     );
 }
+
+#[test]
+fn leaving_out_files_that_git_may_track_is_reported() {
+    let dir = folder(&[
+        (".git/index", "damaged"),
+        (".gitignore", "lib.js"),
+        ("lib.js", ""),
+        ("package.json", "{}"),
+    ]);
+    assert_eq!(
+        packed(Language::Node, dir.path()).codes,
+        [Code::UnreadableRepository]
+    );
+}

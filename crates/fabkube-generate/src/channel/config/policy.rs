@@ -330,6 +330,9 @@ pub(crate) fn read_rule<P>(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::channel::AddressForm;
+    use crate::channel::testing::group;
+    use fabkube_model::sample::raft_two_orgs;
 
     fn described(rule: &SignaturePolicy) -> String {
         let Some(NOutOf { n, rules }) = &rule.n_out_of else {
@@ -460,5 +463,41 @@ mod tests {
     #[test]
     fn accept_all_policy_has_an_empty_gate() {
         assert_eq!(hex::encode(accept_all().value), "12021200");
+    }
+
+    #[test]
+    fn a_majority_of_no_organizations_needs_no_signature() {
+        let mut root = group(&raft_two_orgs(), AddressForm::AsWritten);
+        root.at_mut(&["Application"]).unwrap().groups.clear();
+        assert!(required(&root, &["Application"], "Admins").is_open_to(|_| false));
+    }
+
+    #[test]
+    fn nothing_satisfies_a_policy_that_refers_to_itself() {
+        let mut root = group(&raft_two_orgs(), AddressForm::AsWritten);
+        let policy = new_policy(&fabkube_model::Policy::ImplicitMeta {
+            rule: ImplicitRule::Any,
+            sub_policy: "/Channel/Admins".into(),
+        });
+        root.policies.get_mut("Admins").unwrap().policy = Some(policy);
+        assert!(!required(&root, &[], "Admins").is_open_to(|_| true));
+    }
+
+    #[test]
+    fn any_member_approves_for_an_organization_without_an_endorsement_policy() {
+        let mut root = group(&raft_two_orgs(), AddressForm::AsWritten);
+        for org in root.at_mut(&["Application"]).unwrap().groups.values_mut() {
+            org.policies.remove("Endorsement");
+        }
+        assert_eq!(
+            implicit_collection_policies(&root)["Org1MSP"],
+            Rule::member_of("Org1MSP")
+        );
+    }
+
+    #[test]
+    fn a_policy_with_a_huge_name_is_not_read() {
+        let policy = signature_policy(&Rule::member_of(&"A".repeat(1000)));
+        assert_eq!(signature_rule(&policy), None);
     }
 }

@@ -335,3 +335,33 @@ impl Principal {
         decoded.unwrap_or(Self::Invalid)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fabkube_model::fs::testing::{read, repository};
+
+    #[test]
+    fn only_a_valid_identity_in_a_unit_signs_for_it() {
+        let file = "tests/fixtures/samples/crypto-config/peerOrganizations/org1.example.com/users/\
+                    User1@org1.example.com/msp/signcerts/User1@org1.example.com-cert.pem";
+        let mut signer = ChannelSigner {
+            msp_id: "Org1MSP".into(),
+            kind: Kind::Client,
+            roles: [PrincipalRole::Member].into(),
+            certificate: Certificate::parse(&read(&repository().join(file)).unwrap()).ok(),
+            exists_if: Assumption::Nothing,
+        };
+        let unit = |name: &str| {
+            Principal::Unit(OrganizationUnit {
+                msp_identifier: "Org1MSP".into(),
+                organizational_unit_identifier: name.into(),
+                ..OrganizationUnit::default()
+            })
+        };
+        assert!(signer.is(&unit("client")));
+        assert!(!signer.is(&unit("audit")));
+        signer.roles.clear();
+        assert!(!signer.is(&unit("client")));
+    }
+}

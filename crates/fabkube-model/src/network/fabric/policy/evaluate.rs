@@ -104,11 +104,6 @@ impl Rule {
         sets
     }
 
-    /// Whether some of `peers` satisfy the rule, even if all together do not.
-    pub fn can_be_endorsed_by(&self, peers: &[&str]) -> bool {
-        self.is_endorsed_by(peers) || !self.endorser_sets(peers).is_empty()
-    }
-
     /// The MSP IDs that can add a signature to those of `admins`, which has an MSP ID for each
     /// administrator. `None` if these satisfy all `rules`.
     pub fn missing_admins<'a>(
@@ -175,5 +170,23 @@ mod tests {
     fn each_sub_policy_gets_all_signatures() {
         let rules = vec![signature("OR('A.peer')").unwrap(); 2];
         assert!(Rule::of_policies(2, rules).is_endorsed_by(&["A"]));
+    }
+
+    #[test]
+    fn endorser_sets_have_nobody_to_spare_and_the_smallest_is_first() {
+        let rule = signature("OR('A.peer', AND('B.peer', 'C.peer'))").unwrap();
+        assert_eq!(
+            rule.endorser_sets(&["A", "B", "C"]),
+            [vec!["A"], vec!["B", "C"]]
+        );
+    }
+
+    #[test]
+    fn too_many_peers_to_try_must_still_satisfy_the_rule() {
+        let peers: Vec<_> = "A B C D E F G H I J K L M N".split(' ').collect();
+        let members = peers.iter().copied().map(Rule::member_of).collect();
+        let rule = Rule::of_policies(peers.len(), members);
+        assert!(rule.endorser_sets(&peers[1..]).is_empty());
+        assert_eq!(rule.endorser_sets(&peers), [peers]);
     }
 }
