@@ -4,19 +4,17 @@ use clap::Command;
 use std::fmt::Write;
 
 /// Every command that is not hidden, in the order in which users need them.
-const GROUPS: [(&str, &str); 7] = [
+const GROUPS: [(&str, &str); 8] = [
+    ("Deploy a network", "init render status"),
     (
-        "Run a network",
-        "init plan apply status history logs backup repair destroy",
+        "Manage a running network",
+        "plan apply history logs backup repair destroy",
     ),
     (
         "Develop applications",
         "chaincode ledger ui bench connect profile",
     ),
-    (
-        "Use kubectl or GitOps",
-        "render flow images cluster templates",
-    ),
+    ("Adapt to your cluster", "images cluster templates flow"),
     ("Inspect your files", "check show graph values schema"),
     ("Manage keys and channels", "crypto channel"),
     ("Work with other companies", "export import"),

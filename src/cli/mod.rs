@@ -52,7 +52,9 @@ use tracing_subscriber::filter::LevelFilter;
     propagate_version = true,
     after_help = "Examples:\n  \
                   fabkube init trade --sample go && cd trade\n  \
-                  fabkube apply\n  \
+                  fabkube chaincode build\n  \
+                  fabkube render | kubectl apply -f -\n  \
+                  fabkube status --wait\n  \
                   fabkube chaincode invoke assets Create car1 Ada"
 )]
 struct Cli {

@@ -155,6 +155,10 @@ impl Args {
                                        needs `--secrets omit`"
                     .to_owned(),
                 SecretsArg::Only => format!("`kubectl apply -R -f {}`", dir.display()),
+                SecretsArg::Omit => format!(
+                    "`kubectl apply -k {}`, and apply the Secrets, which `--secrets only` prints",
+                    dir.display()
+                ),
                 _ => format!("`kubectl apply -k {}`", dir.display()),
             });
         }

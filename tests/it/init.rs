@@ -99,3 +99,21 @@ fn global_options_are_saved_or_refused() {
     assert_lacks!(folder.stderr("init --fabric-version 3.1"), "3.1");
     assert_contains!(folder.stdout("images"), "fabric-peer:3.1");
 }
+
+#[test]
+fn existing_git_attributes_are_kept() {
+    let project = Project::empty();
+    project.write(".gitattributes", "*.png binary\n");
+    project.ok("init");
+    assert_eq!(project.read(".gitattributes"), "*.png binary\n");
+}
+
+#[test]
+fn help_begins_with_init_and_render() {
+    let help = Project::empty().stdout("--help");
+    let commands = help
+        .lines()
+        .filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+    assert_eq!(commands.take(2).collect::<Vec<_>>(), ["init", "render"]);
+    assert_contains!(help, "fabkube render | kubectl apply -f -");
+}

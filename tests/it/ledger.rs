@@ -1,4 +1,4 @@
-//! The ledger browser, with the blocks that `tests/cluster/ledger record` has saved.
+//! The ledger browser, with the blocks of real peers in `tests/fixtures/ledgers`.
 
 use crate::support::forgery::block_after;
 use crate::support::root;

@@ -31,7 +31,7 @@ impl Coredns {
         if !lines.is_empty() {
             project.reporter.next(&[
                 "add these lines to the `.:53` block of the CoreDNS Corefile (`fabkube explain \
-                 addresses`)"
+                 exposure`)"
                     .to_owned(),
             ]);
         }

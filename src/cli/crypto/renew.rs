@@ -117,19 +117,20 @@ fn report_renewed(all: &[Renewed], choice: &RenewalChoice<'_>, project: &Project
     report::line(format!("the old certificates are kept, such as {kept}"));
 
     let again = project.same_flags();
-    let mut next = format!("deploy them: `fabkube apply{again}`");
+    // The Job does not update the MSPs in channels.
+    let changes_msp = |renewed: &Renewed| {
+        renewed.admincerts > 0 || matches!(renewed.holder, Holder::Authority(_))
+    };
+    let mut next = if choice.missing_roles || all.iter().any(changes_msp) {
+        format!("deploy them: `fabkube apply{again}`")
+    } else {
+        format!("deploy them: `fabkube render{again} | kubectl apply -f -`")
+    };
     if all
         .iter()
         .any(|renewed| matches!(renewed.holder, Holder::Node(_) | Holder::Authority(_)))
     {
         next += ", which restarts the nodes one by one";
-    }
-    // The Job does not update the MSPs in channels.
-    let changes_msp = |renewed: &Renewed| {
-        renewed.admincerts > 0 || matches!(renewed.holder, Holder::Authority(_))
-    };
-    if !choice.missing_roles && !all.iter().any(changes_msp) {
-        next = format!("{next}; or with the Job: `fabkube render{again} | kubectl apply -f -`");
     }
     project.reporter.next(&[next]);
 }

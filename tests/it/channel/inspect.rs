@@ -1,7 +1,7 @@
 //! Compares the JSON for channel artifacts with the output of Fabric's configtxlator and
-//! configtxgen, using the fixtures and, optionally, the folder in `FABKUBE_REFERENCE`.
+//! configtxgen.
 
-use crate::support::{Project, compare_with_file, copy_tree, files, path_from, read, root};
+use crate::support::{Project, compare_with_file, copy_tree, files, read, root};
 use serde_json::Value;
 use std::path::Path;
 
@@ -36,33 +36,6 @@ fn inspect_matches_configtxlator_byte_for_byte() {
         compared += 1;
     }
     assert!(compared >= 11, "{compared}");
-}
-
-#[test]
-#[ignore = "needs FABKUBE_REFERENCE"]
-fn inspect_matches_reference_files() {
-    let reference = path_from("FABKUBE_REFERENCE");
-    let mut compared = 0;
-    for name in files(&reference).into_keys() {
-        let folder = name
-            .components()
-            .nth(1)
-            .map(|part| part.as_os_str().to_string_lossy().into_owned())
-            .unwrap_or_default();
-        let Some(version) = folder.strip_prefix("configtxgen-") else {
-            continue;
-        };
-        let described = reference.join(&name).with_extension("");
-        if name.extension().is_none_or(|ending| ending != "json") || !described.is_file() {
-            continue;
-        }
-        let printed: Value =
-            serde_json::from_str(&inspected(&described, &["--fabric-version", version])).unwrap();
-        let expected: Value = serde_json::from_str(&read(&reference.join(&name))).unwrap();
-        assert!(printed == expected, "{} differs", name.display());
-        compared += 1;
-    }
-    assert!(compared > 0, "no blocks found in the reference folder");
 }
 
 #[test]

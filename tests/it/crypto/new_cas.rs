@@ -1,4 +1,4 @@
-//! The files and the manifests while a CA is replaced. `tests/cluster/keys` asks real nodes.
+//! The files and the manifests while a CA is replaced.
 
 use crate::support::Project;
 use base64::Engine;

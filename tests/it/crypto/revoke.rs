@@ -1,4 +1,4 @@
-//! Named users, revocations and new keys, without a cluster. `tests/cluster/keys` asks real nodes.
+//! Named users, revocations and new keys, without a cluster.
 
 use crate::support::Project;
 use fabkube_generate::{Certificate, MspFolder, Revocations};

@@ -1,72 +1,62 @@
-//! Runs every command in README.md and docs/, and checks that it prints what the page shows.
+//! Follows README.md and the pages of docs/ without a cluster.
 //!
-//! Each page starts in a rendered project that contains a copy of `samples`. In a `console` block,
-//! a line starting with `$ ` is a command, a line starting with `> ` continues it, and the rest is
-//! its output; `…` matches anything. Every line of an `sh` block is a command. A block such as
-//! `yaml values.yaml` is written to that file. A command must fail if and only if its output has a
-//! line that starts with `error`.
-//!
-//! External programs are replaced by stubs that do nothing. Only the ignored test
-//! `readme_and_tutorial_run_on_a_cluster` uses a cluster, and the real programs on the PATH.
+//! Offline commands really run, and must print what the page shows. For a live command, which needs
+//! a cluster, these tests only show that fabkube accepts its arguments and the project. External
+//! programs do nothing. `tests/e2e` follows the README and the three guides on a cluster.
 
-use crate::support::{Project, copy_tree, has_extension, read, root, write_program};
-use std::path::Path;
-use std::process::{Command, Stdio};
+use super::page::{self, Action, Terminal};
+use crate::support::{Project, copy_tree, has_extension, program, read, root};
 
-/// Defines one test for each handwritten page.
+/// Defines one test for each page. It starts in a rendered project with a copy of `samples`.
 macro_rules! pages {
-    ($($name:ident $file:literal)*) => {
-        $(#[test]
-        fn $name() {
-            run_page($file, Target::Stubs);
+    ($($group:ident { $($name:ident $file:literal)* })*) => {
+        $(mod $group {
+            $(#[test]
+            fn $name() {
+                super::follow_in_sample($file);
+            })*
         })*
 
-        const PAGES: &[&str] = &[$($file),*];
+        /// Each page, with the name of its group.
+        const PAGES: &[(&str, &str)] = &[$($(($file, stringify!($group)),)*)*];
     };
 }
 
 pages! {
-    readme "README.md"
-    addresses "docs/addresses.md"
-    apply "docs/apply.md"
-    architecture "docs/architecture.md"
-    backup "docs/backup.md"
-    chaincode "docs/chaincode.md"
-    channels "docs/channels.md"
-    ci "docs/ci.md"
-    clients "docs/clients.md"
-    damage "docs/damage.md"
-    deploy "docs/deploy.md"
-    exposure "docs/exposure.md"
-    fabric_ca "docs/fabric-ca.md"
-    guides "docs/README.md"
-    growth "docs/growth.md"
-    keys "docs/keys.md"
-    leak "docs/leak.md"
-    ledger "docs/ledger.md"
-    machines "docs/machines.md"
-    monitoring "docs/monitoring.md"
-    environments "docs/environments.md"
-    namespaces "docs/namespaces.md"
-    operator "docs/operator.md"
-    ordering "docs/ordering.md"
-    parties "docs/parties.md"
-    performance "docs/performance.md"
-    pivt "docs/pivt.md"
-    production "docs/production.md"
-    reconciler "docs/reconciler.md"
-    sealing "docs/sealing.md"
-    security "docs/security.md"
-    settings "docs/settings.md"
-    takeover "docs/takeover.md"
-    teardown "docs/teardown.md"
-    templates "docs/templates.md"
-    test_network "docs/test-network.md"
-    troubleshoot "docs/troubleshoot.md"
-    tutorial "docs/tutorial.md"
-    upgrade "docs/upgrade.md"
-    versions "docs/versions.md"
+    offline_commands_work {
+        readme "README.md"
+        backup "docs/backup.md"
+        chaincode "docs/chaincode.md"
+        channels "docs/channels.md"
+        clients "docs/clients.md"
+        environments "docs/environments.md"
+        exposure "docs/exposure.md"
+        fabric_ca "docs/fabric-ca.md"
+        gitops "docs/gitops.md"
+        keys "docs/keys.md"
+        leak "docs/leak.md"
+        migrate "docs/migrate.md"
+        monitoring "docs/monitoring.md"
+        operator "docs/operator.md"
+        parties "docs/parties.md"
+        production "docs/production.md"
+        sealing "docs/sealing.md"
+        security "docs/security.md"
+        settings "docs/settings.md"
+        teardown "docs/teardown.md"
+        templates "docs/templates.md"
+        troubleshoot "docs/troubleshoot.md"
+    }
+    live_commands_have_valid_arguments {
+        apply "docs/apply.md"
+        damage "docs/damage.md"
+        ledger "docs/ledger.md"
+        upgrade "docs/upgrade.md"
+    }
 }
+
+/// These pages continue in one project.
+const GUIDES: &[&str] = &["docs/tutorial.md", "docs/changes.md", "docs/ci.md"];
 
 /// Generated pages. Their commands are not run.
 const GENERATED: &[&str] = &[
@@ -75,38 +65,6 @@ const GENERATED: &[&str] = &[
     "docs/problems.md",
     "docs/values.md",
 ];
-
-#[test]
-fn every_page_is_listed() {
-    for entry in std::fs::read_dir(root().join("docs")).unwrap() {
-        let name = format!("docs/{}", entry.unwrap().file_name().to_str().unwrap());
-        let is_known = PAGES.contains(&name.as_str()) || GENERATED.contains(&name.as_str());
-        assert!(
-            is_known || !has_extension(&name, "md"),
-            "add {name} to pages.rs"
-        );
-    }
-}
-
-/// These pages start from scratch, while guides assume a running network. They delete their
-/// namespaces and kind's default cluster.
-#[test]
-#[ignore = "needs KUBECONFIG"]
-fn readme_and_tutorial_run_on_a_cluster() {
-    assert!(
-        std::env::var_os("KUBECONFIG").is_some_and(|paths| !paths.is_empty()),
-        "KUBECONFIG is not set: see CONTRIBUTING.md"
-    );
-    run_page("README.md", Target::Cluster);
-    run_page("docs/tutorial.md", Target::Cluster);
-}
-
-/// What the commands of a page run against.
-#[derive(Clone, Copy, PartialEq)]
-enum Target {
-    Stubs,
-    Cluster,
-}
 
 /// External programs that the pages use.
 const OUTSIDE: &[&str] = &[
@@ -136,6 +94,7 @@ const LIVE: &[&str] = &[
     "fabkube backup restore",
     "fabkube repair",
     "fabkube status",
+    "fabkube history",
     "fabkube logs",
     "fabkube connect",
     "fabkube chaincode build",
@@ -148,103 +107,135 @@ const LIVE: &[&str] = &[
     "fabkube channel fetch",
 ];
 
-const NO_CLUSTER: &str = "no cluster is configured";
+/// Runs a live command, which checks its arguments and the project before it looks for a cluster.
+const CHECK_ARGUMENTS: &str = r#"said=$("$@" 2>&1)
+[[ $said = *'no cluster is configured'* ]] || { echo "$said" >&2; exit 1; }"#;
 
-/// A command on a page, or a file that the reader is asked to write.
-struct Step {
-    line: usize,
-    script: String,
-    /// The output shown on the page.
-    output: Option<String>,
+/// Copies a key pair of the fixtures to the last argument, so that the tests need no OpenSSH.
+const SSH_KEYGEN: &str = r#"file=${!#}; who=ci; [[ $file = */me* ]] && who=owner
+cp "$FIXTURES/age/$who.txt" "$file" && cp "$FIXTURES/age/$who.pub" "$file.pub""#;
+
+#[test]
+fn offline_commands_of_the_guides_work_in_one_project() {
+    let project = Project::empty();
+    let mut terminal = offline_terminal(&project);
+    for guide in GUIDES {
+        follow(&mut terminal, guide);
+    }
+    terminal.run("fabkube check --deny-warnings").unwrap();
 }
 
-fn run_page(file: &str, target: Target) {
-    let page = read(&root().join(file));
-    let steps = steps(&page);
+#[test]
+fn the_readme_shows_the_diff_of_its_edit() {
+    let project = Project::sample_with_stores();
+    follow(&mut offline_terminal(&project), "README.md");
+    let check = project.fabkube("render --output-dir manifests --secrets redact --check");
+    let diff = check.wrong().stdout;
+
+    let readme = read(&root().join("README.md"));
+    let (_, rest) = readme.split_once("```diff\n").unwrap();
+    assert_contains!(diff, rest.split_once("```").unwrap().0);
+}
+
+#[test]
+fn a_live_command_fails_with_invalid_arguments() {
+    let project = Project::sample_with_stores();
+    let mut terminal = offline_terminal(&project);
+    let mut run = |script: &str| terminal.run(&without_cluster(script));
+    run("fabkube status --wait").unwrap();
+    run("fabkube status --wiat").unwrap_err();
+    run("fabkube plan -e unknown").unwrap_err();
+}
+
+#[test]
+fn each_page_is_listed_by_what_its_test_shows() {
+    for entry in std::fs::read_dir(root().join("docs")).unwrap() {
+        let name = format!("docs/{}", entry.unwrap().file_name().to_str().unwrap());
+        let name = name.as_str();
+        if !has_extension(name, "md") || GENERATED.contains(&name) || GUIDES.contains(&name) {
+            continue;
+        }
+        let listed = PAGES.iter().find(|(file, _)| *file == name);
+        assert_eq!(
+            listed.map(|(_, group)| *group),
+            group_of(name),
+            "the group of {name} in `pages!`"
+        );
+    }
+}
+
+/// The group that a page belongs in. A page that does not call fabkube has nothing to test.
+fn group_of(file: &str) -> Option<&'static str> {
+    let (mut all, mut live) = (0, 0);
+    for step in page::steps(&root().join(file)) {
+        if let Action::Run { script, .. } = step.action {
+            all += script.matches("fabkube ").count();
+            live += LIVE
+                .iter()
+                .flat_map(|command| script.matches(*command))
+                .count();
+        }
+    }
+    match all {
+        0 => None,
+        _ if all == live => Some("live_commands_have_valid_arguments"),
+        _ => Some("offline_commands_work"),
+    }
+}
+
+fn follow_in_sample(file: &str) {
     let project = Project::sample_with_stores();
     copy_tree(&root().join("samples"), &project.join("samples"));
-    let outside = tempfile::tempdir().unwrap();
-    let stand_ins = write_stand_ins(outside.path(), target);
+    follow(&mut offline_terminal(&project), file);
+}
 
-    let mut script = String::from("set -eo pipefail\n");
-    if target == Target::Stubs {
-        // Without KUBECONFIG, fabkube would use `~/.kube/config`, or the cluster that it runs in.
-        script += "export KUBECONFIG=none KUBERNETES_SERVICE_PORT=\n";
+fn offline_terminal(project: &Project) -> Terminal {
+    let mut terminal = Terminal::new(project.path(), program());
+    for name in OUTSIDE {
+        terminal.stand_in(name, "cat > /dev/null");
     }
-    // Live commands check their arguments and the project before they look for a cluster.
-    script += &format!(
-        "offline() {{ said=$(\"$@\" 2>&1) || true; echo \"$said\"; [[ $said = *'{NO_CLUSTER}'* \
-         ]]; }}\n"
-    );
-    for (i, step) in steps.iter().enumerate() {
-        let out = outside.path().join(format!("{i}.out"));
-        let is_refused = step.output.as_deref().is_some_and(shows_an_error);
-        let mut text = step.script.clone();
-        if target == Target::Stubs {
-            for command in LIVE {
-                text = text.replace(command, &format!("offline {command}"));
-            }
-        }
-        let redirected = format!("{{\n{text}\n}} > {} 2>&1", out.display());
-        if is_refused && text == step.script {
-            script += &format!("if {redirected}; then exit 99; fi\n");
-        } else {
-            script += &format!("{redirected}\n");
-        }
-    }
-    let path = format!(
-        "{}:{}:{}",
-        outside.path().display(),
-        Path::new(env!("CARGO_BIN_EXE_fabkube"))
-            .parent()
-            .unwrap()
-            .display(),
-        std::env::var("PATH").unwrap()
-    );
-    let ended = Command::new("bash")
-        .args(["-c", &script])
-        .current_dir(project.path())
-        .env("PATH", path)
-        .env("FIXTURES", root().join("tests/fixtures"))
-        .stdin(Stdio::null())
-        .output()
+    terminal.stand_in("ssh-keygen", SSH_KEYGEN);
+    terminal.stand_in("check-arguments", CHECK_ARGUMENTS);
+    // Otherwise, fabkube would use the developer's cluster, or the one that it runs in.
+    terminal
+        .run("export KUBECONFIG=none KUBERNETES_SERVICE_PORT=")
         .unwrap();
-    for (i, step) in steps.iter().enumerate() {
-        let place = format!("{file}:{}: `{}`", step.line, step.script);
-        let printed = outside.path().join(format!("{i}.out"));
-        assert!(printed.exists(), "{place} did not run: {ended:?}");
-        let printed = read(&printed);
-        let is_last = !outside.path().join(format!("{}.out", i + 1)).exists();
-        assert!(
-            !is_last || ended.status.success(),
-            "{place} failed:\n{printed}"
-        );
-        let has_stand_in =
-            stand_ins.iter().any(|name| calls(&step.script, name)) || printed.contains(NO_CLUSTER);
-        if !has_stand_in && let Some(shown) = &step.output {
+    let fixtures = root().join("tests/fixtures");
+    terminal
+        .run(&format!("export FIXTURES='{}'", fixtures.display()))
+        .unwrap();
+    terminal
+}
+
+fn follow(terminal: &mut Terminal, file: &str) {
+    for mut step in page::steps(&root().join(file)) {
+        if let Action::Run { script, shown } = &mut step.action
+            && LIVE.iter().any(|command| script.contains(*command))
+        {
+            *script = without_cluster(script);
+            *shown = None;
+        }
+        let printed = terminal.follow(&step);
+        if let Action::Run {
+            script,
+            shown: Some(shown),
+        } = &step.action
+            && !OUTSIDE.iter().any(|name| calls(script, name))
+        {
             assert!(
                 is_like(&printed, shown),
-                "{place} prints\n{printed}\nbut the page says\n{shown}"
+                "{}: `{script}` prints\n{printed}\nbut the page says\n{shown}",
+                step.place
             );
         }
     }
 }
 
-/// Writes a stub for each program that should not really run, and returns their names.
-fn write_stand_ins(dir: &Path, target: Target) -> Vec<&'static str> {
-    let is_installed = |name: &str| {
-        std::env::split_paths(&std::env::var_os("PATH").unwrap()).any(|dir| dir.join(name).exists())
-    };
-    let mut written = Vec::new();
-    for name in OUTSIDE
-        .iter()
-        // `cargo test` would start this test again.
-        .filter(|name| **name == "cargo" || target == Target::Stubs || !is_installed(name))
-    {
-        write_program(&dir.join(name), "#!/bin/sh\ncat > /dev/null\n");
-        written.push(*name);
-    }
-    written
+/// Replaces each live command with a check of its arguments.
+fn without_cluster(script: &str) -> String {
+    LIVE.iter().fold(script.to_owned(), |script, command| {
+        script.replace(*command, &format!("check-arguments {command}"))
+    })
 }
 
 /// Whether the script contains the name as a whole word.
@@ -252,10 +243,6 @@ fn calls(script: &str, name: &str) -> bool {
     script
         .split(|c: char| !(c.is_ascii_alphanumeric() || "-_./".contains(c)))
         .any(|word| word == name)
-}
-
-fn shows_an_error(output: &str) -> bool {
-    output.lines().any(|line| line.starts_with("error"))
 }
 
 /// Whether the text matches the output shown on a page, where `…` matches anything.
@@ -278,60 +265,4 @@ fn is_like(text: &str, shown: &str) -> bool {
         last = Some(part);
     }
     rest.is_empty() || last.is_some_and(|part| part.is_empty() || text.trim_end().ends_with(part))
-}
-
-/// The steps of a page, in order.
-fn steps(page: &str) -> Vec<Step> {
-    let mut steps: Vec<Step> = Vec::new();
-    let mut lines = page.lines().enumerate();
-    while let Some((at, line)) = lines.next() {
-        let Some(info) = line.trim_start().strip_prefix("```") else {
-            continue;
-        };
-        let indent = line.len() - line.trim_start().len();
-        let block: Vec<&str> = lines
-            .by_ref()
-            .map(|(_, line)| line.get(indent..).unwrap_or_default())
-            .take_while(|line| !line.starts_with("```"))
-            .collect();
-        match info.split_once(' ').unwrap_or((info, "")) {
-            ("sh", _) => steps.push(Step {
-                line: at + 2,
-                script: block.join("\n"),
-                output: None,
-            }),
-            ("console", _) => steps.extend(console(at + 2, &block)),
-            (_, "") => {}
-            (_, file) => steps.push(Step {
-                line: at + 1,
-                script: format!(
-                    "mkdir -p \"$(dirname {file})\"\ncat > {file} <<'END OF FILE'\n{}\nEND OF FILE",
-                    block.join("\n")
-                ),
-                output: None,
-            }),
-        }
-    }
-    steps
-}
-
-/// The commands of a terminal session, each with its output.
-fn console(first_line: usize, block: &[&str]) -> Vec<Step> {
-    let mut steps: Vec<Step> = Vec::new();
-    for (i, line) in block.iter().enumerate() {
-        if let Some(command) = line.strip_prefix("$ ") {
-            steps.push(Step {
-                line: first_line + i,
-                script: command.to_owned(),
-                output: Some(String::new()),
-            });
-        } else if let Some(step) = steps.last_mut() {
-            let output = step.output.get_or_insert_default();
-            match line.strip_prefix("> ") {
-                Some(more) if output.is_empty() => step.script += &format!("\n{more}"),
-                _ => *output += &format!("{line}\n"),
-            }
-        }
-    }
-    steps
 }

@@ -1,5 +1,6 @@
 //! The documentation matches the program.
 
 mod commands;
+mod page;
 mod reference;
 mod restarts;

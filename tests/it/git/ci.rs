@@ -58,13 +58,43 @@ fn clone(project: &Project) -> Project {
 
 #[test]
 #[ignore = "needs git"]
-fn the_readmes_check_passes_in_a_clone_with_git() {
-    let check = format!("{REDACT} --check");
-    assert_contains!(read(&root().join("README.md")), &format!("fabkube {check}"));
+fn reviews_collapse_only_certificates_and_sealed_keys_with_git() {
     let project = repository();
-    project.ok(REDACT);
-    assert_lacks!(commit(&project), "priv_sk");
-    clone(&project).ok(&check);
+    for (file, is_collapsed) in [
+        (
+            "crypto-config/peerOrganizations/a/peers/b/tls/server.crt",
+            true,
+        ),
+        (
+            "crypto-config/peerOrganizations/a/users/b/msp/signcerts/b.pem",
+            true,
+        ),
+        ("crypto-config/sealed/backup.key.1-2.age", true),
+        (
+            "crypto-config/sealed/peerOrganizations/a/ca/priv_sk.1-2.age",
+            true,
+        ),
+        (
+            "crypto-config/peerOrganizations/a/msp/cacerts/ca.pem",
+            false,
+        ),
+        ("crypto-config/peerOrganizations/a/msp/crls/crl.pem", false),
+        ("crypto-config/peerOrganizations/a/ca/ca.pem", false),
+        ("crypto-config/peerOrganizations/a/tlsca/ca.pem", false),
+        (
+            "crypto-config/peerOrganizations/a/users/b/tls/ca.crt",
+            false,
+        ),
+        ("crypto-config/backup.pub", false),
+        ("crypto-config.yaml", false),
+        ("fabkube.lock", false),
+    ] {
+        for folder in ["", "environments/prod/"] {
+            let script = format!("git check-attr linguist-generated {folder}{file}");
+            let answer = run(&project, &script).ok().stdout;
+            assert_eq!(answer.ends_with(": set\n"), is_collapsed, "{answer}");
+        }
+    }
 }
 
 #[test]
@@ -96,33 +126,37 @@ fn age_key(name: &str) -> String {
     read(&root().join("tests/fixtures/age").join(name))
 }
 
-/// Runs the `run` steps of a job in docs/ci.md for an environment, until one fails. Returns the
-/// last that ran.
-fn run_job(clone: &Project, job: &str, environment: &str) -> Ran {
+/// Runs the `run` steps of a job in docs/ci.md, until one fails. Returns the last that ran.
+fn run_job(clone: &Project, job: &str) -> Ran {
     let page = read(&root().join("docs/ci.md"));
     let (_, rest) = page.split_once("workflows/fabric.yml\n").unwrap();
     let workflow: yaml::Value = serde_yaml::from_str(rest.split_once("```").unwrap().0).unwrap();
     assert_eq!(workflow["defaults"]["run"]["shell"], "bash");
-    let job = &workflow["jobs"][job];
     let commit = run(clone, "git rev-parse HEAD").ok().stdout;
     write_program(
-        &clone.join(".bin/kubectl"),
-        "#!/bin/sh\necho \"$@\" >>.arguments\ncat >>.applied\n",
+        &clone.join(".bin/docker"),
+        "#!/bin/sh\necho \"$@\" >>.login\ncat >>.login\n",
     );
 
     let mut last = None;
-    for step in job["steps"].as_sequence().unwrap() {
+    for step in workflow["jobs"][job]["steps"].as_sequence().unwrap() {
         let Some(script) = step["run"].as_str() else {
             continue;
         };
         let mut command = shell(clone, script);
         command
+            .env("GITHUB_JOB", job)
             .env("GITHUB_REF", "refs/heads/main")
             .env("GITHUB_SHA", commit.trim());
-        let variables = [job["env"].as_mapping(), step["env"].as_mapping()];
-        for (name, value) in variables.into_iter().flatten().flatten() {
+        for (name, value) in step["env"].as_mapping().into_iter().flatten() {
             let value = match value.as_str().unwrap() {
-                "${{ matrix.name }}" => environment.to_owned(),
+                // Only production has a registry, so that both cases run.
+                "${{ vars.REGISTRY }}" if job == "prod" => "example.com".to_owned(),
+                "${{ vars.REGISTRY }}"
+                | "${{ vars.FABKUBE_SOURCE }}"
+                | "${{ vars.FABKUBE_COMMIT }}" => String::new(),
+                "${{ secrets.REGISTRY_USER }}" => "robot".to_owned(),
+                "${{ secrets.REGISTRY_PASSWORD }}" => "secret".to_owned(),
                 "${{ secrets.FABKUBE_IDENTITY }}" => age_key("ci.txt"),
                 "${{ secrets.KUBECONFIG }}" => "{apiVersion: v1, kind: Config}".to_owned(),
                 other => panic!("unknown value: {other}"),
@@ -138,42 +172,33 @@ fn run_job(clone: &Project, job: &str, environment: &str) -> Ran {
 
 #[test]
 #[ignore = "needs git"]
-fn the_workflow_checks_and_deploys_two_environments_with_git() {
-    let page = read(&root().join("docs/ci.md"));
+fn the_workflow_checks_and_unseals_two_environments_with_git() {
     let project = repository();
     for name in ["staging", "prod"] {
         let values = format!("namespaces: {{name: {name}}}\n");
         project.write(&format!("environments/{name}/values.yaml"), &values);
-        // The commands in the list above the workflow.
-        let quoted = page.split('`').filter(|text| text.starts_with("fabkube "));
-        for line in quoted.filter(|text| text.contains("-e prod")) {
-            let mut command = shell(&project, &line.replace("prod", name));
-            command
-                .env("ME", age_key("owner.pub").trim())
-                .env("CI", age_key("ci.pub").trim());
-            Ran::new(command.output().unwrap()).ok();
-        }
+        project.ok(&format!(
+            "render -e {name} --output-dir manifests/{name} --secrets redact"
+        ));
+        let (owner, deployer) = (age_key("owner.pub"), age_key("ci.pub"));
+        project.ok(&format!(
+            "crypto seal -e {name} --to {} --deployer {}",
+            owner.trim(),
+            deployer.trim()
+        ));
     }
     commit(&project);
     let first = clone(&project);
     run(&first, "! git grep -l 'PRIVATE KEY'").ok();
-    run_job(&first, "check", "").ok();
+    run_job(&first, "check").ok();
 
     for name in ["staging", "prod"] {
         let deployer = clone(&project);
-        // There is no cluster, so `status` gets as far as the kubeconfig.
-        assert_contains!(run_job(&deployer, "deploy", name).stderr, "unknown context");
-        assert_contains!(
-            deployer.read(".arguments"),
-            &format!("--context {name} apply --server-side")
-        );
-        let applied = deployer.read(".applied");
-        for object in project
-            .stdout(&format!("render -e {name}"))
-            .split("\n---\n")
-        {
-            assert_contains!(applied, object);
-        }
+        // There is no cluster, so `apply` gets as far as the kubeconfig.
+        assert_contains!(run_job(&deployer, name).stderr, "no cluster is configured");
+        assert_eq!(deployer.join(".login").exists(), name == "prod");
+        let render = format!("render -e {name} --frozen");
+        assert_eq!(deployer.stdout(&render), project.stdout(&render));
         let keys = run(&deployer, "find . -name priv_sk").ok().stdout;
         assert_contains!(keys, "keystore/priv_sk");
         assert_lacks!(keys, "ca/priv_sk");
@@ -181,11 +206,11 @@ fn the_workflow_checks_and_deploys_two_environments_with_git() {
 
     project.append("environments/prod/values.yaml", "commonLabels: {team: a}\n");
     commit(&project);
-    let diff = run_job(&clone(&project), "check", "").wrong().stdout;
+    let diff = run_job(&clone(&project), "check").wrong().stdout;
     assert_contains!(diff, "+++ manifests/prod/");
     assert_contains!(diff, "+    team: a\n");
 
     // Somebody runs the pipeline of the first commit again.
-    run_job(&first, "deploy", "prod").wrong();
-    assert!(!first.join(".applied").exists());
+    run_job(&first, "prod").wrong();
+    assert!(!first.join(".kube").exists());
 }

@@ -1,5 +1,5 @@
 //! Manifests of the pods that run fabkube: the operator, flows and scheduled backups.
-//! `tests/cluster` runs them.
+//! `tests/e2e` runs the operator and scheduled backups.
 
 use crate::properties::restricted::violations;
 use crate::support::cluster::Cluster;

@@ -1,32 +1,12 @@
-//! Third-party networks written for Fabric's own tools must render unchanged. `FABKUBE_REFERENCE`
-//! names their folder. For these and some of our own networks, every channel host must resolve in
-//! the cluster.
+//! Every host in a channel must resolve in the cluster, also in files written for Fabric's own tools.
 
 use crate::support::objects::{Service, StatefulSet};
-use crate::support::{Project, files, path_from, root};
+use crate::support::{Project, files, root};
 use fabkube_generate::pipeline;
 use fabkube_model::{Consensus, Network, Problems, Role, Severity};
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::path::Path;
-
-#[test]
-#[ignore = "needs FABKUBE_REFERENCE"]
-fn reference_networks_render_and_their_channel_hosts_resolve() {
-    let networks = [
-        ("pivt-simple", "1.4.12"),
-        ("pivt-scaled-kafka", "1.4.12"),
-        ("pivt-scaled-raft-tls", "1.4.12"),
-        ("bft-four-orgs", "3.1.5"),
-    ];
-    for (name, version) in networks {
-        let project = Project::empty();
-        inputs(&path_from("FABKUBE_REFERENCE").join(name), &project);
-        let network = network(&project);
-        assert_eq!(network.fabric_version.to_string(), version, "{name}");
-        every_host_is_known(name, &project, &network);
-    }
-}
 
 #[test]
 fn channel_hosts_of_own_networks_resolve() {

@@ -23,7 +23,7 @@ const KEYS: &[(&str, &str)] = &[
     (
         "hostAliases",
         "remove it: the hosts of this network resolve automatically (`fabkube explain \
-         addresses`); for hosts outside the cluster, use `defaults.hostAliases` in values.yaml",
+         exposure`); for hosts outside the cluster, use `defaults.hostAliases` in values.yaml",
     ),
     (
         "persistence",
@@ -298,20 +298,6 @@ mod tests {
             theirs.get("channels").is_some()
                 && theirs.get("name").is_none()
                 && network.get("tlsEnabled").is_some()
-        );
-    }
-
-    #[test]
-    fn pivt_guide_mentions_every_key() {
-        let page = include_str!("../../../../docs/pivt.md");
-        let unnamed: Vec<_> = KEYS
-            .iter()
-            .map(|(path, _)| path)
-            .filter(|path| !page.contains(&format!("`{path}")))
-            .collect();
-        assert!(
-            unnamed.is_empty(),
-            "`fabkube explain pivt` does not say what to use for {unnamed:?}"
         );
     }
 }

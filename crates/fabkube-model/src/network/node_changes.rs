@@ -154,7 +154,7 @@ fn renamed_nodes(org: &Org, names: &[&str], other: &PreviousNode<'_>) -> Problem
     );
     let help = if other.namespace != org.namespace {
         format!(
-            "keep the namespace `{}` (`fabkube explain namespaces`)",
+            "keep the namespace `{}` (`fabkube explain production`)",
             other.namespace
         )
     } else if other.org_name == org.name {

@@ -98,7 +98,7 @@ Application: &ApplicationDefaults
   Capabilities: {{V2_5: true}}
 
 Orderer: &OrdererDefaults
-{}  # Raft creates a block after this time, or earlier if it is full. `fabkube explain performance` helps to choose it.
+{}  # Raft creates a block after this time, or earlier if it is full. `fabkube explain monitoring` helps to choose it.
   BatchTimeout: 300ms
   BatchSize:
     MaxMessageCount: 500

@@ -96,14 +96,30 @@ pub fn files(choices: &Choices, problems: &mut Problems) -> Result<Vec<NewFile>,
     Ok(files)
 }
 
+/// A review still lists the name of a generated file. The name of a sealed key changes with its
+/// recipients, so that change stays visible.
+const GIT_ATTRIBUTES: &str = "\
+# The same files on every system
+* text=auto eol=lf
+*.block binary
+
+# Reviews list certificates and sealed keys, but collapse their content
+**/crypto-config/**/*.pem linguist-generated gitlab-generated
+**/crypto-config/**/*.crt linguist-generated gitlab-generated
+**/crypto-config/sealed/**/*.age linguist-generated gitlab-generated
+# Reviews show the CAs and revocations of each organization
+**/crypto-config/*/*/msp/** -linguist-generated -gitlab-generated
+**/crypto-config/*Organizations/*/ca/** -linguist-generated -gitlab-generated
+**/crypto-config/*Organizations/*/tlsca/** -linguist-generated -gitlab-generated
+# No manifest shows which CAs a user trusts
+**/crypto-config/**/users/*/tls/ca.crt -linguist-generated -gitlab-generated
+";
+
 /// The files for git. They may exist already, because the folder can be a repository.
 pub fn git_files() -> [NewFile; 2] {
     [
         (".gitignore", "# Private keys\n*_sk\n*.key\n*-key.pem\n"),
-        (
-            ".gitattributes",
-            "# The same files on every system\n* text=auto eol=lf\n*.block binary\n",
-        ),
+        (".gitattributes", GIT_ATTRIBUTES),
     ]
     .map(|(name, text)| NewFile {
         name,

@@ -78,7 +78,7 @@ fn check_roots(
             );
             let help = start_again_or(
                 "undo any change of the org's `Domain` or `ID`, and add a new org instead (`fabkube \
-                 explain growth`); or restore the keys of this channel, or its original block",
+                 explain changes`); or restore the keys of this channel, or its original block",
             );
             let places = [&Place::file(&stored.path), &org.place];
             problems.report_at_both(Code::BlockWithOtherCas, places, message, help);

@@ -70,7 +70,7 @@ impl Diagnosis<'_> {
             PodState::MachineDown { machine } => {
                 return Some(Cause::MachineDown.finding(
                     format!("the machine `{machine}` does not answer"),
-                    "start it again; if it is lost, follow `fabkube explain machines`",
+                    "start it again; if it is lost, follow `fabkube explain damage`",
                 ));
             }
             PodState::Unschedulable => self.unschedulable(pod),
@@ -114,7 +114,7 @@ impl Diagnosis<'_> {
             return Cause::Unschedulable.finding(
                 "the pod's volume is on a machine that cannot run it",
                 "start or uncordon that machine, or make room on it; if it is lost, follow \
-                 `fabkube explain machines`",
+                 `fabkube explain damage`",
             );
         }
         let help = format!(

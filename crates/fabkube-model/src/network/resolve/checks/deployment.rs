@@ -48,7 +48,7 @@ pub(super) fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
         }
         cx.report(problem.help(
             "write `tlsEnabled: true`: fabkube generates the certificates (details: `fabkube \
-             explain ordering`)",
+             explain versions`)",
         ));
     }
 }

@@ -23,7 +23,7 @@ fn note_no_channel(cx: &Context<'_>) {
         (
             "no profile in configtx.yaml has both an `Orderer` and an `Application` section",
             "to join a running channel, add the organization and its keys to the files of that \
-             network (`fabkube explain growth`), or exchange files if another company runs it \
+             network (`fabkube explain changes`), or exchange files if another company runs it \
              (`fabkube explain parties`); for a new channel, add a profile with both sections",
         )
     } else if cx.problems.borrow().has(Code::UnreadFile) {
@@ -63,7 +63,7 @@ fn check_orderers(cx: &Context<'_>, network: &Network) {
             let message = "orderers that do not vote, because they are not consenters";
             let help = format!(
                 "add them to the consenters of the profile `{}` in configtx.yaml (`fabkube explain \
-                 growth`), or remove them from crypto-config.yaml",
+                 apply`), or remove them from crypto-config.yaml",
                 first.profile
             );
             let problem = Problem::new(Code::IdleNodes, message).at(&node.place);
@@ -97,7 +97,7 @@ fn check_peers(cx: &Context<'_>, network: &Network) {
         let message = "organizations whose peers join no channel";
         let help = "add them to `Application.Organizations` of a channel's profile in \
                     configtx.yaml, and to its `orgs` if network.yaml lists them (`fabkube explain \
-                    growth`); or remove them from crypto-config.yaml";
+                    changes`); or remove them from crypto-config.yaml";
         let problem = Problem::new(Code::IdleNodes, message).at(&org.place);
         cx.report_listed(problem.help(help), &format!("`{}`", org.short_name));
     }
