@@ -2,6 +2,10 @@
 check:
     .ci/run
 
+# Test the main promises on the cluster of KUBECONFIG; `long` or a part of a name selects other tests.
+e2e *names:
+    tests/e2e/run {{names}}
+
 # Renew golden files and generated pages; read the diff before you commit it.
 bless:
     BLESS=1 cargo test --test it
@@ -22,4 +26,4 @@ conformance bin:
     *) echo "unknown Fabric version \`$version\`" >&2; exit 2 ;;
     esac
     cargo test --test it -- --ignored --nocapture "${tests[@]}" \
-        --skip fabric_ca:: --skip hsm:: --skip k8s_builder:: --skip keys_of_cryptogen
+        --skip fabric_ca:: --skip hsm:: --skip k8s_builder::

@@ -25,6 +25,10 @@ jobs:
         with: {persist-credentials: false}
       # Pinned, because each release of Rust adds lints.
       - run: rustup default 1.95.0
+      - name: Install the programs without which .ci/run skips tests
+        run: sudo apt-get update && sudo apt-get install --yes age shellcheck strace
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with: {go-version: "1.26", cache: false}
       - run: .ci/run
       - run: cargo doc --locked --no-deps
         env:
@@ -65,7 +69,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        fabric: [1.4.12, 2.5.16, 3.1.5]
+        fabric: [1.4.12, 2.2.15, 2.4.9, 2.5.16, 3.1.5]
     steps:
       - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
         with: {persist-credentials: false}
@@ -76,27 +80,15 @@ jobs:
         env:
           VERSION: ${{ matrix.fabric }}
         run: |
-          mkdir "$RUNNER_TEMP/fabric" && cd "$RUNNER_TEMP/fabric"
-          curl -fsSL --retry 3 "https://github.com/hyperledger/fabric/releases/download/v$VERSION/hyperledger-fabric-linux-amd64-$VERSION.tar.gz" | tar -xz
-          # Fabric 1.4 has no builders.
-          if [ -d builders ]; then mv builders/ccaas bin/ccaas_builder; fi
-          # The Jobs drive it with the tools of 2.5.
-          if [ "$VERSION" = 1.4.12 ]; then
-            mkdir tools
-            curl -fsSL --retry 3 https://github.com/hyperledger/fabric/releases/download/v2.5.16/hyperledger-fabric-linux-amd64-2.5.16.tar.gz | tar -xz -C tools
-            echo "FABKUBE_TOOLS_BIN=$PWD/tools/bin" >>"$GITHUB_ENV"
-          fi
+          .github/download-fabric "$VERSION" "$RUNNER_TEMP/fabric"
+          # The Jobs drive older versions with the tools of 2.5.
+          .github/download-fabric 2.5.16 "$RUNNER_TEMP/tools"
+          echo "FABKUBE_TOOLS_BIN=$RUNNER_TEMP/tools/bin" >>"$GITHUB_ENV"
       - name: Allow user namespaces, which give each node its own hosts file
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: just conformance "$RUNNER_TEMP/fabric/bin"
 
-  rows:
-    strategy:
-      fail-fast: false
-      matrix:
-        command:
-          - tests/cluster/apply rows
-          - OPERATOR=yes tests/cluster/apply rows
+  e2e:
     uses: ./.github/workflows/cluster.yml
     with:
-      command: ${{ matrix.command }}
+      command: just e2e

@@ -1,4 +1,4 @@
-# The cluster tests that ci.yml does not run for each merge.
+# The tests that ci.yml does not run for each merge.
 name: Nightly
 
 on:
@@ -9,39 +9,52 @@ on:
 permissions:
   contents: read
 
+defaults:
+  run:
+    shell: bash # with pipefail
+
 jobs:
-  cluster:
-    strategy:
-      fail-fast: false
-      matrix:
-        command:
-          - tests/cluster/run raft bft
-          - PER_ORG=yes tests/cluster/apply rows
-          - PIPE=scripts tests/cluster/apply rows
-          - PIPE=image tests/cluster/apply rows
-          - tests/cluster/pipe restart_all crash_and_undo two_pipes beside_apply old_pipeline three_ways
-          - tests/cluster/apply kills
-          - tests/cluster/apply adoption last_org
-          - tests/cluster/platform helm_chart overlay quota
-          - OPERATOR=yes tests/cluster/platform helm_chart overlay
-          - tests/cluster/environments deploy strangers destroy_one
-          - tests/cluster/journeys upgrade takeover parties snapshot
-          - tests/cluster/ledger keys invalid calls index
-          - tests/cluster/keys revoke new_keys new_cas
-          - BFT=yes tests/cluster/keys revoke new_keys new_cas
-          - KILLS=yes tests/cluster/keys revoke new_keys new_cas
-          - NODE_OUS=false tests/cluster/keys revoke new_keys new_cas
-          - tests/cluster/old-pipeline orderer_keys peer_keys new_cas
-          - BFT=yes ALL=yes tests/cluster/old-pipeline orderer_keys peer_keys new_cas
-          - tests/cluster/consortium found chaincode upgrade stale admit revoke expel new_cas
-          - MUTUAL_TLS=yes tests/cluster/consortium found chaincode upgrade stale admit revoke expel new_cas
-          - tests/cluster/develop watch connect debug logs invoke
-          - tests/cluster/machines no_default_class placement balance drain death
-          - tests/cluster/chaos 30
-          - tests/cluster/damage rows
-          - BFT=yes tests/cluster/damage rows
-          - tests/cluster/backup folder lost_laptop refusals interruption large schedule
-          - tests/cluster/speed small large
+  long:
     uses: ./.github/workflows/cluster.yml
     with:
-      command: ${{ matrix.command }}
+      command: just e2e long
+
+  generated:
+    uses: ./.github/workflows/cluster.yml
+    with:
+      command: |
+        CGO_ENABLED=0 go build -C tests/chaincode -o "$RUNNER_TEMP/chaincode" .
+        tests/e2e/pack store:1.0 '["/usr/local/bin/chaincode"]' "$RUNNER_TEMP/chaincode"
+        cargo test --locked --test it -- --ignored --nocapture generated::
+
+  other-programs:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with: {go-version: "1.26", cache: false}
+      - run: sudo apt-get update && sudo apt-get install --yes libengine-pkcs11-openssl opensc prometheus softhsm2
+      - run: .github/download-fabric 2.5.16 "$RUNNER_TEMP/fabric"
+      - name: Build the nodes with support for HSMs, which the release lacks
+        working-directory: ${{ runner.temp }}
+        run: |
+          git clone --depth 1 --branch v2.5.16 https://github.com/hyperledger/fabric source
+          go build -C source -tags pkcs11 -ldflags '-X github.com/hyperledger/fabric/common/metadata.Version=2.5.16' \
+            -o "$PWD/fabric/bin/" ./cmd/orderer ./cmd/peer
+      - name: Download Fabric CA and fabric-builder-k8s
+        working-directory: ${{ runner.temp }}
+        run: |
+          mkdir ca
+          curl -fsSL --retry 3 https://github.com/hyperledger/fabric-ca/releases/download/v1.5.21/hyperledger-fabric-ca-linux-amd64-1.5.21.tar.gz | tar -xz -C ca
+          docker cp "$(docker create ghcr.io/hyperledger-labs/fabric-builder-k8s/k8s-fabric-peer:0.15.2):/opt/hyperledger/k8s_builder" builder
+      - name: Allow user namespaces, which give each node its own hosts file
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - run: 'cargo test --locked --test it -- --ignored alerts:: fabric_ca:: hsm:: k8s_builder:: redaction::'
+        env:
+          FABKUBE_FABRIC_BIN: ${{ runner.temp }}/fabric/bin
+          FABKUBE_FABRIC_CA_BIN: ${{ runner.temp }}/ca/bin
+          FABKUBE_K8S_BUILDER_BIN: ${{ runner.temp }}/builder/bin
+          FABKUBE_PKCS11_LIBRARY: /usr/lib/softhsm/libsofthsm2.so
+          FABKUBE_PROMTOOL: /usr/bin/promtool

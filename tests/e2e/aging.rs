@@ -44,7 +44,7 @@ fn gets_calls(network: &Network, peer: u32) -> Result<String, String> {
 
 #[test]
 #[ignore = "needs a cluster"]
-fn a_peer_gets_calls_once_it_has_caught_up() {
+fn long_a_peer_gets_calls_once_it_has_caught_up() {
     let network = small_network("catching-up");
     in_cluster(&network, "peer channel fetch 0 first.block -c trade").unwrap();
 

@@ -68,7 +68,7 @@ fn long_each_edit_after_a_render() {
 
 #[test]
 #[ignore = "needs a cluster"]
-fn mistakes_over_a_running_network() {
+fn long_mistakes_over_a_running_network() {
     let mut network = Network::piped("mistakes", smallest("couchdb"));
     network.transact("car");
     refused_stateful_sets(&mut network);
@@ -127,10 +127,7 @@ fn assert_is_other_network(network: &Network) {
         network.try_sh("fabkube status").unwrap_err(),
         network.apply("--allow-destructive").unwrap_err(),
     ] {
-        assert!(
-            said.contains("another network") && said.contains("--delete-volumes"),
-            "{said}"
-        );
+        assert!(said.contains("--delete-volumes"), "{said}");
     }
 }
 

@@ -37,7 +37,7 @@ fn all_edits(name: &str, fabric: &'static str) {
 }
 
 /// The values that [`configuration`] edits.
-fn settings(network: &Network) -> Value {
+pub fn settings(network: &Network) -> Value {
     let config = network.config();
     let orderer = &config["groups"]["Orderer"]["values"];
     let application = &config["groups"]["Application"];

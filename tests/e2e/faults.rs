@@ -68,7 +68,7 @@ fn long_job_killed_after_each_step() {
 
 #[test]
 #[ignore = "needs a cluster"]
-fn two_pipes_and_a_change_by_hand() {
+fn long_two_pipes_and_a_change_by_hand() {
     let mut network = Network::piped(
         "hand",
         Files {

@@ -15,6 +15,9 @@ pub struct Files {
     pub orderers: Vec<u32>,
     /// The number of peers of each org, by the org's number.
     pub orgs: BTreeMap<u32, u32>,
+    /// The only org whose keys the project has, if companies share the channels. The first one runs
+    /// the orderers.
+    pub company: Option<u32>,
     /// The anchor peer of the first org. The others have none in the files.
     pub anchor: u32,
     pub channels: Vec<&'static str>,
@@ -39,6 +42,7 @@ impl Default for Files {
             domain: "example.com",
             orderers: vec![0],
             orgs: [(1, 1), (2, 1)].into(),
+            company: None,
             anchor: 0,
             channels: vec!["trade"],
             timeout: "200ms".into(),
@@ -119,6 +123,7 @@ impl Files {
         let orgs: Value = self
             .orgs
             .iter()
+            .filter(|(number, _)| self.company.is_none_or(|own| own == **number))
             .map(|(number, peers)| {
                 json!({
                     "Name": format!("Org{number}"), "Domain": format!("org{number}.{domain}"),
@@ -126,6 +131,9 @@ impl Files {
                 })
             })
             .collect();
+        if self.company > Some(1) {
+            return json!({"PeerOrgs": orgs});
+        }
         let orderer =
             json!({"Name": "Orderer", "Domain": domain, "EnableNodeOUs": true, "Specs": specs});
         json!({"OrdererOrgs": [orderer], "PeerOrgs": orgs})

@@ -15,10 +15,23 @@
 #![allow(unreachable_pub, reason = "a test binary exports nothing")]
 
 mod files;
+mod images;
 mod network;
+mod nodes;
+mod watch;
 
 mod aging;
+mod chaos;
+mod consortium;
+mod damage;
 mod editing;
 mod edits;
 mod faults;
+mod gitops;
+mod guides;
+mod leak;
+mod operations;
+mod partner;
 mod sequences;
+mod tools;
+mod upgrade;

@@ -1,20 +1,64 @@
 //! A project, and its network in the cluster.
 
 use crate::files::Files;
+use crate::watch::Watch;
 use serde_json::Value;
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-/// `fabkube connect` listens on the same ports for all networks.
-static PORTS: Mutex<()> = Mutex::new(());
+pub const REPOSITORY: &str = env!("CARGO_MANIFEST_DIR");
 
 /// Its namespaces are deleted at the end, unless the test has failed.
 pub struct Network {
     pub name: String,
     pub files: Files,
     pub folder: PathBuf,
+}
+
+/// The fabkube under test.
+pub fn program() -> PathBuf {
+    std::env::var_os("FABKUBE_PROGRAM").map_or(env!("CARGO_BIN_EXE_fabkube").into(), PathBuf::from)
+}
+
+/// A `PATH` that begins with that fabkube and Fabric's programs.
+pub fn search_path() -> String {
+    format!(
+        "{}:{}:{}",
+        program().parent().unwrap().display(),
+        std::env::var("FABKUBE_FABRIC_BIN").expect("FABKUBE_FABRIC_BIN is not set"),
+        std::env::var("PATH").unwrap()
+    )
+}
+
+/// Returns the command's stdout, or else its exit status and all of its output.
+pub fn run(command: &mut Command) -> Result<String, String> {
+    let output = command.output().map_err(|error| error.to_string())?;
+    let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
+    if output.status.success() {
+        return Ok(stdout);
+    }
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    Err(format!("{}\n{stdout}{stderr}", output.status))
+}
+
+/// `fabkube connect` listens on the same ports for all networks, also those of another run.
+pub fn lock_ports() -> File {
+    let file = File::create(std::env::temp_dir().join("fabkube-ports.lock")).unwrap();
+    file.lock().unwrap();
+    file
+}
+
+/// Writes the script `commands` for `fabkube connect`, and the file that `peer` needs beside it.
+pub fn write_admin_script(folder: &Path, commands: &str) {
+    let script = format!(
+        "export FABRIC_CFG_PATH=.\nORDERER=\"-o ${{ORDERER_ADDRESS:-}} --tls --cafile ${{ORDERER_CA:-}}\"\n\
+        ORDERER+=${{CORE_PEER_TLS_CLIENTKEY_FILE:+ --clientauth --keyfile $CORE_PEER_TLS_CLIENTKEY_FILE --certfile $CORE_PEER_TLS_CLIENTCERT_FILE}}\n\
+        {commands}"
+    );
+    std::fs::write(folder.join("commands"), script).unwrap();
+    std::fs::write(folder.join("core.yaml"), "peer: {BCCSP: {Default: SW}}").unwrap();
 }
 
 /// Repeats `attempt` until it succeeds, for at most ten minutes.
@@ -38,6 +82,7 @@ pub fn within<T>(seconds: u64, mut attempt: impl FnMut() -> Result<T, String>) -
 impl Network {
     /// Writes the project, and deletes what an earlier run has left.
     pub fn new(name: &str, files: Files) -> Self {
+        crate::images::assets();
         let name = format!("e2e-{name}");
         let folder = std::env::temp_dir().join("fabkube").join(&name);
         std::fs::remove_dir_all(&folder).ok();
@@ -67,30 +112,13 @@ impl Network {
     /// Runs commands in the project. Returns their stdout, or else all of their output. `$NS` is
     /// the namespace, and `$OWN` selects the network's objects.
     pub fn try_sh(&self, commands: &str) -> Result<String, String> {
-        let fabric = std::env::var("FABKUBE_FABRIC_BIN").expect("FABKUBE_FABRIC_BIN is not set");
-        let program =
-            std::env::var("FABKUBE_PROGRAM").unwrap_or(env!("CARGO_BIN_EXE_fabkube").into());
-        let own = Path::new(&program).parent().unwrap().display();
-        let output = Command::new("bash")
+        run(Command::new("bash")
             .args(["-euo", "pipefail", "-c", commands])
             .current_dir(&self.folder)
-            .env(
-                "PATH",
-                format!("{own}:{fabric}:{}", std::env::var("PATH").unwrap()),
-            )
+            .env("PATH", search_path())
             .env("NS", &self.name)
-            .env("OWN", format!("app.kubernetes.io/part-of={}", self.name))
-            .output()
-            .unwrap();
-        let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
-        if output.status.success() {
-            return Ok(stdout);
-        }
-        Err(format!(
-            "{commands}: {}\n{stdout}{}",
-            output.status,
-            String::from_utf8_lossy(&output.stderr)
-        ))
+            .env("OWN", format!("app.kubernetes.io/part-of={}", self.name)))
+        .map_err(|output| format!("{commands}: {output}"))
     }
 
     #[track_caller]
@@ -99,6 +127,14 @@ impl Network {
             Ok(stdout) => stdout,
             Err(output) => panic!("{}: {output}", self.name),
         }
+    }
+
+    /// The command must exit with this code. Returns all of its output.
+    #[track_caller]
+    pub fn exits(&self, code: u8, command: &str) -> String {
+        self.sh(&format!(
+            "code=0; {command} 2>&1 || code=$?; [ $code = {code} ]"
+        ))
     }
 
     #[track_caller]
@@ -114,10 +150,15 @@ impl Network {
 
     /// Applies the manifests, and waits for their Jobs.
     pub fn pipe(&self) -> Result<(), String> {
+        self.pipe_while(|| Ok(()))
+    }
+
+    fn pipe_while(&self, mut check: impl FnMut() -> Result<(), String>) -> Result<(), String> {
         let start = Instant::now();
         self.start_pipe()?;
         let result = eventually(|| {
             self.jobs_result()
+                .or_else(|| check().err().map(Err))
                 .ok_or(format!("{}: a Job runs", self.name))
         });
         eprintln!("{}: {result:?} after {:.0?}", self.name, start.elapsed());
@@ -152,7 +193,10 @@ impl Network {
     /// The pipe must succeed, and leave nothing to `apply` but objects that are no longer rendered.
     #[track_caller]
     pub fn green(&self) {
-        assert_eq!(self.pipe(), Ok(()), "{}", self.name);
+        let mut watch = Watch::start(&self.name);
+        if let Err(reason) = self.pipe_while(|| watch.check()) {
+            panic!("{}: {reason}", self.name);
+        }
         self.check_plan();
     }
 
@@ -162,7 +206,8 @@ impl Network {
             let text = self.try_sh("fabkube plan -o json")?;
             let plan: Value = serde_json::from_str(&text).unwrap();
             let mut steps = plan["steps"].as_array().unwrap().iter();
-            let is_done = steps.all(|step| step["title"].as_str().unwrap().starts_with("delete"));
+            let is_done =
+                steps.all(|step| step["effect"] == "remove" && step["signers"][0].is_null());
             if is_done { Ok(()) } else { Err(text) }
         });
     }
@@ -185,16 +230,8 @@ impl Network {
     /// Runs commands for which Fabric's `peer` is the first org's administrator. `$ORDERER` has the
     /// options for an orderer.
     pub fn try_as_admin(&self, commands: &str) -> Result<String, String> {
-        let _ports = PORTS.lock();
-        let script = format!(
-            "export FABRIC_CFG_PATH=.\nORDERER=\"-o $ORDERER_ADDRESS --tls --cafile $ORDERER_CA\"\n{commands}"
-        );
-        std::fs::write(self.folder.join("commands"), script).unwrap();
-        std::fs::write(
-            self.folder.join("core.yaml"),
-            "peer: {BCCSP: {Default: SW}}",
-        )
-        .unwrap();
+        let _ports = lock_ports();
+        write_admin_script(&self.folder, commands);
         self.try_sh("fabkube connect --user Admin -- bash -euo pipefail commands")
     }
 

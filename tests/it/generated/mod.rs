@@ -102,7 +102,7 @@ fn verdict(report: &str) -> Vec<&str> {
 }
 
 #[test]
-#[ignore = "needs KUBECONFIG, and what tests/cluster/networks needs"]
+#[ignore = "needs KUBECONFIG, and the image `store:1.0` of tests/chaincode"]
 fn accepted_networks_work_on_a_cluster() {
     let mut networks: Vec<_> = (0..)
         .map(|seed| (seed, rules::network(&mut Choices::random(seed))))
@@ -121,9 +121,10 @@ fn accepted_networks_work_on_a_cluster() {
 /// Deploys the networks of even seeds by the pipe, and the others by `apply`.
 fn works(folder: &Path, seed: usize) -> bool {
     let programs = program().parent().unwrap().display();
-    let status = Command::new(root().join("tests/cluster/networks"))
-        .arg(folder)
-        .env("BY", ["pipe", "apply"][seed % 2])
+    let copy = Project::copy_of(folder);
+    let status = Command::new(root().join("tests/it/generated/deploy"))
+        .arg(["pipe", "apply"][seed % 2])
+        .current_dir(copy.path())
         .env(
             "PATH",
             format!("{programs}:{}", std::env::var("PATH").unwrap()),

@@ -44,7 +44,7 @@ struct Network {
     peer_orgs: Vec<Org>,
 }
 
-/// The four files of a project with the chaincode that `tests/cluster/networks` calls.
+/// The four files of a project with the chaincode that the script `deploy` calls.
 pub fn network(choices: &mut Choices) -> Project {
     let network = Network::new(choices);
     let mut channels = vec![("all", &network.peer_orgs[..])];

@@ -1,2 +1,0 @@
-namespaces:
-  of: {Orderer: test-namespaces-ord, Org1: test-namespaces-org1}

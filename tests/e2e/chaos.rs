@@ -1,0 +1,88 @@
+//! The operator keeps a network alive while pods and volumes disappear, and a CronJob saves it.
+
+use crate::images;
+use crate::network::{Network, within};
+use crate::nodes::store_files;
+use serde_json::json;
+use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::time::Duration;
+
+#[test]
+#[ignore = "needs a cluster"]
+fn long_operator_and_scheduled_backup() {
+    let mut files = store_files(2);
+    files.orderers = vec![0, 1, 2];
+    files.values["fabkube"]["image"] = images::fabkube();
+    files.values["operator"] = json!({"enabled": true});
+    files.values["backup"] = json!({"claim": "backups", "schedule": "0 0 1 1 *"});
+    let network = Network::new("chaos", files);
+    network.start_pipe().unwrap();
+    network.sh("kubectl -n $NS rollout status deployment/$NS-operator --timeout 5m");
+    network.put("first");
+
+    let keys = with_client(&network, || {
+        harm(&network, "orderer-orderer0", "peer");
+        harm(&network, "org1-peer0", "orderer");
+    });
+    network.put("healed");
+    assert_has_all(&network, &keys);
+
+    restore_scheduled_backup(&network);
+    assert_has_all(&network, &keys);
+}
+
+/// Empties a node, and kills the operator and all pods of a component while it recovers.
+fn harm(network: &Network, node: &str, component: &str) {
+    network.lose_volume(node);
+    network.sh(&format!(
+        "kubectl -n $NS delete pod --now -l 'app.kubernetes.io/component in (operator, {component})'
+        fabkube status --wait --timeout 5m"
+    ));
+}
+
+/// Runs `work` beside a client that retries. Returns the keys whose writes were acknowledged.
+fn with_client(network: &Network, work: impl FnOnce()) -> Vec<String> {
+    std::thread::scope(|scope| {
+        // A panic also drops the sender, which stops the client.
+        let (running, stopped) = channel::<()>();
+        let client = scope.spawn(move || {
+            let mut keys = Vec::new();
+            while stopped.recv_timeout(Duration::from_secs(1)) == Err(RecvTimeoutError::Timeout) {
+                let key = format!("call{}", keys.len());
+                let call = format!("fabkube chaincode invoke store put {key} Ada --timeout 15s");
+                within(300, || network.try_sh(&call));
+                keys.push(key);
+            }
+            keys
+        });
+        work();
+        drop(running);
+        client.join().unwrap()
+    })
+}
+
+#[track_caller]
+fn assert_has_all(network: &Network, keys: &[String]) {
+    assert!(!keys.is_empty());
+    let all = within(60, || network.try_store("org1-peer0", &["all"]));
+    for key in keys {
+        assert!(all.contains(&format!("\"{key}\"")), "{key} is lost");
+    }
+    network.peers_answer(&["all"], &all);
+}
+
+fn restore_scheduled_backup(network: &Network) {
+    let claim = json!({
+        "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "backups"},
+        "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
+    });
+    network.sh(&format!(
+        "kubectl -n $NS create -f - <<<'{claim}'
+        kubectl -n $NS create job nightly --from cronjob/$NS-backup
+        kubectl -n $NS wait job nightly --for condition=Complete --timeout 5m"
+    ));
+    network.put("late");
+    network.sh("fabkube backup restore --yes $(fabkube backup list | grep -o '^scheduled-[^ ]*')");
+    network.put("restored");
+    network.peers_answer(&["get", "late"], "");
+}

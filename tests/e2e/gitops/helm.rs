@@ -1,0 +1,65 @@
+//! The manifests as a Helm chart.
+
+use super::recipe;
+use crate::files::Files;
+use crate::network::Network;
+
+#[test]
+#[ignore = "needs a cluster and Helm"]
+fn long_typo_and_rollback() {
+    let mut files = Files {
+        orgs: [(1, 1)].into(),
+        ..Files::default()
+    };
+    files.values["namespaces"]["create"] = false.into();
+    let mut network = Network::new("helm", files);
+    let installed = upgrade(&network);
+    // Helm's namespace lacks the label by which the tests clean up.
+    let labeled = network.try_sh("kubectl label namespace $NS $OWN");
+    installed.and(labeled).unwrap();
+
+    typo(&mut network);
+    rollback(&mut network);
+}
+
+/// Runs the recipe in a shell that continues after errors, like a terminal.
+fn upgrade(network: &Network) -> Result<String, String> {
+    network.write();
+    let commands = recipe("helm upgrade").replace("-n fabric", "-n $NS");
+    network.try_sh(&format!("set +e +o pipefail\n{commands}"))
+}
+
+fn typo(network: &mut Network) {
+    // Each revision of a release is a Secret.
+    let objects = "kubectl -n $NS get all,configmaps,secrets -o name";
+    let before = network.sh(objects);
+    let values = network.files.values.clone();
+    network.files.values["orderer"]["resourcs"] = "small".into();
+    upgrade(network).unwrap_err();
+    network
+        .try_sh("helm upgrade -n $NS fabric chart")
+        .expect_err("Helm accepts the empty chart");
+    assert_eq!(network.sh(objects), before);
+    network.files.values = values;
+}
+
+fn rollback(network: &mut Network) {
+    network.files.orderers.push(1);
+    upgrade(network).expect_err("the Job cannot add a consenter");
+    network.apply("--skip-manifests").unwrap();
+    network.sh("fabkube status --wait --timeout 3m");
+
+    let objects =
+        "kubectl -n $NS get all,configmaps,secrets,serviceaccounts -o name | grep orderer1";
+    let before = network.sh(objects);
+    network.sh("helm rollback -n $NS fabric 1");
+    assert_eq!(network.sh(objects), before);
+
+    // With two consenters, a block needs both.
+    network.transact("car");
+    let config = network.config();
+    let raft = &config["groups"]["Orderer"]["values"]["ConsensusType"]["value"]["metadata"];
+    assert_eq!(raft["consenters"].as_array().unwrap().len(), 2);
+
+    upgrade(network).expect("Helm does not adopt what it has kept");
+}

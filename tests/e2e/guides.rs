@@ -1,0 +1,283 @@
+//! Follows the README and the three guides as they are written.
+
+#[path = "../it/docs/page.rs"]
+mod page;
+
+use crate::network::{
+    REPOSITORY, lock_ports, program, run, search_path, within, write_admin_script,
+};
+use page::{Action, Step, Terminal};
+use serde_json::{Value, json};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Instant;
+
+const WORKFLOW: &str = ".github/workflows/fabric.yml";
+/// `status --wait` and `apply` stop if a pod cannot run, but may otherwise wait much longer.
+const TIME_LIMIT: &str = r#"fabkube() { timeout --foreground 8m fabkube "$@"; }"#;
+
+#[test]
+#[ignore = "needs a cluster"]
+fn readme() {
+    let mut reader = Reader::new("readme", "fabric");
+    reader.sh(&format!("cp '{REPOSITORY}'/samples/*.yaml ."));
+    // The program under test is already built.
+    reader.terminal.stand_in("cargo", "");
+    let members = ["Org1MSP", "Org2MSP"];
+    assert_eq!(
+        reader.follow_page("README.md"),
+        [json!(["2s", members, null]), json!(["1s", members, null])]
+    );
+    reader.clean_up();
+}
+
+#[test]
+#[ignore = "needs a cluster"]
+fn first_network_changes_and_ci() {
+    let mut reader = Reader::new("guides", "trade trade-prod");
+    let (one, two) = (["Org1MSP"], ["Org1MSP", "Org2MSP"]);
+    assert_eq!(
+        reader.follow_page("docs/tutorial.md"),
+        [json!(["300ms", one, "1.0"])]
+    );
+    assert!(reader.has_car(""));
+
+    assert_eq!(
+        reader.follow_page("docs/changes.md"),
+        [
+            json!(["1s", one, "1.0"]),
+            json!(["1s", one, "1.1"]),
+            json!(["1s", one, "1.2"]),
+            json!(["1s", two, "1.2"]),
+            json!(["1s", two, "1.2"]),
+        ]
+    );
+    assert!(!reader.has_car(""), "the network has not started again");
+
+    ci(&mut reader);
+    reader.clean_up();
+}
+
+/// Adds what the page asks for in its sentences: an edit, and three pushes.
+fn ci(reader: &mut Reader) {
+    let steps = page::steps(&Path::new(REPOSITORY).join("docs/ci.md"));
+    let [setup @ .., change, destroy, start_again] = steps.as_slice() else {
+        panic!("the page has too few steps");
+    };
+    reader.sh("git init --initial-branch main; fabkube chaincode invoke assets Create car1 Ada");
+    for step in setup {
+        reader.follow(step);
+    }
+    reader.push();
+    assert!(reader.has_car("-e staging"));
+    reader.sh("fabkube chaincode invoke -e prod assets Create car1 Ada");
+
+    reader.sh(r#"sed -i 's/version: "1.2"/version: "1.3"/' network.yaml"#);
+    reader.follow(change);
+    reader.push();
+    for environment in ["-e staging", "-e prod"] {
+        assert_eq!(reader.state(environment)[2], "1.3");
+    }
+
+    reader.follow(destroy);
+    reader.follow(start_again);
+    reader.push();
+    assert!(!reader.has_car("-e staging"));
+    assert!(reader.has_car("-e prod"));
+}
+
+/// Somebody with an empty home folder, and a copy of the kubeconfig.
+struct Reader {
+    terminal: Terminal,
+    /// Contains the project, the kubeconfig and the clones of CI.
+    folder: PathBuf,
+    /// Marks the namespaces that this test has created.
+    label: String,
+}
+
+impl Reader {
+    /// The pages choose the namespaces, so one may be somebody else's. Creating it then fails.
+    fn new(name: &str, namespaces: &str) -> Self {
+        let folder = std::env::temp_dir().join(format!("fabkube/e2e-{name}"));
+        fs::remove_dir_all(&folder).ok();
+        let label = format!("fabkube-e2e={name}");
+        let mut terminal = open_terminal(&folder.join("reader"));
+        let script = format!(
+            "(umask 077; kubectl config view --minify --flatten >../kubeconfig)
+            KUBECONFIG=$(realpath ../kubeconfig)
+            # In this context, fabkube leaves the delivery of images to Docker, or to its stand-in.
+            context=$(kubectl config current-context)
+            if [[ $FABKUBE_PACK && $context != docker-desktop ]]; then
+              kubectl config rename-context \"$context\" docker-desktop
+            fi
+            kubectl delete namespace -l {label}
+            for namespace in {namespaces}; do
+              kubectl create namespace $namespace
+              kubectl label namespace $namespace {label}
+            done"
+        );
+        if let Err(output) = terminal.run(&script) {
+            panic!("the pages need these namespaces for themselves: {namespaces}\n{output}");
+        }
+        Self {
+            terminal,
+            folder,
+            label,
+        }
+    }
+
+    fn clean_up(mut self) {
+        self.sh(&format!(
+            "kubectl delete namespace -l {} --wait=false",
+            self.label
+        ));
+        fs::remove_dir_all(&self.folder).unwrap();
+    }
+
+    #[track_caller]
+    fn sh(&mut self, script: &str) -> String {
+        sh(&mut self.terminal, script)
+    }
+
+    fn follow(&mut self, step: &Step) {
+        let start = Instant::now();
+        match &step.action {
+            Action::Run {
+                script,
+                shown: None,
+            } => self.sh(script),
+            _ => self.terminal.follow(step),
+        };
+        eprintln!("{}: done after {:.0?}", step.place, start.elapsed());
+    }
+
+    /// Returns the [state](Self::state) after each step that runs the pipe.
+    fn follow_page(&mut self, file: &str) -> Vec<Value> {
+        let mut states = Vec::new();
+        for step in page::steps(&Path::new(REPOSITORY).join(file)) {
+            self.follow(&step);
+            if matches!(&step.action, Action::Run { script, .. } if script.contains("| kubectl apply"))
+            {
+                states.push(self.state(""));
+            }
+        }
+        states
+    }
+
+    /// Runs Fabric's programs as an administrator, outside the project. Returns their stdout.
+    fn as_admin(&mut self, options: &str, commands: &str) -> Result<String, String> {
+        let _ports = lock_ports();
+        write_admin_script(&self.folder, commands);
+        // configtxlator opens its stdout again, which would truncate a file.
+        self.terminal.run(&format!(
+            "(cd '{}'; fabkube -C \"$OLDPWD\" {options} connect --user Admin -- bash -euo pipefail commands | cat >answer)",
+            self.folder.display()
+        ))?;
+        Ok(fs::read_to_string(self.folder.join("answer")).unwrap())
+    }
+
+    /// The channel's batch timeout, its members, and the version of its chaincode.
+    fn state(&mut self, options: &str) -> Value {
+        let commands = "peer channel fetch config config.block -c mychannel $ORDERER
+            echo [; configtxlator proto_decode --type common.Block <config.block
+            echo ,; peer lifecycle chaincode querycommitted -C mychannel -O json; echo ]";
+        let answer = within(60, || self.as_admin(options, commands));
+        let [block, committed]: [Value; 2] = serde_json::from_str(&answer).unwrap();
+        let groups =
+            &block["data"]["data"][0]["payload"]["data"]["config"]["channel_group"]["groups"];
+        let members = groups["Application"]["groups"].as_object().unwrap();
+        json!([
+            groups["Orderer"]["values"]["BatchTimeout"]["value"]["timeout"],
+            members.keys().collect::<Vec<_>>(),
+            committed["chaincode_definitions"][0]["version"],
+        ])
+    }
+
+    /// Whether the ledger has `car1`. The chaincode must answer in both cases.
+    fn has_car(&mut self, options: &str) -> bool {
+        let query = r#"peer chaincode query -C mychannel -n assets -c '{"Args":["Read","car1"]}'"#;
+        within(60, || match self.as_admin(options, query) {
+            Err(answer) if answer.contains("car1 does not exist") => Ok(false),
+            answer => answer.map(|_| true),
+        })
+    }
+
+    /// Commits everything, and runs the jobs of the workflow in their written order.
+    fn push(&mut self) {
+        self.sh("git add --all; git -c user.name=Ada -c user.email=ada@example.com commit --allow-empty -m Edit");
+        let text = fs::read_to_string(self.terminal.dir.join(WORKFLOW)).unwrap();
+        let workflow: serde_yaml::Value = serde_yaml::from_str(&text).unwrap();
+        for (name, job) in workflow["jobs"].as_mapping().unwrap() {
+            self.run_job(name.as_str().unwrap(), job);
+        }
+    }
+
+    /// Runs the `run` steps in a new clone, which has no keys and no cluster without the secrets.
+    fn run_job(&mut self, name: &str, job: &serde_yaml::Value) {
+        let start = Instant::now();
+        let clone = self.folder.join(name);
+        fs::remove_dir_all(&clone).ok();
+        let mut runner = open_terminal(&clone);
+        let checkout = format!(
+            "git clone '{}' .
+            KUBECONFIG=~/.kube/config CI=true
+            GITHUB_JOB={name} GITHUB_REF=refs/heads/main GITHUB_SHA=$(git rev-parse HEAD)",
+            self.terminal.dir.display()
+        );
+        sh(&mut runner, &checkout);
+
+        for step in job["steps"].as_sequence().unwrap() {
+            let Some(script) = step["run"].as_str() else {
+                continue;
+            };
+            let mut variables = String::new();
+            for (variable, value) in step["env"].as_mapping().into_iter().flatten() {
+                let file = self.file_with(value.as_str().unwrap(), job["environment"].as_str());
+                variables += &format!("{}=$(cat '{}')\n", variable.as_str().unwrap(), file.trim());
+            }
+            sh(&mut runner, &format!("({variables}{script}\n)"));
+        }
+        eprintln!("{WORKFLOW}: {name} done after {:.0?}", start.elapsed());
+    }
+
+    /// The file with the value of an expression. As on GitHub, a value that is not set is empty.
+    fn file_with(&mut self, expression: &str, environment: Option<&str>) -> String {
+        match (expression, environment) {
+            ("${{ secrets.KUBECONFIG }}", Some(_)) => self.sh("echo \"$KUBECONFIG\""),
+            ("${{ secrets.FABKUBE_IDENTITY }}", Some(name)) => {
+                self.sh(&format!("echo ~/trade-keys/{name}"))
+            }
+            _ => "/dev/null".into(),
+        }
+    }
+}
+
+fn open_terminal(folder: &Path) -> Terminal {
+    fs::create_dir_all(folder).unwrap();
+    let mut terminal = Terminal::new(folder, &program());
+    // The first folder in `PATH` has the terminal's stand-ins.
+    let mut variables = format!(
+        "PATH=${{PATH%%:*}}:'{}'
+        XDG_CONFIG_HOME=~/.config XDG_CACHE_HOME=~/.cache\n",
+        search_path()
+    );
+    if std::env::var_os("FABKUBE_PACK").is_some() {
+        terminal.stand_in("docker", include_str!("standin/docker"));
+        // In an empty home folder, Go would download and compile all modules again.
+        for name in ["GOCACHE", "GOMODCACHE", "GOENV"] {
+            let value = run(Command::new("go").args(["env", name])).unwrap();
+            variables += &format!("{name}='{}'\n", value.trim());
+        }
+    }
+    sh(&mut terminal, &variables);
+    terminal
+}
+
+#[track_caller]
+fn sh(terminal: &mut Terminal, script: &str) -> String {
+    match terminal.run(&format!("{TIME_LIMIT}\n{script}")) {
+        Ok(output) => output,
+        Err(output) => panic!("`{script}` failed in {}:\n{output}", terminal.dir.display()),
+    }
+}

@@ -1,0 +1,58 @@
+//! A second company, with its own project and keys, joins a running channel.
+
+use crate::files::Files;
+use crate::network::Network;
+use serde_json::json;
+
+fn company(name: &str, number: u32) -> Network {
+    let files = Files {
+        company: Some(number),
+        orgs: (1..=number).map(|org| (org, 1)).collect(),
+        ..Files::default()
+    };
+    Network::new(name, files)
+}
+
+fn send_export(from: &Network, to: &Network) {
+    let export = from.sh("fabkube export --same-cluster");
+    assert!(!export.contains("PRIVATE KEY"));
+    std::fs::write(to.folder.join("export.yaml"), export).unwrap();
+    to.sh("fabkube import export.yaml");
+}
+
+#[test]
+#[ignore = "needs a cluster"]
+fn joins_and_signs() {
+    let mut host = company("host", 1);
+    let mut guest = company("guest", 2);
+    host.apply("").unwrap();
+    host.transact("car");
+
+    send_export(&host, &guest);
+    send_export(&guest, &host);
+    host.files.orgs.insert(2, 1);
+    host.write();
+    // As soon as its peer has the update, the host waits for the guest to endorse.
+    host.sh("fabkube apply --yes || [ $? = 3 ]");
+    guest.apply("").unwrap();
+    guest.has_asset("car");
+    assert_eq!(
+        host.definition()["approvals"],
+        json!({"Org1MSP": true, "Org2MSP": true})
+    );
+    guest.transact("bus");
+    host.has_asset("bus");
+
+    // A majority of the administrators is now both of them.
+    let rule = "/groups/Application/policies/Endorsement/policy/value/rule";
+    host.files.endorsement = "ANY";
+    host.write();
+    host.exits(3, "fabkube apply --yes");
+    assert_eq!(host.config().pointer(rule).unwrap(), "MAJORITY");
+    guest.files.endorsement = "ANY";
+    guest
+        .apply(&format!("--proposal ../{}/proposals/*", host.name))
+        .unwrap();
+    assert_eq!(host.config().pointer(rule).unwrap(), "ANY");
+    host.sh("fabkube plan --check");
+}
