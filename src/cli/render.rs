@@ -151,9 +151,7 @@ impl Args {
                 ));
             }
             next.push(match self.secrets {
-                SecretsArg::Redact => "commit the folder for reviews; a folder to deploy from \
-                                       needs `--secrets omit`"
-                    .to_owned(),
+                SecretsArg::Redact => "commit the folder for reviews".to_owned(),
                 SecretsArg::Only => format!("`kubectl apply -R -f {}`", dir.display()),
                 SecretsArg::Omit => format!(
                     "`kubectl apply -k {}`, and apply the Secrets, which `--secrets only` prints",
@@ -335,7 +333,7 @@ impl Args {
             };
             next.push(format!("commit `{}`{files}", project.lock_file().display()));
         }
-        if network.built_servers().next().is_some() {
+        if self.secrets != SecretsArg::Redact && network.built_servers().next().is_some() {
             next.push(format!(
                 "build the chaincodes' images, unless they are up to date: `fabkube chaincode build{again}`"
             ));

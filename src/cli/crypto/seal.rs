@@ -65,7 +65,8 @@ impl SealArgs {
         if absent > 0 {
             report::line(format!(
                 "note: left {} unchanged, with the same recipients, because this machine has no \
-                 unsealed copy; this is expected after starting again with `--new-network`",
+                 unsealed copy; after `--new-network`, these are the old network's keys, which do \
+                 no harm; `fabkube explain teardown` says how to delete them",
                 count(absent, "sealed key")
             ));
         }

@@ -52,6 +52,35 @@ fn with_edited_record(certificate: String) -> String {
 }
 
 #[test]
+fn destroy_only_names_the_namespace_in_the_lock_file() {
+    let project = Project::sample_with_stores();
+    project.ok("render");
+    project.replace(
+        "values.yaml",
+        "network:\n",
+        "namespaces: {name: moved}\nnetwork:\n",
+    );
+    let server = routed_server(|request| {
+        let items = if request.contains("/fabric/persistentvolumeclaims") {
+            let labels = names::labels("sample", "fabric", "peer", None);
+            json!([{"metadata": {"name": "data", "labels": labels}}])
+        } else {
+            json!([])
+        };
+        (200, json!({ "items": items }))
+    });
+    let destroy = "destroy --delete-volumes --confirm wrong";
+
+    let in_new = run_in(&project, &server, "{}", destroy);
+    assert_contains!(in_new, "`-n fabric`");
+    assert_contains!(in_new, "nothing to delete");
+
+    let in_old = run_in(&project, &server, "{}", &format!("{destroy} -n fabric"));
+    assert_contains!(in_old, "`--confirm ");
+    assert!(!in_old.contains("was rendered for"), "{in_old}");
+}
+
+#[test]
 fn a_record_cannot_widen_what_is_deleted() {
     let project = Project::sample_with_stores();
     let other = Project::sample();

@@ -32,6 +32,16 @@ pub fn locked_blocks(project: &Project, problems: &mut Problems) -> Result<BTree
     Ok(load(project, problems)?.first_blocks())
 }
 
+/// The namespaces that nodes were rendered for. They are only for messages, because an edit of the
+/// lock file must not widen what a command changes.
+pub fn locked_namespaces(
+    project: &Project,
+    problems: &mut Problems,
+) -> Result<BTreeSet<String>, Stop> {
+    let lock = load(project, problems)?;
+    Ok(lock.namespaces().map(str::to_owned).collect())
+}
+
 /// Only `plan` and `apply` can see whether the cluster is in the same stage.
 pub(super) fn warn_of_ca_rotation(lock: &Lock, problems: &mut Problems) {
     for org in lock.replacing.keys() {

@@ -40,7 +40,7 @@ pub use flow::flow;
 pub use generate::{Generated, deployed_material, generate};
 pub use ignored::warn_of_ignored;
 pub use load::network;
-pub use lock_file::{locked_blocks, save_stages};
+pub use lock_file::{locked_blocks, locked_namespaces, save_stages};
 pub use new_network::restore;
 pub use options::{Mode, Options};
 pub use packages::{OrgPackage, WantedPackages, packages};

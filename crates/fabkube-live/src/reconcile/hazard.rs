@@ -134,7 +134,11 @@ impl fmt::Display for Harm {
                 from,
                 to,
             } => {
-                write!(f, "takes `{chaincode}` back from version {from} to {to}")
+                write!(
+                    f,
+                    "takes `{chaincode}` back from version {from} to {to} (to roll back, give the \
+                     old code a version above {from})"
+                )
             }
             Self::SharesData {
                 collection,

@@ -5,9 +5,10 @@ use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::live::ending::refuse;
 use crate::cli::live::user::confirm;
 use crate::cli::live::{ledger, live_args};
-use crate::cli::project_args::ProjectArgs;
-use crate::cli::terminal::ask;
+use crate::cli::project_args::{ProjectArgs, quoted};
+use crate::cli::terminal::{ask, one_line};
 use crate::cli::{duration, report};
+use fabkube_generate::pipeline;
 use fabkube_live::{Commands, Live, Teardown, Volumes};
 use fabkube_model::{Code, Problem, count, first};
 use std::path::Path;
@@ -29,6 +30,29 @@ pub(crate) struct Args {
     timeout: Duration,
     #[command(flatten)]
     cluster: ClusterArgs,
+}
+
+/// Says where the network may still run if its namespace was edited before this command.
+fn warn_of_rendered_namespaces(
+    live: &Live,
+    teardown: &Teardown,
+    args: &ProjectArgs,
+) -> anyhow::Result<()> {
+    let project = args.project(None);
+    let named = live.desired.named_namespaces();
+    for namespace in args.quietly(|problems| pipeline::locked_namespaces(&project, problems))? {
+        if named.contains(namespace.as_str()) || teardown.former_namespaces.contains(&namespace) {
+            continue;
+        }
+        let word = quoted(&namespace);
+        let old = one_line(&word);
+        report::error(format!(
+            "warning: the network was rendered for the namespace `{old}`, and may still run \
+             there\n  help: to delete it there, repeat this command with `-n {old}`, or with your \
+             former `namespaces` in values.yaml if it had several"
+        ));
+    }
+    Ok(())
 }
 
 impl Args {
@@ -55,6 +79,7 @@ impl Args {
             .await?
             .map_err(|refusal| refuse(args, &[refusal]))?;
         self.warn(&teardown, name, &commands);
+        warn_of_rendered_namespaces(live, &teardown, args)?;
         let objects = count(teardown.objects.len(), "object");
         let claims = count(teardown.claims.len(), "volume");
 

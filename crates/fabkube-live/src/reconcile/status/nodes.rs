@@ -135,8 +135,11 @@ impl Diagnosis<'_> {
                 .finding(
                     "without an administrator's key, only pods and metrics were checked, but not \
                      chaincodes, quorum and anchor peers",
-                    "put the keys and valid certificates of the administrators into \
-                     `crypto-config`",
+                    format!(
+                        "if the keys are sealed, run {}; otherwise, put the keys and valid \
+                         certificates of the administrators into `crypto-config`",
+                        self.commands.fabkube("crypto unseal -i KEY_FILE")
+                    ),
                 )
                 .with_details(std::slice::from_ref(reason)),
             _ if has_error => return,

@@ -68,7 +68,7 @@ fn a_revert_needs_consent_in_the_files() {
     assert!(
         problem
             .message
-            .ends_with("takes `cc` back from version 2 to 1")
+            .ends_with("version 2 to 1 (to roll back, give the old code a version above 2)")
     );
     assert!(
         problem
