@@ -222,10 +222,12 @@ impl<'a> Planner<'a> {
                     step.hazards.clear();
                     step = step.because("it has lost its ledger, and is added again");
                 }
-                // One that works stays until its successors vote, and until no peer sends the
-                // transactions of its clients there (see `gateways`).
-                let is_needed =
-                    turn.is_working && (first_added.is_some() || out.has_stale_gateways);
+                // One that works stays until its successors vote, peers know their addresses, and no
+                // peer sends the transactions of its clients there (see `gateways`).
+                let is_needed = turn.is_working
+                    && (first_added.is_some()
+                        || view.replaces_all_endpoints()
+                        || out.has_stale_gateways);
                 step = step
                     .later_if(is_needed)
                     .after(self.wait_to_remove(node, view));

@@ -19,6 +19,17 @@ fn endpoints(settings: &Settings) -> BTreeSet<String> {
     endpoints
 }
 
+impl View<'_> {
+    /// Whether the files drop every orderer address that the channel has. Peers can fetch the
+    /// block with the new addresses only from the old ones.
+    pub(super) fn replaces_all_endpoints(&self) -> bool {
+        self.comparison.is_some_and(|comparison| {
+            let running = endpoints(&comparison.running);
+            !running.is_empty() && running.is_disjoint(&endpoints(&comparison.wanted))
+        })
+    }
+}
+
 impl<'a> Planner<'a> {
     /// Notes the pods that know removed orderers, in the record and for [`Self::restarts`].
     pub(super) fn find_stale_gateways(&self, view: &View<'a>, out: &mut Draft<'a>) {

@@ -326,3 +326,18 @@ fn a_removed_orderer_is_named_after_its_stateful_set() {
         "{step:?}"
     );
 }
+
+#[test]
+fn a_consenter_stays_until_peers_know_another_orderer() {
+    let mut case = emptied(5, &[], |world| world.files.orderers = 4);
+    // While a consenter joins, the update of the addresses waits.
+    case.ledger("o1").is_passive = true;
+    assert!(case.step("remove consenter").unwrap().wait.is_none());
+
+    for (key, setting) in &mut case.comparison().wanted {
+        if key.lists_orderers() {
+            setting.facts = [("new".into(), String::new())].into();
+        }
+    }
+    assert!(case.step("remove consenter").unwrap().wait.is_some());
+}
