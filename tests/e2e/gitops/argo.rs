@@ -7,6 +7,8 @@ use crate::files::Files;
 use crate::network::Network;
 use serde_json::json;
 
+const APPLY_SECRETS: &str = "fabkube render --secrets only | kubectl apply -f -";
+
 #[test]
 #[ignore = "needs a cluster and Argo CD"]
 fn long_tracking_by_label() {
@@ -63,7 +65,7 @@ fn publish(network: &Network, message: &str) {
 #[track_caller]
 fn sync_and_apply_secrets(network: &Network) {
     controller::sync(network);
-    network.sh("fabkube render --secrets only | kubectl apply -f -");
+    network.sh(APPLY_SECRETS);
 }
 
 /// Argo CD and fabkube must agree that the last commit is deployed and healthy.
@@ -178,6 +180,7 @@ fn new_orderer_keys(network: &Network) {
     network.apply("--allow-destructive").unwrap();
     render(network);
     commit(network, "Render again");
+    network.sh(APPLY_SECRETS);
     controller::patch(network, &json!({"spec": {"syncPolicy": policy}}));
     green(network);
     works_after_revocation(network, "Orderer", "OrdererMSP");
