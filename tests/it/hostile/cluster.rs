@@ -62,8 +62,7 @@ fn destroy_only_names_the_namespace_in_the_lock_file() {
     );
     let server = routed_server(|request| {
         let items = if request.contains("/fabric/persistentvolumeclaims") {
-            let labels = names::labels("sample", "fabric", "peer", None);
-            json!([{"metadata": {"name": "data", "labels": labels}}])
+            json!([{"metadata": {"name": "data-org1-peer0-0", "labels": {"app": "org1-peer0"}}}])
         } else {
             json!([])
         };
