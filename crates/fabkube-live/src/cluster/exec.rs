@@ -9,7 +9,7 @@ use kube::Api;
 use kube::api::{AttachParams, AttachedProcess};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 /// The size of the buffers between two pods.
 const BUFFER: usize = 1 << 20;
@@ -161,21 +161,39 @@ impl Cluster {
     }
 
     /// Passes the output of one script to another. It has no deadline, because its data has no
-    /// limit.
+    /// limit. `from` must end with `read`, and so stay until `to` has everything: Kubernetes can
+    /// lose the last output of a process that has ended.
     pub async fn pipe(&self, from: Script<'_>, to: Script<'_>) -> Result<(), Error> {
-        let mut sender = self.output_of(from).await?;
+        let options = AttachParams::default()
+            .stdin(true)
+            .max_stdout_buf_size(BUFFER);
+        let mut process = self.start(from, options).await?;
+        let mut output = process
+            .stdout()
+            .ok_or_else(|| super::unexpected("a stream is missing"))?;
+        let input = process.stdin();
+        let mut sender = Stream::new(from, process, input)?;
         let mut receiver = self.input_of(to).await?;
+
+        let mut bytes = vec![0; BUFFER];
         loop {
-            let bytes = sender.read(BUFFER).await?;
-            if bytes.is_empty() {
+            let size = tokio::select! {
+                _ = receiver.ended.clone() => break,
+                _ = sender.ended.clone() => 0,
+                Ok(size) = output.read(&mut bytes) => size,
+                () = sleep(STALL_LIMIT) => return Err(Error::Disconnected(from.pod.clone())),
+            };
+            if size == 0 {
                 sender.finish().await?;
-                break;
+                return Err(Error::Disconnected(from.pod.clone()));
             }
-            if !receiver.write(&bytes).await {
+            if !receiver.write(&bytes[..size]).await {
                 break;
             }
         }
-        receiver.finish().await
+        receiver.finish().await?;
+        sender.write(b"\n").await;
+        sender.finish().await
     }
 
     pub(super) async fn start(

@@ -38,7 +38,8 @@ const LAST_FILES: &str = in_folder!(
 
 /// Packs those of its arguments that exist.
 const SEND: &str = r#"cd /volume
-    for path; do shift; [ ! -e "$path" ] || set -- "$@" "$path"; done; tar -c -f - "$@""#;
+    for path; do shift; [ ! -e "$path" ] || set -- "$@" "$path"; done; tar -c -f - "$@"
+    read -r _"#;
 
 const RECEIVE: &str = "cd /volume; rm -rf .received; mkdir .received; tar -x -o -f - -C .received";
 

@@ -7,7 +7,7 @@ use fabkube_model::Paths;
 use fabric_client::Peer;
 
 // Each script gets a folder as `$1`.
-const PACK: &str = r#"tar -c -C "$1" ."#;
+const PACK: &str = r#"tar -c -C "$1" .; read -r _"#;
 const UNPACK: &str = r#"rm -rf "$1"; mkdir -p "$1"; tar -x -m -C "$1""#;
 const REMOVE: &str = r#"rm -rf "$1""#;
 const LIST: &str = r#"ls "$1""#;
