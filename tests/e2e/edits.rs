@@ -36,7 +36,7 @@ fn all_edits(name: &str, fabric: &'static str) {
     organization(&mut network);
 }
 
-/// The values that [`configuration`] edits.
+/// The values that [`edit_settings`] edits.
 pub fn settings(network: &Network) -> Value {
     let config = network.config();
     let orderer = &config["groups"]["Orderer"]["values"];
@@ -55,9 +55,8 @@ pub fn settings(network: &Network) -> Value {
     ])
 }
 
-fn configuration(network: &mut Network) {
-    let before = network.files.clone();
-    let height = network.height();
+/// Edits the files. Returns the [`settings`] that the channel must get.
+pub fn edit_settings(network: &mut Network) -> Value {
     let admins = "/Channel/Application/Admins";
     network.files = Files {
         timeout: "100ms".into(),
@@ -66,13 +65,17 @@ fn configuration(network: &mut Network) {
         endorsement: "ANY",
         writers: "member",
         anchor: 1,
-        ..before.clone()
+        ..network.files.clone()
     };
+    json!(["100ms", 50, admins, "ANY", "MEMBER", "org1-peer1"])
+}
+
+fn configuration(network: &mut Network) {
+    let before = network.files.clone();
+    let height = network.height();
+    let expected = edit_settings(network);
     network.green();
-    assert_eq!(
-        settings(network),
-        json!(["100ms", 50, admins, "ANY", "MEMBER", "org1-peer1"])
-    );
+    assert_eq!(settings(network), expected);
     assert_eq!(network.height(), height + 1);
 
     network.files.timeout = "5m".into();

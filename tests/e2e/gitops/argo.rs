@@ -2,7 +2,7 @@
 
 use super::controller::{self, APPLICATION, ArgoCd};
 use super::recipe;
-use crate::edits::settings;
+use crate::edits::{edit_settings, settings};
 use crate::files::Files;
 use crate::network::Network;
 use serde_json::json;
@@ -99,22 +99,10 @@ fn deploy(network: &Network, tracking: &str) {
 
 fn configuration_and_revert(network: &mut Network) {
     let (files, before) = (network.files.clone(), settings(network));
-    let admins = "/Channel/Application/Admins";
-    network.files = Files {
-        timeout: "100ms".into(),
-        batch_size: 50,
-        acls: json!({"qscc/GetBlockByHash": admins}),
-        endorsement: "ANY",
-        writers: "member",
-        anchor: 1,
-        ..files.clone()
-    };
+    let expected = edit_settings(network);
     publish(network, "Edit the channel");
     green(network);
-    assert_eq!(
-        settings(network),
-        json!(["100ms", 50, admins, "ANY", "MEMBER", "org1-peer1"])
-    );
+    assert_eq!(settings(network), expected);
 
     network.files = files;
     network.sh("git revert --no-edit HEAD");
