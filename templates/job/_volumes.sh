@@ -27,7 +27,7 @@ stop_for_other_network() {
 }
 
 stop_for_other_volumes() {
-  stop "$1 (FK0921): undo the edit, or run \`fabkube apply\` to enlarge volumes or change the state database; $start_again"
+  stop "$1 (FK0921): undo the edit, or run \`fabkube apply\` to enlarge volumes or change the state database"
 }
 
 # After `fabkube destroy`, Kubernetes accepts any StatefulSet, and gives it the old volumes.

@@ -91,6 +91,7 @@ const LIVE: &[&str] = &[
     "fabkube apply",
     "fabkube destroy",
     "fabkube backup create",
+    "fabkube backup verify",
     "fabkube backup restore",
     "fabkube repair",
     "fabkube status",

@@ -119,13 +119,13 @@ impl<'a> Planner<'a> {
             };
             if *found != Object::Missing && !wanted.contains(&(key, "data")) {
                 let message = format!("the volumes of `{key}` cannot change");
-                self.refuse_volume(key, message, "restore its `storage`", plan);
+                refuse_volume(message, "restore its `storage`", plan);
             } else if has_claim(key, "data")
                 && has_couchdb != wanted.contains(&(key, "couchdb"))
                 && !self.rebuilds_state(key)
             {
                 let message = format!("the peer `{key}` cannot change its state database");
-                self.refuse_volume(key, message, "restore its `stateDatabase`", plan);
+                refuse_volume(message, "restore its `stateDatabase`", plan);
             }
         }
     }
@@ -154,14 +154,14 @@ impl<'a> Planner<'a> {
                 && claim.class != storage.class
             {
                 let message = format!("the volume `{key}` cannot move to the class `{class}`");
-                self.refuse_volume(workload, message, "restore its `storage.className`", plan);
+                refuse_volume(message, "restore its `storage.className`", plan);
             } else if quantity(new) < quantity(old) {
                 let message = format!("the volume `{key}` cannot shrink from {old} to {new}");
-                self.refuse_volume(workload, message, &remedy, plan);
+                refuse_volume(message, &remedy, plan);
             } else if let Some(reason) = &claim.refusal {
                 let message =
                     format!("the volume `{key}` cannot grow from {old} to {new}: {reason}");
-                self.refuse_volume(workload, message, &remedy, plan);
+                refuse_volume(message, &remedy, plan);
             } else if quantity(new) > quantity(old) {
                 let grow = Action::Grow {
                     claim: key.clone(),
@@ -171,33 +171,6 @@ impl<'a> Planner<'a> {
                 plan.add(step.because(format!("{old} → {new}")));
             }
         }
-    }
-
-    /// Only the first volume is reported: they usually have the same cause.
-    fn refuse_volume(&self, workload: &Key, message: String, remedy: &str, plan: &mut Plan) {
-        if plan
-            .refusals
-            .iter()
-            .any(|known| known.code == Code::ImmutableVolume)
-        {
-            return;
-        }
-        let mut help = format!("{remedy} in values.yaml");
-        // Another node must have the same ledgers. Of two consenters, neither can be spared.
-        let nodes = &self.desired.nodes;
-        if let Some(node) = self.desired.node(workload)
-            && nodes.iter().filter(|other| other.org == node.org).count()
-                > 1 + usize::from(node.role == Role::Orderer)
-            && (node.role == Role::Peer || !self.desired.has_system_channel())
-        {
-            help += &format!(
-                "; or change one node at a time, and let it fetch its ledgers again: `kubectl \
-                 -n {} delete statefulset,pvc -l app={workload}`",
-                workload.namespace
-            );
-        }
-        help += "; to start again without any ledger, run `fabkube destroy --delete-volumes`";
-        plan.refuse(Problem::new(Code::ImmutableVolume, message).help(help));
     }
 
     /// Deletes objects last, after the `other` steps, when no channel needs them.
@@ -269,6 +242,19 @@ impl<'a> Planner<'a> {
         }
         uses
     }
+}
+
+/// Only the first volume is reported: they usually have the same cause.
+fn refuse_volume(message: String, remedy: &str, plan: &mut Plan) {
+    let mut known = plan.refusals.iter();
+    if known.any(|known| known.code == Code::ImmutableVolume) {
+        return;
+    }
+    let help = format!(
+        "{remedy} in values.yaml; `fabkube explain backup` says how to move the ledgers to other \
+         volumes"
+    );
+    plan.refuse(Problem::new(Code::ImmutableVolume, message).help(help));
 }
 
 /// The step that makes an object equal to its manifest. `advice` is for objects of other tools.
