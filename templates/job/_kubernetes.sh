@@ -38,7 +38,7 @@ check_domain() {
   wanted=$(get .cluster_domain)
   if [[ $found != "$wanted" ]] && resolves "$found" && ! resolves "$wanted"; then
     stop "the cluster has another DNS domain: set \`clusterDomain: $found\` in values.yaml. If the \
-network has never run, then run \`fabkube destroy --delete-volumes\`, and deploy \`fabkube render --new-network\`"
+network has never run, delete all its ledgers with \`fabkube destroy --delete-volumes\`, and deploy \`fabkube render --new-network\`"
   fi
 }
 

@@ -69,8 +69,8 @@ impl Args {
             if let Some(domain) = other_domain(&loaded.live.desired.cluster_domain) {
                 project.reporter.error(format!(
                     "stopped: the cluster has another DNS domain: set `clusterDomain: {domain}` in \
-                     values.yaml. If the network has never run, then run `fabkube destroy \
-                     --delete-volumes`, and deploy `fabkube render --new-network`"
+                     values.yaml. If the network has never run, delete all its ledgers with `fabkube \
+                     destroy --delete-volumes`, and deploy `fabkube render --new-network`"
                 ));
                 return Err(Exit(1).into());
             }

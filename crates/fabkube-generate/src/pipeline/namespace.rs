@@ -43,8 +43,8 @@ pub(super) fn check_blocks(
     let help = start_again_or(format!(
         "leave its orderers in `{from}`: set `namespaces` in {}, and omit `-n`; a second network \
          needs an environment (`fabkube explain environments`)\n\
-         to discard it, run `fabkube destroy --delete-volumes -n {from}` with your other options, \
-         and then start again",
+         to delete all its ledgers, run `fabkube destroy --delete-volumes -n {from}` with your \
+         other options, and then start again",
         project.env_path("values.yaml").display()
     ));
     Err(Problem::new(Code::BlockForOtherNamespace, message)

@@ -148,8 +148,8 @@ impl Error {
             }
             Self::OtherDomain(_) => {
                 "set `clusterDomain` to this domain in values.yaml; if the network has never run, \
-                 then run `fabkube destroy --delete-volumes`, `fabkube crypto generate \
-                 --new-network` and `fabkube apply`"
+                 delete all its ledgers with `fabkube destroy --delete-volumes`, and run `fabkube \
+                 crypto generate --new-network` and `fabkube apply`"
             }
             Self::Record(_) => {
                 "use the fabkube that has last changed this network; if the record is damaged, \

@@ -36,11 +36,9 @@ impl ForeignVolume {
         let Some(node) = &self.stray_node else {
             return remedy(commands);
         };
-        let delete = format!("delete statefulset,pvc -l app={node}");
         format!(
-            "the other volumes match your files: restore the keys of this node's organization, or \
-             delete its ledgers with {}",
-            commands.kubectl(&node.namespace, &delete)
+            "the other volumes match your files: restore the keys of `{node}` and its \
+             organization; to give up its ledgers instead, see `fabkube explain teardown`"
         )
     }
 }

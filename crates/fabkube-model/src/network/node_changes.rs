@@ -179,11 +179,9 @@ fn replaced_nodes(org: &Org, replaced: &[&str]) -> Problem {
     );
     let help = format!(
         "give the org another name in values.yaml (`orgs: {{{}: {{name: …}}}}`), or change the \
-         Hostnames of the nodes; if you no longer need the old nodes and their data, delete both \
-         before you apply: `kubectl -n {} delete statefulset,pvc -l 'app in ({})'`",
-        org.domain,
-        org.namespace,
-        replaced.join(",")
+         Hostnames of the nodes; to give up the ledgers of the old nodes instead, see `fabkube \
+         explain teardown`",
+        org.domain
     );
     Problem::new(Code::RenamedVolumes, message)
         .at(&org.place)

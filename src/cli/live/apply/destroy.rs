@@ -181,9 +181,9 @@ impl Args {
         for claim in &teardown.unproven_claims {
             report::error(format!(
                 "warning: the volume `{}` stays, because nothing proves that it belongs to this \
-                 network\n  help: if it is that of a former node, delete it with {}",
-                claim.qualified(),
-                commands.kubectl(&claim.namespace, &format!("delete pvc {claim}"))
+                 network\n  help: it may have the only copy of a ledger; if you no longer need that, \
+                 see `fabkube explain teardown`",
+                claim.qualified()
             ));
         }
     }

@@ -59,7 +59,7 @@ impl PemFile {
                 Code::UnreadableCertificate,
                 format!("`{name}` contains no certificate"),
             )
-            .help("restore the file from a backup, or delete it")
+            .help("restore the file from git or a backup, or move it out of the folder")
         } else {
             let message = format!("`{name}` is not a PEM file, so Fabric ignores it");
             Problem::new(Code::IgnoredMspFile, message)

@@ -275,11 +275,7 @@ fn last_copy(node: &Key, channel: &str, number: u64) -> Error {
         "`{node}` keeps its data, because no other orderer has shown its block {number} of \
          `{channel}`"
     );
-    let help = format!(
-        "if an orderer that has it is down, start that one, and run this command again; otherwise \
-         restore a backup, or give up the node's data: `kubectl -n {} delete pvc,pod -l \
-         app={node}` (`fabkube explain damage`)",
-        node.namespace
-    );
+    let help = "if an orderer that has it is down, start that one, and run this command again; \
+                otherwise decide what to lose, as `fabkube explain damage` describes";
     Problem::new(Code::Damage, message).help(help).into()
 }

@@ -239,8 +239,8 @@ impl Index {
         }) {
             let reason = format!("is from before a CA of `{}` was replaced", org.name);
             return Err(Self::unusable(&self.name, &reason).help(
-                "to go back to the old CA, delete the network's namespace; then run `fabkube render | \
-                 kubectl apply -f -` and the restore in a new clone with the files of that time",
+                "restore a newer backup; going back to this one loses every transaction since \
+                 then, and trusts the old CA again (`fabkube explain backup`)",
             ));
         }
         let own = Self::new("", desired, 0).blocks;

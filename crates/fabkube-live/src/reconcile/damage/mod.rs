@@ -319,14 +319,11 @@ impl Damage {
         );
         match self {
             Self::Node {
-                node,
                 fault: Fault::OtherBlocks { .. } | Fault::RejectsBlocks,
                 ..
             } => format!(
-                "stop all clients, and {restore}; or give up this node's private data, and the \
-                 blocks that the orderers have lost: {}, then {} (`fabkube explain damage`)",
-                commands.kubectl(&node.namespace, &format!("delete pvc,pod -l app={node}")),
-                commands.deploy()
+                "stop all clients, and decide what to lose, because this node may have the only \
+                 copy of some blocks: {restore}, or see `fabkube explain damage`"
             ),
             Self::Node {
                 fault: Fault::Disputed { .. },

@@ -33,9 +33,12 @@ impl Diagnosis<'_> {
                     "the peers' commit hashes differ since block {block}, although they have \
                      accepted the same transactions in it, so a later fork would go unnoticed"
                 );
-                let help = "if somebody has changed a peer's database, delete that peer's volumes; \
-                            CouchDB also causes this if a chaincode changes only the endorsement \
-                            policy of a key (`fabkube explain damage`)";
+                let help = format!(
+                    "if somebody has changed a peer's database, run {} for that peer; CouchDB also \
+                     causes this if a chaincode changes only the endorsement policy of a key \
+                     (`fabkube explain damage`)",
+                    self.commands.on_cluster("repair PEER")
+                );
                 let finding = Finding {
                     severity: Severity::Unknown,
                     ..Cause::Damaged.finding(message, help)

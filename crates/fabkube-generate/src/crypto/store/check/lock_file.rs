@@ -64,7 +64,8 @@ fn check_shared(request: &Request<'_>, found: &[StoredOrg], problems: &mut Probl
                     member.common_name()
                 );
                 let places = [path, other].map(|path| request.store.place(path));
-                let help = "restore the certificate that was replaced, or delete the copy to get a new key";
+                let help = "restore the certificate that was replaced, or move the copy out of \
+                            `crypto-config` to get a new key";
                 problems.push(
                     Problem::new(Code::SharedKey, message)
                         .at_all(places)

@@ -429,8 +429,8 @@ pub(crate) fn trust_backup_key(
             store,
             layout::BACKUP_KEY,
             "the key for backups does not belong to this public key",
-            "restore `backup.pub` and `sealed` from git, delete `backup.key`, and run `fabkube \
-             crypto unseal -i KEY`",
+            "restore `backup.pub` and `sealed` from git, move `backup.key` out of the folder, \
+             and run `fabkube crypto unseal -i KEY`",
         ));
     }
     public
