@@ -283,6 +283,22 @@ fn the_admin_port_trusts_only_administrators() {
 }
 
 #[test]
+fn only_a_new_key_changes_the_attributes_of_a_user() {
+    let project = Project::sample_with_stores();
+    project.write(
+        "values.yaml",
+        "orgs: {Org1: {users: {alice: {attributes: {limit: '1000'}}}}}",
+    );
+    project.ok("render");
+    project.replace("values.yaml", "1000", "10");
+
+    project.ok("crypto renew --node alice@org1.example.com");
+    assert_contains!(project.refusal("render"), "FK0373");
+    project.ok("crypto renew --new-key --node alice@org1.example.com");
+    project.ok("render");
+}
+
+#[test]
 fn named_users_have_their_roles_and_attributes() {
     let project = Project::sample_with_stores();
     project.write(

@@ -303,7 +303,10 @@ impl<'a> Renewal<'a> {
     }
 
     fn issue(&self, job: &Job<'_>, issuer: &Issuer) -> Result<Replacement, Stop> {
-        let profile = CertProfile::of_member(job.org, job.member, job.usage);
+        let mut profile = CertProfile::of_member(job.org, job.member, job.usage);
+        // The old certificate stays valid, so the new one keeps its attributes. Only a new key,
+        // with a revocation, takes rights away.
+        profile.attributes.clear();
         let old_names = self.choice.old_names;
         let new = issuer.reissue(job.old, &profile, job.role, old_names, self.now)?;
         let admincerts = match job.usage {
