@@ -10,6 +10,7 @@ use std::process::Command;
 
 /// Codes that no case file can trigger, with the reason.
 const ELSEWHERE: &[(Code, &str)] = &[
+    (Code::KeysInReplaced, "render::new_network"),
     (
         Code::TxRemovesPolicies,
         "only reported when a transaction is generated",

@@ -1,6 +1,6 @@
 //! `render --new-network`, and the way back.
 
-use crate::support::{Project, read, root, stdout_of, words};
+use crate::support::{Project, copy_tree, read, root, stdout_of, words};
 use rayon::prelude::*;
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -202,6 +202,25 @@ fn the_way_back_gives_the_same_manifests_and_loses_no_key() {
     assert!(project.stdout("render --frozen") == original.stdout("render"));
     assert!(project.tree(ORG1) == original.tree(ORG1));
     assert!(private_keys(&project, "crypto-config") == all);
+}
+
+#[test]
+fn check_says_when_git_has_gone_back_to_replaced_keys() {
+    let project = rendered();
+    let before = tempfile::tempdir().unwrap();
+    copy_tree(project.path(), before.path());
+    make(&project, NAMESPACE);
+    project.ok(AGAIN);
+    project.ok("check --deny-warnings");
+
+    // Git restores everything but the keys.
+    let mut remove_keys = Command::new("find");
+    remove_keys.arg(before.path());
+    stdout_of(remove_keys.args(words("( -name *_sk -o -name *.key ) -delete")));
+    copy_tree(before.path(), project.path());
+    assert_contains!(project.fabkube("check").ok().stdout, "FK0386");
+    project.ok("crypto verify");
+    project.ok("check --deny-warnings");
 }
 
 #[test]

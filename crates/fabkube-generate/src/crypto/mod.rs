@@ -37,7 +37,7 @@ pub(crate) use store::provision::provision;
 pub(crate) use store::public_keys::public_keys;
 pub(crate) use store::reader::retired::RetiredCa;
 pub use store::reader::retired::{RetiredKeys, former_keys};
-pub(crate) use store::replaced::{Replaced, artifacts};
+pub(crate) use store::replaced::{Replaced, artifacts, warn_of_keys_in_replaced};
 pub(crate) use store::request::{ConsenterKeyKind, KeyInBlock, OrgInBlock};
 pub use store::request::{PrivateKeys, Request};
 pub use store::sealed::backup_key::{BackupKey, backup_recipient};

@@ -30,6 +30,7 @@ pub fn check(
     let ungenerated = [new.keys, new.blocks, new.ports, copies].concat();
     let on_disk = Store::open(&project.crypto_store())?;
     crypto::warn_of_undeployable(&network, &on_disk, &ungenerated, problems)?;
+    crypto::warn_of_keys_in_replaced(&on_disk, problems)?;
     problems.stop_on_errors()?;
     Ok(manifests)
 }

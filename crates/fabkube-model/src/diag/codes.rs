@@ -191,6 +191,7 @@ codes! {
     FK0378 Error CaPartlyReplaced
     FK0379 Warning CaBeingReplaced
     FK0385 Warning KeyCountsTwice
+    FK0386 Warning KeysInReplaced
 
     // Channels.
     FK0401 Error BlocksElsewhere

@@ -7,7 +7,7 @@
 use super::{layout, spare_keys};
 use crate::crypto::x509::certificate::holds_pem;
 use fabkube_model::fs::{self, Dir, KeyDir, Mode, NewFile};
-use fabkube_model::{Code, OrgKind, Problem, Stop, Store, guard, names_or};
+use fabkube_model::{Code, OrgKind, Problem, Problems, Stop, Store, guard, names_or};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -142,6 +142,45 @@ impl Replaced {
         }
         Ok(keys.keep()?)
     }
+
+    /// Whether it has the key of a certificate that is current again. No key is opened.
+    fn has_current_key(&self, keys: &Store) -> Result<bool, Stop> {
+        let is_current = |dir: &Path| {
+            let own = certificates_in(&self.dir, dir);
+            !own.is_empty() && own == certificates_in(keys.dir(), dir)
+        };
+        let mut paths = files_of_orgs(&self.dir)?;
+        paths.retain(|path| fs::is_key_file(path));
+        let mut dirs = paths.iter().flat_map(|key| layout::certificate_dirs(key));
+        Ok(dirs.any(|dir| is_current(&dir)))
+    }
+}
+
+/// Warns of the folders that look like leftovers, but have keys of the current network. That happens
+/// after `git checkout`, until a command that opens the keys moves them back.
+pub(crate) fn warn_of_keys_in_replaced(keys: &Store, problems: &mut Problems) -> Result<(), Stop> {
+    for name in layout::replaced_dirs(keys)? {
+        let folder = Replaced::new(keys, name)?;
+        if folder.has_current_key(keys)? {
+            let message = "this folder has the only copies of keys of the current network";
+            let help = "run `fabkube crypto verify`, which moves them back to their certificates";
+            let place = keys.place(&folder.name);
+            problems.report_at(Code::KeysInReplaced, &place, message, help);
+        }
+    }
+    Ok(())
+}
+
+/// The readable files in a folder that are named like certificates.
+fn certificates_in(root: &Dir, dir: &Path) -> Vec<Vec<u8>> {
+    let names = root.list(dir).unwrap_or_default();
+    names
+        .iter()
+        .filter(|name| [".pem", ".crt"].iter().any(|end| name.ends_with(end)))
+        .map(|name| dir.join(name))
+        .filter(|path| !fs::is_key_file(path))
+        .filter_map(|path| root.read(&path).ok()?)
+        .collect()
 }
 
 /// The blocks and transactions in a folder such as `channel-artifacts`.
