@@ -23,8 +23,7 @@ install_package() {
 query_committed() {
   local answer
   if holds .instantiates; then
-    answer=$(peer_at "$1" chaincode list --instantiated --channelID "$channel") || return
-    jq -Rs --arg name "$chaincode" 'capture("Name: \($name), Version: (?<version>[^,]+)") // {}' <<<"$answer"
+    query_instantiated "$1"
   elif answer=$(peer_at "$1" lifecycle chaincode querycommitted --channelID "$channel" \
     --name "$chaincode" --output json 2>&1); then
     echo "$answer"
@@ -35,7 +34,15 @@ query_committed() {
   fi
 }
 
+# The same for the lifecycle of Fabric 1.4.
+query_instantiated() {
+  local answer
+  answer=$(peer_at "$1" chaincode list --instantiated --channelID "$channel") || return
+  jq -Rs --arg name "$chaincode" 'capture("Name: \($name), Version: (?<version>[^,]+)") // {}' <<<"$answer"
+}
+
 # Sets its caller's `committed` to the channel's definition, and stops if the files must not replace it.
+# Sets `instantiated` to what Fabric 1.4 has left, if that matters for `Init`.
 compare_definition() {
   local org='' address found obstacle
   for org in $(get 'chaincode.orgs[]'); do
@@ -45,6 +52,15 @@ compare_definition() {
   done
   [[ -n $committed ]] || return
 
+  instantiated='{}'
+  if holds '.lists_instantiated and chaincode.definition.init_required'; then
+    instantiated=$(query_instantiated "$address")
+  fi
+  if holds 'chaincode | calls_init_again($committed; $instantiated; $network.instantiates)' \
+    --argjson committed "$committed" --argjson instantiated "$instantiated"; then
+    upgrade_arguments >/dev/null
+  fi
+
   found=$(get '$committed | definition | select(. != chaincode.definition) // empty' --argjson committed "$committed")
   [[ -n $found ]] || return 0
   check_origin "chaincode $chaincode" "$found"
@@ -52,9 +68,15 @@ compare_definition() {
   [[ -z $obstacle ]] || stop "$obstacle"
 }
 
+upgrade_arguments() {
+  holds 'chaincode.upgrade != null' || stop "Fabric calls \`Init\` again, on the chaincode's data: write \
+\`upgradeArguments: []\` in network.yaml, or arguments with which \`Init\` keeps the data"
+  get chaincode.upgrade
+}
+
 # Peers are asked early only about an edit, because they may need a restart before they answer.
 check_chaincode() {
-  local committed=''
+  local committed='' instantiated
   holds 'chaincode.orgs != []' || return 0
   if [[ $(with_record '"chaincode \($chaincode)" as $it | $record[$it] and is_changed($record; $it)') == true ]]; then
     await "no peer returned the definition" compare_definition
@@ -66,8 +88,7 @@ set_up_chaincode() {
   org=$(get 'chaincode.orgs[0] // empty')
   [[ -n $org ]] || return 0
   await "the server did not start" reach_servers
-  await "the definition was not committed" define
-  if holds 'chaincode.definition.init_required'; then await "it was not initialized" initialize; fi
+  await "the definition was not committed or initialized" define
   say "$channel: $chaincode $(get chaincode.definition.version) is ready"
 }
 
@@ -82,14 +103,15 @@ reach_servers() {
 
 # Takes the next step towards the definition in the files. Succeeds once none is left.
 define() {
-  local committed='' current sequence options approvals lacking
+  local committed='' instantiated current sequence options approvals lacking
   compare_definition
   current=$(jq '.sequence // 0' <<<"$committed")
   # Sequences have no gaps, so a new definition with `sequence: 2` takes two commits.
   sequence=$((current + 1))
-  if holds 'chaincode | .definition == ($committed | definition) and .sequence <= ($committed.sequence // 0)' \
-    --argjson committed "$committed"; then
-    sequence=$current
+  if holds 'chaincode.definition == ($committed | definition)' --argjson committed "$committed"; then
+    ((current < $(get chaincode.sequence))) || sequence=$current
+    # After a further commit, a first version would look like an upgrade.
+    if ((current == 1 && sequence == 2)); then initialize; fi
   fi
   mapfile -t options < <(get 'chaincode | .options[], "--collections-config=\($files)/\(.collections // empty)"')
   if holds .instantiates; then
@@ -108,9 +130,10 @@ define() {
     fail "the approvals are not confirmed yet"
   fi
   ((sequence == current)) || commit
+  initialize
 }
 
-# The functions from here to `instantiate` use the variables of `define`.
+# The following functions use the variables of `define`.
 
 # Runs a command after the record has got the new definition, and the version that it replaces.
 # Subjects have `?` for special characters.
@@ -161,10 +184,14 @@ commit() {
 }
 
 instantiate() {
-  local verb=upgrade
-  [[ $committed != '{}' ]] || verb=instantiate
+  local verb=instantiate input
+  input=$(get chaincode.init)
+  if [[ $committed != '{}' ]]; then
+    verb=upgrade
+    input=$(upgrade_arguments)
+  fi
   if holds chaincode.is_sent_here; then
-    exclusively change_chaincode at_any_orderer chaincode "$verb" --ctor "$(get chaincode.init)" "${options[@]}"
+    exclusively change_chaincode at_any_orderer chaincode "$verb" --ctor "$input" "${options[@]}"
     # This command cannot wait for its transaction.
     sleep 5
   fi
@@ -173,15 +200,24 @@ instantiate() {
 
 # A chaincode is initialized if a peer passes a query on to it, whatever it then answers.
 initialize() {
-  local org='' call error
-  org=$(get 'chaincode.runner // chaincode.orgs[0]')
-  call=(--name "$chaincode" --ctor "$(get chaincode.init)")
-  if holds 'chaincode.runner == null' || error=$(own_peer chaincode query --channelID "$channel" "${call[@]}" 2>&1) ||
-    [[ $error == *"endorsement failure"* && $error != *@(error in simulation|make sure the chaincode)* ]]; then
+  local org='' input error
+  holds 'chaincode | .definition.init_required and .runner != null' || return 0
+  org=$(get chaincode.runner)
+  if error=$(own_peer chaincode query --channelID "$channel" --name "$chaincode" --ctor '{"Args": [""]}' 2>&1) ||
+    [[ $error == *"endorsement failure"* && $error != *@(error in simulation|make sure the chaincode)* ]] ||
+    [[ $error == *"chaincode stream terminated"* ]]; then
     return
   fi
+  # For example, the chaincode's server may not answer yet.
+  [[ $error == *"has not been initialized"* ]] || fail "$error"
+
+  if ((current == 1)) && [[ $instantiated == '{}' ]]; then
+    input=$(get chaincode.init)
+  else
+    input=$(upgrade_arguments)
+  fi
   echo "$error" >&2
-  exclusively send_init "${call[@]}"
+  exclusively send_init --name "$chaincode" --ctor "$input"
 }
 
 send_init() {

@@ -46,3 +46,10 @@ def definition_obstacle($record; $committed):
   elif .sequence > 0 and .sequence <= $committed.sequence then
     "the channel already has sequence \($committed.sequence): remove `sequence` from network.yaml"
   else empty end;
+
+# Whether committing a chaincode makes Fabric call `Init` on the data of an earlier version. Fabric 1.4
+# always does. Later releases remember the version that was initialized.
+def calls_init_again($committed; $instantiated; $always):
+  (.definition.init_required or $always)
+  and if $committed == {} then $instantiated != {}
+    else .definition.version != $committed.version or ($always or $committed.init_required | not) end;

@@ -10,7 +10,10 @@ use std::process::Command;
 
 /// Codes that no case file can trigger, with the reason.
 const ELSEWHERE: &[(Code, &str)] = &[
-    (Code::KeysInReplaced, "render::new_network"),
+    (
+        Code::KeysInReplaced,
+        "needs a checkout of an earlier network",
+    ),
     (
         Code::TxRemovesPolicies,
         "only reported when a transaction is generated",

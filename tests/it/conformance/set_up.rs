@@ -188,6 +188,9 @@ fn jobs_instantiate_and_upgrade_a_chaincode_on_fabric_1_4() {
     assert_eq!(jobs.shell(call).unwrap(), "1.4\n");
 
     project.replace("network.yaml", "version: v1", "version: v2");
+    project.append("network.yaml", "      initArguments: [init]\n");
+    assert_contains!(jobs.start(ALL).end_with(3), "upgradeArguments");
+    project.append("network.yaml", "      upgradeArguments: []\n");
     jobs.run(ALL);
     cluster.wait("the new version", || {
         let listed = jobs.shell("peer chaincode list --instantiated -C mychannel")?;

@@ -338,6 +338,7 @@ fn chaincode(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Chain
                 Content::Service { .. } | Content::Job { .. } => None,
             }),
         init_arguments: chaincode.init_arguments.clone(),
+        upgrade_arguments: chaincode.upgrade_arguments.clone(),
         orgs: orgs.map(|org| org.msp_id.clone()).collect(),
         servers: servers.map(|server| Key::from(&server.workload)).collect(),
         packages: BTreeMap::new(),

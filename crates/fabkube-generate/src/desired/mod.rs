@@ -333,6 +333,8 @@ pub struct Chaincode {
     pub language: Option<Language>,
     /// The arguments of its first call.
     pub init_arguments: Vec<String>,
+    /// See [`fabkube_model::Chaincode::upgrade_arguments`].
+    pub upgrade_arguments: Option<Vec<String>>,
     /// The MSP IDs of the orgs whose peers run it.
     pub orgs: Vec<String>,
     pub servers: BTreeSet<Key>,

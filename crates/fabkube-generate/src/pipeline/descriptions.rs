@@ -179,6 +179,13 @@ fn definition(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Mapp
         ("initRequired", chaincode.init_required.into()),
         ("initArguments", chaincode.init_arguments.clone().into()),
         (
+            "upgradeArguments",
+            chaincode
+                .upgrade_arguments
+                .clone()
+                .map_or(Value::Null, Value::from),
+        ),
+        (
             "endorsementPlugin",
             plugins.endorsement.as_deref().unwrap_or("escc").into(),
         ),

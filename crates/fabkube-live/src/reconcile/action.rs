@@ -348,7 +348,10 @@ pub enum Call {
     Commit,
     /// A commit for which a gateway collects the endorsements of other companies.
     CommitWithOthers,
+    /// `Init` for a chaincode without data.
     Init,
+    /// `Init` for a new version.
+    Reinit,
     /// In Fabric 1.4.
     Instantiate,
     Upgrade,

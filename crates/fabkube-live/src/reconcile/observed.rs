@@ -528,9 +528,18 @@ pub struct Chaincode {
     pub approved: BTreeMap<String, Approved>,
     /// For a plan, if the committed definition requires a first call.
     pub is_initialized: Option<Fact<bool>>,
+    /// Whether its first definition replaces a chaincode of Fabric 1.4, with its data. Only asked if
+    /// the files require `Init`.
+    pub is_instantiated: bool,
 }
 
 impl Chaincode {
+    /// Whether no other version has run before the committed one, so that it started without data.
+    pub fn is_first(&self) -> bool {
+        let sequence = self.committed.as_ref().and_then(|found| found.sequence);
+        sequence == Some(1) && !self.is_instantiated
+    }
+
     /// Whether an org has approved the definition in the files as the next one.
     pub fn is_approved_by(&self, msp_id: &str) -> bool {
         self.pending
@@ -585,7 +594,6 @@ impl Definition {
 
         let found = &self.content;
         let differences = [
-            ("sequence", found.sequence < wanted.sequence),
             (
                 "policy",
                 found.validation_parameter != wanted.validation_parameter,
@@ -600,6 +608,7 @@ impl Definition {
                 "validationPlugin",
                 found.validation_plugin != wanted.validation_plugin,
             ),
+            ("sequence", found.sequence < wanted.sequence),
         ];
         differences
             .iter()
@@ -610,5 +619,10 @@ impl Definition {
     /// Whether it is the definition in the files.
     pub fn is(&self, desired: &desired::Chaincode) -> bool {
         self.difference(desired).is_none()
+    }
+
+    /// Whether it is the definition in the files, possibly with a lower sequence.
+    pub fn has_content_of(&self, desired: &desired::Chaincode) -> bool {
+        matches!(self.difference(desired), None | Some("sequence"))
     }
 }

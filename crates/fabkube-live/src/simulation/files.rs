@@ -233,6 +233,7 @@ impl Files {
             lifecycle: Lifecycle::Definition,
             language: None,
             init_arguments: Vec::new(),
+            upgrade_arguments: Some(Vec::new()),
             orgs: orgs.clone().map(str::to_owned).collect(),
             servers: orgs.clone().map(|org| key(&self.server(org))).collect(),
             packages: orgs.map(|org| (org.into(), self.server(org))).collect(),

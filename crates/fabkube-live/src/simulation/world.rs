@@ -436,6 +436,7 @@ impl World {
             pending: Some(channel.with_approvals(&next)),
             approved: approved.collect(),
             is_initialized: None,
+            is_instantiated: false,
         };
         if !orgs.is_empty() {
             found.chaincodes.insert("cc".into(), Ok(chaincode));

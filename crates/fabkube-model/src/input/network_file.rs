@@ -50,6 +50,7 @@ pub struct ChaincodeEntry {
     pub sequence: Option<Spanned<u64>>,
     pub init_required: Option<Spanned<bool>>,
     pub init_arguments: Option<Vec<Spanned<String>>>,
+    pub upgrade_arguments: Option<Vec<Spanned<String>>>,
     /// For a chaincode that runs in Kubernetes.
     pub image: Option<Spanned<String>>,
     /// Overrides the `chaincode.runtime` of its orgs.

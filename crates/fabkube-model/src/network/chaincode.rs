@@ -18,8 +18,11 @@ pub struct Chaincode {
     pub lifecycle: Lifecycle,
     /// Whether its `Init` must be called first; Fabric 1.4 always calls it.
     pub init_required: bool,
-    /// The arguments of its `Init`.
+    /// The arguments of its `Init` while it has no data.
     pub init_arguments: Vec<String>,
+    /// Those for each later version. `None` if the user has only said how to start without data, so
+    /// that no upgrade may call `Init`.
+    pub upgrade_arguments: Option<Vec<String>>,
     pub channels: Vec<ChaincodeChannel>,
     pub collections: Vec<Collection>,
     pub plugins: ChaincodePlugins,

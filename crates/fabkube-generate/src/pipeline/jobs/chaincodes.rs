@@ -34,6 +34,8 @@ pub(super) struct ChaincodeEntry<'a> {
     collections: Option<String>,
     /// The arguments of its first call, as `peer` takes them.
     init: String,
+    /// Those for a version that finds data, if it may be called.
+    upgrade: Option<String>,
     /// The orgs of this namespace that approve it, even if they do not run it.
     orgs: Vec<&'a str>,
     /// The ID of each org's package.
@@ -109,7 +111,8 @@ fn entry<'a>(
         needs_new_version: !network.fabric_version.features().query_approved,
         options: options(defined, wanted),
         collections: (!chaincode.collections.is_empty()).then(|| collections_file(chaincode)),
-        init: json!({"Args": chaincode.init_arguments}).to_string(),
+        init: input(&chaincode.init_arguments),
+        upgrade: chaincode.upgrade_arguments.as_deref().map(input),
         orgs: own.iter().map(|org| &*org.name).collect(),
         packages: own
             .iter()
@@ -122,6 +125,10 @@ fn entry<'a>(
         runner: running.iter().copied().find(is_here).map(|org| &*org.name),
         initializers,
     })
+}
+
+fn input(arguments: &[String]) -> String {
+    json!({"Args": arguments}).to_string()
 }
 
 fn options(Defined { chaincode, of }: Defined<'_>, wanted: &desired::Chaincode) -> Vec<String> {

@@ -30,6 +30,8 @@ pub(super) struct Document<'a> {
     certificates: String,
     /// Whether chaincodes have the lifecycle of Fabric 1.4.
     instantiates: bool,
+    /// Whether peers can still show the chaincodes that Fabric 1.4 has instantiated.
+    lists_instantiated: bool,
     /// URLs that show whether a channel is in use: the metrics of each org's first node.
     metrics: Vec<String>,
     /// Of the whole project.
@@ -106,6 +108,7 @@ impl<'a> Document<'a> {
             instantiates: network
                 .installed_chaincodes()
                 .any(|chaincode| chaincode.lifecycle == Lifecycle::Instantiation),
+            lists_instantiated: network.fabric_version.major < 3,
             metrics: metrics(network),
             msp_ids: network.orgs.iter().map(|org| &*org.msp_id).collect(),
             nodes: nodes(network, namespace, objects),

@@ -54,9 +54,9 @@ impl Executor<'_> {
         let invocation = invocation(channel, call, definition, chaincode);
         let timeout = match call {
             Call::Approve | Call::Commit | Call::CommitWithOthers => CALL_DEADLINE,
-            Call::Instantiate | Call::Upgrade | Call::Init => BUILD_DEADLINE,
+            Call::Instantiate | Call::Upgrade | Call::Init | Call::Reinit => BUILD_DEADLINE,
         };
-        if matches!(call, Call::Init | Call::CommitWithOthers) {
+        if matches!(call, Call::Init | Call::Reinit | Call::CommitWithOthers) {
             let caller = Caller {
                 live: self.live.clone(),
                 org: first.org.clone(),
@@ -102,7 +102,12 @@ impl Executor<'_> {
 }
 
 fn invocation(channel: &str, call: Call, definition: &Definition, of: &Chaincode) -> Invocation {
-    let arguments = of.init_arguments.iter().cloned().map(Vec::from).collect();
+    // No plan has an upgrade without its arguments.
+    let arguments = match call {
+        Call::Reinit | Call::Upgrade => of.upgrade_arguments.as_deref().unwrap_or_default(),
+        _ => &of.init_arguments,
+    };
+    let arguments = arguments.iter().cloned().map(Vec::from).collect();
     match call {
         Call::Approve => Invocation::approve(channel, definition),
         Call::Commit | Call::CommitWithOthers => Invocation::commit(channel, definition),
@@ -116,7 +121,7 @@ fn invocation(channel: &str, call: Call, definition: &Definition, of: &Chaincode
                 fabkube_generate::instantiation(definition.clone(), of.language, arguments);
             Invocation::upgrade(channel, &legacy)
         }
-        Call::Init => Invocation {
+        Call::Init | Call::Reinit => Invocation {
             arguments,
             is_init: true,
             ..Invocation::new(channel, &of.name, &[])

@@ -20,6 +20,8 @@ struct QueriedPeers<'a> {
     orgs: BTreeMap<&'a str, Vec<&'a Peer>>,
     /// Whether agents of other namespaces approve too.
     has_partners: bool,
+    /// Whether they can still show the chaincodes that Fabric 1.4 has instantiated.
+    lists_instantiated: bool,
 }
 
 /// Asks the nodes with the highest ledgers. With `wanted`, it also asks what only a plan needs.
@@ -61,6 +63,7 @@ pub(super) async fn observe(
             first,
             orgs: BTreeMap::new(),
             has_partners: probe.live.desired.partners().next().is_some(),
+            lists_instantiated: probe.live.desired.version.major < 3,
         };
         for (probe, peer) in peers.filter(|(probe, _)| probe.height(name) >= Some(height)) {
             let org = &probe.node.msp_id;
@@ -134,8 +137,13 @@ async fn chaincode(witnesses: &QueriedPeers<'_>, desired: &desired::Chaincode) -
         Err(Error::NotFound(_)) => {}
         Err(error) => return Err(error),
     }
+    if desired.definition.init_required && next <= 2 && witnesses.lists_instantiated {
+        let instantiated = peer.instantiated(channel).await?;
+        found.is_instantiated = instantiated.iter().any(|info| info.name == desired.name);
+    }
     let committed = found.committed.as_ref();
     let is_committed = committed.is_some_and(|committed| committed.is(desired));
+    let has_content = committed.is_some_and(|committed| committed.has_content_of(desired));
     // Only a plan knows the packages.
     if is_committed && desired.packages.is_empty() {
         return Ok(found);
@@ -143,7 +151,7 @@ async fn chaincode(witnesses: &QueriedPeers<'_>, desired: &desired::Chaincode) -
 
     let approvals = witnesses.orgs.iter().map(|(org, peers)| async move {
         let mut found = Approved::default();
-        if is_committed {
+        if has_content {
             match approved(peers, channel, &desired.name, next - 1).await {
                 Err(Error::NoPrivateData(_)) => found.is_lost = true,
                 current => found.current = current?,
@@ -154,7 +162,7 @@ async fn chaincode(witnesses: &QueriedPeers<'_>, desired: &desired::Chaincode) -
     let approvals = concurrently(approvals).await;
     found.approved = approvals.into_iter().collect::<Fact<_>>()?;
 
-    if is_committed && !found.approved.values().any(|approved| approved.is_lost) {
+    if has_content && !found.approved.values().any(|approved| approved.is_lost) {
         let running = desired
             .orgs
             .iter()
@@ -164,7 +172,7 @@ async fn chaincode(witnesses: &QueriedPeers<'_>, desired: &desired::Chaincode) -
         {
             found.is_initialized = Some(peers[0].is_initialized(channel, &desired.name).await);
         }
-        if !witnesses.has_partners {
+        if is_committed && !witnesses.has_partners {
             return Ok(found);
         }
     }

@@ -1,6 +1,6 @@
 //! Approves, commits and initializes chaincode definitions.
 
-use super::definitions::{check_definition, record_key};
+use super::definitions::{check_definition, missing_arguments, record_key};
 use super::draft::Draft;
 use super::planner::Planner;
 use super::view::View;
@@ -86,12 +86,19 @@ impl<'a> Planner<'a> {
             return;
         };
 
+        if let Some(problem) = missing_arguments(view, chaincode, rollout.found) {
+            return out.plan.refuse(problem);
+        }
+
+        // A first definition that needs several commits to reach its `sequence` gets its `Init` after
+        // the first. Later, it would look like an upgrade.
+        let awaits_init = matches!(rollout.found.is_initialized, Some(Ok(false) | Err(_)));
         let is_committed = committed.is_some_and(|committed| committed.is(chaincode));
         let is_in_effect = is_committed && !self.has_lost_approval(rollout);
         let mut steps = match chaincode.lifecycle {
             Lifecycle::Instantiation if is_committed => Vec::new(),
             Lifecycle::Instantiation => self.instantiate(rollout).into_iter().collect(),
-            Lifecycle::Definition if is_in_effect => self.complete(rollout),
+            Lifecycle::Definition if is_in_effect || awaits_init => self.complete(rollout),
             Lifecycle::Definition => self.define(rollout, out),
         };
         if !hazards.is_empty() {
@@ -239,7 +246,12 @@ impl<'a> Planner<'a> {
         let peer = self
             .managed(&rollout.view.peers)
             .find(|peer| self.runnable(rollout, peer) == Some(Runnable::Yes));
-        let mut step = rollout.call(Call::Init, definition.clone(), peer.as_slice());
+        let call = if rollout.found.is_first() {
+            Call::Init
+        } else {
+            Call::Reinit
+        };
+        let mut step = rollout.call(call, definition.clone(), peer.as_slice());
         if peer.is_none() {
             let reason = format!("{name}: the peers have not found enough endorsers yet");
             step.wait = Some(Wait::Network(reason));
@@ -405,6 +417,7 @@ impl Rollout<'_, '_> {
             (Call::Commit | Call::CommitWithOthers, None) => ("commit", Effect::Add),
             (Call::Commit | Call::CommitWithOthers, Some(_)) => ("commit", Effect::Change),
             (Call::Init, _) => ("initialize", Effect::Change),
+            (Call::Reinit, _) => ("send `upgradeArguments` to", Effect::Change),
             (Call::Instantiate, _) => ("instantiate", Effect::Add),
             (Call::Upgrade, _) => ("upgrade to", Effect::Change),
         };

@@ -4,11 +4,11 @@ use super::difference::overwrites;
 use super::draft::Draft;
 use super::view::View;
 use crate::reconcile::hazard::{Harm, Hazard};
-use crate::reconcile::observed::{Definition, collections};
+use crate::reconcile::observed::{self, Definition, collections};
 use crate::reconcile::record::Origin;
 use fabkube_generate::desired::Chaincode;
 use fabkube_generate::{definition_digest, msp_ids};
-use fabkube_model::{Code, Problem};
+use fabkube_model::{Code, Lifecycle, Problem};
 use fabric_proto::rpc::lifecycle::StaticCollectionConfig;
 use std::collections::BTreeSet;
 
@@ -95,6 +95,42 @@ pub(super) fn check_definition(
     let change = [view.name(), name, &next.to_string(), &old, &new];
     let hazards = harms.into_iter().map(|harm| harm.of(&change));
     (out.plan.refusals.len() == refusals).then(|| hazards.collect())
+}
+
+/// Refuses an upgrade for which Fabric calls `Init`, if the files only say how to start without data.
+/// Fabric remembers the version that was initialized (`core/chaincode/chaincode_support.go`,
+/// CheckInit), so the same version needs no second call.
+pub(super) fn missing_arguments(
+    view: &View<'_>,
+    chaincode: &Chaincode,
+    found: &observed::Chaincode,
+) -> Option<Problem> {
+    let wanted = &chaincode.definition;
+    let requires_init = wanted.init_required || chaincode.lifecycle == Lifecycle::Instantiation;
+    if !requires_init || chaincode.upgrade_arguments.is_some() {
+        return None;
+    }
+    let finds_data = match &found.committed {
+        None => found.is_instantiated,
+        Some(committed) => {
+            committed.version != wanted.version
+                || committed.content.init_required != wanted.init_required
+                || found.is_initialized == Some(Ok(false)) && !found.is_first()
+        }
+    };
+    if !finds_data {
+        return None;
+    }
+
+    let message = format!(
+        "`{}` needs `upgradeArguments`, because Fabric calls its `Init` again, on its data in `{}`",
+        chaincode.name,
+        view.name()
+    );
+    let help = "write `upgradeArguments: []` in network.yaml, or arguments with which `Init` keeps \
+                the data; if it has no data yet, copy its `initArguments` there";
+    let problem = Problem::new(Code::ChangeNotPermitted, message).at(&chaincode.place);
+    Some(problem.help(help))
 }
 
 /// Why the sequence or the version in the files cannot follow that of the committed definition,

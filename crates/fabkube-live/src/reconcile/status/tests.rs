@@ -42,6 +42,7 @@ fn desired() -> Desired {
         lifecycle: Lifecycle::Definition,
         language: None,
         init_arguments: Vec::new(),
+        upgrade_arguments: Some(Vec::new()),
         orgs: PEERS.map(String::from).into(),
         servers: [key("server")].into(),
         packages: BTreeMap::new(),

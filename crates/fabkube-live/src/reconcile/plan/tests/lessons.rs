@@ -187,6 +187,51 @@ fn chaincode_is_initialized_only_if_required() {
 }
 
 #[test]
+fn only_a_chaincode_without_data_gets_its_init_arguments() {
+    let call = |change: fn(&mut observed::Chaincode)| {
+        let mut case = Case::running();
+        case.chaincode().is_initialized = Some(Ok(false));
+        // It has not reached this sequence yet.
+        case.desired.channels[0].chaincodes[0].definition.sequence = 3;
+        change(case.chaincode());
+        match case.first().action {
+            Action::Chaincode { call, .. } => call,
+            other => panic!("{other:?}"),
+        }
+    };
+    assert_eq!(call(|_| {}), Call::Init);
+    assert_eq!(call(|found| found.is_instantiated = true), Call::Reinit);
+    let second = |found: &mut observed::Chaincode| {
+        found.committed.as_mut().unwrap().sequence = Some(2);
+    };
+    assert_eq!(call(second), Call::Reinit);
+}
+
+#[test]
+fn an_upgrade_that_calls_init_needs_its_own_arguments() {
+    let refusals = |mut case: Case, change: fn(&mut observed::Chaincode)| {
+        let chaincode = &mut case.desired.channels[0].chaincodes[0];
+        chaincode.definition.init_required = true;
+        chaincode.upgrade_arguments = None;
+        let committed = case.chaincode().committed.as_mut().unwrap();
+        committed.content.init_required = true;
+        change(case.chaincode());
+        let refusals = case.plan().refusals.into_iter();
+        refusals
+            .filter(|problem| problem.message.contains("upgradeArguments"))
+            .count()
+    };
+    assert_eq!(refusals(Case::new(upgrade), |_| {}), 1);
+    assert_eq!(refusals(Case::running(), |_| {}), 0);
+    assert_eq!(refusals(Case::running(), |found| found.committed = None), 0);
+    let replaces_instantiation = |found: &mut observed::Chaincode| {
+        found.committed = None;
+        found.is_instantiated = true;
+    };
+    assert_eq!(refusals(Case::running(), replaces_instantiation), 1);
+}
+
+#[test]
 fn fabric_1_4_instantiates_first_and_upgrades_later() {
     let call = |change: fn(&mut observed::Chaincode)| {
         let mut case = Case::new(upgrade);

@@ -31,6 +31,14 @@ const DEFAULT_VERSION: &str = "1.0";
 /// The default argument of `Init`: libraries that look for a function call the one with this name.
 const DEFAULT_ARGUMENT: &str = "init";
 
+/// The arguments of `Init` that the user has written, or else the default.
+fn arguments(written: Option<&[Spanned<String>]>) -> Vec<String> {
+    match written {
+        Some(arguments) => arguments.iter().map(ToString::to_string).collect(),
+        None => vec![DEFAULT_ARGUMENT.to_owned()],
+    }
+}
+
 /// The chaincodes of a network, and their servers.
 #[derive(Debug, Default)]
 pub(super) struct Chaincodes {
@@ -158,9 +166,10 @@ impl ChaincodeReader<'_> {
             sequence,
             lifecycle: self.lifecycle(),
             init_required: entry.init_required.as_ref().is_some_and(|flag| flag.value),
-            init_arguments: match &entry.init_arguments {
-                Some(arguments) => arguments.iter().map(ToString::to_string).collect(),
-                None => vec![DEFAULT_ARGUMENT.to_owned()],
+            init_arguments: arguments(entry.init_arguments.as_deref()),
+            upgrade_arguments: match (&entry.init_arguments, &entry.upgrade_arguments) {
+                (Some(_), None) => None,
+                (_, written) => Some(arguments(written.as_deref())),
             },
             collections: collections::collections(self.cx, &entry.collections, &members),
             channels,

@@ -161,13 +161,18 @@ fn check_network_file(cx: &Context<'_>) {
     }
     for chaincode in &section.chaincodes {
         // Fabric 1.4 always calls `Init`.
-        if let Some(first) = chaincode.init_arguments.iter().flatten().next()
-            && chaincode.init_required.is_none()
-            && cx.version.features().lifecycle
-        {
-            let message = "`initArguments` has no effect without `initRequired`";
-            let help = "add `initRequired: true`, or remove `initArguments`";
-            cx.report_at(Code::IgnoredKey, &first.place, message, help);
+        if chaincode.init_required.is_some() || !cx.version.features().lifecycle {
+            continue;
+        }
+        for (key, arguments) in [
+            ("initArguments", &chaincode.init_arguments),
+            ("upgradeArguments", &chaincode.upgrade_arguments),
+        ] {
+            if let Some(first) = arguments.iter().flatten().next() {
+                let message = format!("`{key}` has no effect without `initRequired`");
+                let help = format!("add `initRequired: true`, or remove `{key}`");
+                cx.report_at(Code::IgnoredKey, &first.place, message, help);
+            }
         }
     }
 }
