@@ -6,7 +6,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::one_line;
 use crate::cli::{Exit, duration};
 use fabkube_generate::desired::Key;
-use fabkube_live::cluster::{Backoff, Cluster, EventKind};
+use fabkube_live::cluster::{self, Backoff, Cluster, EventKind};
 use fabkube_live::{Agent, Commands, Ending, Loaded, RunKind, deploy, older};
 use fabkube_model::agent::PORT;
 use fabkube_model::backup::Store;
@@ -15,7 +15,8 @@ use std::net::{Ipv4Addr, Ipv6Addr, ToSocketAddrs};
 use std::time::Duration;
 use tokio::net::TcpListener;
 
-/// How long the bundle and the keys may take to arrive. The operator's liveness probe waits longer.
+/// How long the rights, the bundle and the keys may take to arrive. The operator's liveness probe
+/// waits longer.
 const TIME_TO_ARRIVE: Duration = Duration::from_secs(45);
 
 /// After this exit code, a Job starts another pod.
@@ -150,15 +151,19 @@ async fn replace_jobs(cluster: &Cluster, bundle: &Key) -> anyhow::Result<()> {
         .name
         .strip_suffix(&names::job_account(""))
         .unwrap_or_default();
-    match cluster
-        .replace_jobs(network, &Key::new(&bundle.namespace, &job_name()))
-        .await
-    {
-        Ok(true) => Ok(()),
-        Ok(false) => Err(Exit(TRY_AGAIN).into()),
-        Err(error) => {
-            tracing::warn!("{error}");
-            Err(Exit(TRY_AGAIN).into())
+    let job = Key::new(&bundle.namespace, &job_name());
+    let backoff = Backoff::new(TIME_TO_ARRIVE);
+    loop {
+        match cluster.replace_jobs(network, &job).await {
+            Ok(true) => return Ok(()),
+            Ok(false) => return Err(Exit(TRY_AGAIN).into()),
+            // kubectl may not have applied the Role yet.
+            Err(cluster::Error::Forbidden(_)) if backoff.pause().await => {}
+            Err(error) => {
+                tracing::warn!("{error}");
+                let is_final = matches!(error, cluster::Error::Forbidden(_));
+                return Err(Exit(if is_final { 2 } else { TRY_AGAIN }).into());
+            }
         }
     }
 }

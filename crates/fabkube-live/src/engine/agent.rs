@@ -2,11 +2,12 @@
 
 use super::metrics::Metrics;
 use super::{ClusterDriver, Deployment, Event, Journal, Live, Route, Run, summary};
-use crate::cluster::{Cluster, EventKind, Manifests, Outdated};
+use crate::cluster::{self, Cluster, EventKind, Manifests, Outdated};
 use crate::reconcile::Plan;
 use crate::reconcile::action::{Step, Wait};
 use crate::reconcile::history::{Command, Outcome};
 use crate::reconcile::progress::{Consent, Ending, Progress};
+use crate::reconcile::retry::RETRY_LIMIT;
 use crate::reconcile::status::Commands;
 use fabkube_generate::desired::{Bundle, Key, Mode, Org, RunLimits, digest};
 use fabkube_generate::{Credentials, SigningIdentity, Wallet};
@@ -305,13 +306,28 @@ impl Agent {
             report: &|event| self.report(event),
         };
         let mut progress = Progress::default();
-        while run.begun.elapsed() < timeout {
-            let pause = match run.converge(&mut progress).await {
+        let mut forbidden_since = None;
+        while !run.time_left(&progress).is_zero() {
+            let ended = run.converge(&mut progress).await;
+            let since = forbidden_since.take().unwrap_or_else(Instant::now);
+            let pause = match ended {
                 Ok(ending) => match pause_after(&ending) {
                     Some(pause) => pause,
                     None => return ending,
                 },
+                // kubectl may not have applied the Role yet, but waiting longer cannot help.
+                Err(cluster::Error::Forbidden(reason)) if since.elapsed() > RETRY_LIMIT => {
+                    let help = "apply the manifests again, which contain this pod's Role";
+                    let problem = Problem::new(Code::ObjectRejected, reason).help(help);
+                    return Ending::Refused(Plan {
+                        refusals: vec![problem],
+                        ..Plan::default()
+                    });
+                }
                 Err(error) => {
+                    if let cluster::Error::Forbidden(_) = error {
+                        forbidden_since = Some(since);
+                    }
                     self.explain_wait(Reason::Waiting, vec![error.to_string()]);
                     SHORT_PAUSE
                 }

@@ -42,7 +42,7 @@ pub enum Event<'a> {
 pub(crate) struct Run<'a, O> {
     pub driver: &'a O,
     pub consent: &'a Consent,
-    /// From `begun` on.
+    /// See [`Progress::time_left`].
     pub timeout: Duration,
     pub begun: Instant,
     /// Writes the remedies of [`Event::Fault`].
@@ -86,7 +86,7 @@ impl<O: Driver> Run<'_, O> {
                     let limit = if self.is_agent() {
                         TIME_FOR_A_TURN
                     } else {
-                        self.time_left()
+                        self.time_left(progress)
                     };
                     let on_wait = |holder: &str| (self.report)(Event::Locked(holder));
                     let work = Box::pin(self.rounds_in_time(progress, Lease::Held));
@@ -121,8 +121,16 @@ impl<O: Driver> Run<'_, O> {
         progress: &mut Progress,
         lease: Lease,
     ) -> Result<Next, cluster::Error> {
-        let next = timeout(self.time_left(), self.rounds(progress, lease)).await;
-        next.unwrap_or_else(|_| Ok(Next::End(progress.timed_out())))
+        loop {
+            match timeout(self.time_left(progress), self.rounds(progress, lease)).await {
+                Ok(next) => return next,
+                Err(_) if self.time_left(progress).is_zero() => {
+                    return Ok(Next::End(progress.timed_out()));
+                }
+                // A node has caught up meanwhile.
+                Err(_) => {}
+            }
+        }
     }
 
     /// Steps that still run when it returns are dropped, as if the process had been killed. The
@@ -151,6 +159,7 @@ impl<O: Driver> Run<'_, O> {
                 continue;
             }
 
+            progress.note_lags(desired, &observed, self.now());
             let status = Status::new(desired, &observed, self.commands, OffsetDateTime::now_utc());
             for fault in progress.note_pods(desired, status.problems, self.now()) {
                 (self.report)(Event::Fault(&fault));
@@ -209,8 +218,8 @@ impl<O: Driver> Run<'_, O> {
         self.begun.elapsed()
     }
 
-    fn time_left(&self) -> Duration {
-        self.timeout.saturating_sub(self.now())
+    pub(crate) fn time_left(&self, progress: &Progress) -> Duration {
+        progress.time_left(self.timeout, self.now())
     }
 }
 

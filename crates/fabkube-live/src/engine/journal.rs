@@ -186,7 +186,14 @@ pub fn summary(ending: &Ending) -> (Outcome, Option<String>) {
             Outcome::Failed,
             format!("{}: it succeeds, but has no effect", step.label()),
         ),
-        Ending::TimedOut(..) => (Outcome::Failed, "timed out".to_owned()),
+        Ending::TimedOut(plan, _) => {
+            let waits: Vec<_> = plan.waits().map(|(_, reason)| reason).collect();
+            let reason = match &waits[..] {
+                [] => "timed out".to_owned(),
+                waits => format!("timed out: {}", first(3, waits.iter())),
+            };
+            (Outcome::Failed, reason)
+        }
     };
     (outcome, Some(reason))
 }

@@ -470,6 +470,8 @@ pub struct Ledger {
     pub blocks: BTreeMap<u64, BlockHashes>,
     /// Whether an orderer says that it does not order this channel.
     pub is_passive: bool,
+    /// Why it refuses to deliver blocks. An orderer may still have its vote.
+    pub refusal: Option<fabric_client::Error>,
     /// The desired chaincodes that this peer should run, by name.
     pub chaincodes: BTreeMap<String, Fact<Runnable>>,
 }

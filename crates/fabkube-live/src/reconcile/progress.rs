@@ -3,12 +3,12 @@
 //!
 //! Each `now` is the time since the run began.
 
-use super::Plan;
 use super::action::{Kind, Step, StepId};
 use super::hazard::HazardId;
 use super::retry::RETRY_LIMIT;
 use super::status::{Cause, Finding};
-use fabkube_generate::desired::Desired;
+use super::{Observed, Plan};
+use fabkube_generate::desired::{Desired, Key};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -17,6 +17,9 @@ const TIME_TO_PROVISION: Duration = Duration::from_secs(10);
 
 /// Probes fail while a pod starts.
 const TIME_TO_START: Duration = Duration::from_secs(60);
+
+/// A pod on a dead machine never stops.
+const TIME_TO_STOP: Duration = Duration::from_secs(90);
 
 /// How long nodes get to find those of other companies. Gossip takes up to half a minute.
 const TIME_TO_FIND_OTHERS: Duration = Duration::from_secs(45);
@@ -93,6 +96,10 @@ pub(crate) struct Progress {
     repeats: BTreeMap<StepId, usize>,
     last_success: Duration,
     last_restart: Option<Duration>,
+    /// The fewest blocks that each node has lacked, by node and channel.
+    lags: BTreeMap<(Key, String), u64>,
+    /// When one of these last shrank.
+    last_catch_up: Duration,
 }
 
 /// A workload whose pod cannot run.
@@ -152,18 +159,24 @@ impl Progress {
         findings: Vec<Finding>,
         now: Duration,
     ) -> Vec<Finding> {
-        let mut subjects: BTreeSet<_> = desired
+        let subjects: BTreeSet<_> = desired
             .managed_workloads()
             .map(|workload| &workload.key.name)
             .collect();
         // A pod that a step is about to replace does not count, because the new one may run.
+        let mut replaced = BTreeSet::new();
         for step in &self.plan.steps {
             let kind = step.action.kind();
             // A deletion waits until the pods work.
             if kind.changes_object() && kind != Kind::Deletion || kind == Kind::Restart {
-                subjects.remove(&step.subject);
+                replaced.insert(&step.subject);
             }
         }
+
+        // An agent makes the edits that it can, and then says which node is missing.
+        let mut changes = self.plan.changes();
+        let waits_for_machines =
+            desired.agent().is_none() || changes.any(|step| step.action.kind() != Kind::Restart);
 
         self.faults
             .retain(|_, fault| now.saturating_sub(fault.last_seen) < RETRY_LIMIT);
@@ -172,8 +185,10 @@ impl Progress {
         for finding in &findings {
             // A registry, an autoscaler, a provisioner or a Secret's controller can take minutes.
             let (can_heal, usual) = match finding.cause {
-                Cause::NoImage | Cause::Crashing => (false, Duration::ZERO),
-                Cause::SlowPull | Cause::MachineDown => (true, Duration::ZERO),
+                Cause::NoImage | Cause::Crashing | Cause::NoBlocks => (false, Duration::ZERO),
+                Cause::MachineDown => (waits_for_machines, Duration::ZERO),
+                Cause::Stopping => (waits_for_machines, TIME_TO_STOP),
+                Cause::SlowPull => (true, Duration::ZERO),
                 Cause::Unschedulable | Cause::UnboundClaim => (true, TIME_TO_PROVISION),
                 Cause::NotRunning if !finding.details.is_empty() => (true, TIME_TO_START),
                 _ => continue,
@@ -181,7 +196,9 @@ impl Progress {
             let mut is_new = false;
             let mut is_broken = false;
             for subject in &finding.subjects {
-                if !subjects.contains(subject) {
+                let is_held = matches!(finding.cause, Cause::MachineDown | Cause::Stopping);
+                let gets_new_pod = replaced.contains(subject) && !is_held;
+                if !subjects.contains(subject) || gets_new_pod {
                     continue;
                 }
                 let fault = self
@@ -196,13 +213,38 @@ impl Progress {
                 if now.saturating_sub(fault.first_seen) >= usual {
                     is_new |= !std::mem::replace(&mut fault.is_reported, true);
                 }
-                is_broken |= !can_heal && now.saturating_sub(fault.first_seen) > RETRY_LIMIT;
+                is_broken |=
+                    !can_heal && now.saturating_sub(fault.first_seen) > usual + RETRY_LIMIT;
             }
             new.extend(is_new.then(|| finding.clone()));
             self.broken.extend(is_broken.then(|| finding.clone()));
         }
         self.findings = findings;
         new
+    }
+
+    /// Notes how far the nodes lag.
+    pub(crate) fn note_lags(&mut self, desired: &Desired, observed: &Observed, now: Duration) {
+        for node in desired.managed_nodes() {
+            for (name, channel) in &observed.channels {
+                let Some(ledger) = observed.ledger(node, name) else {
+                    continue;
+                };
+                let lag = channel.height.saturating_sub(ledger.height);
+                let key = (node.key.clone(), name.clone());
+                let least = self.lags.entry(key).or_insert(lag);
+                if lag < *least {
+                    *least = lag;
+                    self.last_catch_up = now;
+                }
+            }
+        }
+    }
+
+    /// How much of `timeout` is left. It starts again whenever a node catches up, because a long
+    /// ledger can take days.
+    pub(crate) fn time_left(&self, timeout: Duration, now: Duration) -> Duration {
+        timeout.saturating_sub(now.saturating_sub(self.last_catch_up))
     }
 
     pub(crate) fn note_attempt(&mut self, step: &Step, attempt: Attempt, now: Duration) {
@@ -253,10 +295,12 @@ impl Progress {
         let is_waiting = plan.waits().next().is_some();
         let has_waited = idle > TIME_TO_FIND_OTHERS;
         // Whatever else waits now usually waits for a damaged node.
-        let is_starting = self
-            .findings
-            .iter()
-            .any(|finding| matches!(finding.cause, Cause::NotRunning | Cause::NoAnswer));
+        let is_starting = self.findings.iter().any(|finding| {
+            matches!(
+                finding.cause,
+                Cause::NotRunning | Cause::Stopping | Cause::NoAnswer
+            )
+        });
         let is_hopeless = !plan.damage.is_empty() && !is_starting;
         if !plan.obstacles.is_empty() && (!is_waiting || has_waited || is_hopeless) {
             return Some(Ending::Refused(plan.clone()));

@@ -58,7 +58,7 @@ pub(crate) struct Args {
     /// Apply again whenever a file or a chaincode's source changes, without asking
     #[arg(short, long, conflicts_with_all = ["allow_destructive", "proposal"])]
     watch: bool,
-    /// Give up after this time; the next run continues
+    /// Give up after this time, unless a node is still catching up; the next run continues
     #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::timeout)]
     timeout: Duration,
     #[command(flatten)]

@@ -4,7 +4,7 @@ use super::node::Probe;
 use crate::cluster::concurrently;
 use crate::engine::is_unanswered;
 use fabkube_model::Role;
-use fabric_client::Blocks;
+use fabric_client::{Blocks, Error};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Numbers of blocks, by channel.
@@ -45,22 +45,28 @@ async fn fetch(probe: &mut Probe<'_>, numbers: &Numbers) {
         let channel = channel.clone();
         Some(async move {
             let mut found = BTreeMap::new();
+            let mut refusal = None;
             for &number in numbers {
                 match blocks.hashes(number).await {
                     Ok(hashes) => drop(found.insert(number, hashes)),
-                    Err(error) if is_unanswered(&error) => return (channel, Err(error)),
+                    Err(error) if is_unanswered(&error) || error.symptom().is_some() => {
+                        return (channel, Err(error));
+                    }
+                    Err(error @ Error::Refused(_)) => refusal = Some(error),
                     // A follower delivers no blocks, and a peer from a snapshot lacks old ones.
-                    Err(error) if error.symptom().is_none() => {}
-                    Err(error) => return (channel, Err(error)),
+                    Err(_) => {}
                 }
             }
-            (channel, Ok(found))
+            (channel, Ok((found, refusal)))
         })
     });
     for (channel, found) in concurrently(wanted).await {
         let ledgers = probe.found.ledgers.as_mut().ok();
         match (ledgers.and_then(|ledgers| ledgers.get_mut(&channel)), found) {
-            (Some(Ok(ledger)), Ok(found)) => ledger.blocks.extend(found),
+            (Some(Ok(ledger)), Ok((found, refusal))) => {
+                ledger.blocks.extend(found);
+                ledger.refusal = refusal.or(ledger.refusal.take());
+            }
             (Some(ledger), Err(error)) => *ledger = Err(error),
             (Some(Err(_)) | None, _) => {}
         }

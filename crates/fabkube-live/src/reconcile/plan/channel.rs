@@ -4,10 +4,10 @@ use super::draft::{Draft, Plan};
 use super::planner::Planner;
 use super::view::View;
 use crate::reconcile::action::{Action, Effect, Kind, Step, Wait};
-use crate::reconcile::observed::Object;
+use crate::reconcile::observed::{Ledger, Object};
 use crate::reconcile::record::Record;
 use fabkube_generate::desired::{Key, Node};
-use fabkube_model::CreatedBy;
+use fabkube_model::{CreatedBy, Role};
 use fabric_client::Error;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -132,6 +132,18 @@ impl<'a> Planner<'a> {
             && (has_ledger || record.peers.contains(&peer.key.name) && !has_forgotten)
     }
 
+    /// Each approval of a chaincode is private data of its org. A peer asks the others for it until
+    /// `peer.gossip.pvtData.pullRetryThreshold` has passed.
+    fn why_it_lags(&self, node: &Node, view: &View<'a>) -> String {
+        let mut reason = format!("is fetching the blocks of `{}`", view.name());
+        let mut siblings = view.peers.iter().filter(|peer| peer.org == node.org);
+        if node.role == Role::Peer && !siblings.any(|peer| self.synced(peer, view).is_some()) {
+            reason += " (any past approval of its organization takes a minute, as does other private \
+                       data that no other peer has)";
+        }
+        reason
+    }
+
     /// Waits for the nodes and the leader of a channel.
     fn health(&self, view: &View<'a>, out: &mut Draft<'a>) {
         let name = view.name();
@@ -158,11 +170,15 @@ impl<'a> Planner<'a> {
                     continue;
                 }
                 Some(Err(error)) => format!("cannot read `{name}`: {error}"),
+                Some(Ok(Ledger {
+                    refusal: Some(error),
+                    ..
+                })) => format!("does not deliver the blocks of `{name}`: {error}"),
                 Some(Ok(ledger)) if ledger.is_passive && view.has_consenter(node) => {
                     format!("does not order `{name}` yet")
                 }
                 Some(Ok(ledger)) if !ledger.is_passive && view.lags(node, ledger) => {
-                    format!("is fetching the blocks of `{name}`")
+                    self.why_it_lags(node, view)
                 }
                 _ => continue,
             };

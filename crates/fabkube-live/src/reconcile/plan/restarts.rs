@@ -7,6 +7,7 @@ use super::view::View;
 use crate::reconcile::action::{Action, Effect, Step, Wait};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::{Ledger, PodState, Runnable};
+use crate::reconcile::quorum::Vote;
 use fabkube_generate::desired::{Key, Node};
 use fabkube_model::Role;
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,7 +69,11 @@ impl<'a> Planner<'a> {
                 .ready()
                 .any(|step| step.action.kind().changes_membership());
         let orderers_wait = is_busy.then_some(Wait::Earlier);
-        let peers_wait = (!orderers.is_empty() || !shut_out.is_empty()).then_some(Wait::Earlier);
+        // The new settings may be why a node does not work.
+        let has_failed = |node| self.is_current(node) && self.refuses(node);
+        let peers_wait =
+            !orderers.is_empty() || !shut_out.is_empty() || self.managed_nodes().any(has_failed);
+        let peers_wait = peers_wait.then_some(Wait::Earlier);
         plan.append(self.restart_orderers(orderers, orderers_wait, views, reasons));
         plan.append(self.restart_peers(peers, peers_wait.as_ref(), views, reasons));
         plan
@@ -86,7 +91,8 @@ impl<'a> Planner<'a> {
             let works = views
                 .iter()
                 .all(|view| !view.has_consenter(node) || self.ordering(node, view).is_some());
-            (self.is_ready(node), works, self.leads(node))
+            let delivers = !self.refuses(node);
+            (self.is_ready(node), works, delivers, self.leads(node))
         });
 
         let mut plan = Plan::default();
@@ -245,16 +251,44 @@ impl<'a> Planner<'a> {
 
     /// Whether a consenter does not work now, but may do so without a restart.
     fn is_worth_waiting_for(&self, node: &Node, view: &View<'a>) -> bool {
+        let quorum = &view.quorum;
+        // An outdated pod can have a wrong setting or an expired certificate, or not know the
+        // administrator yet. It may still vote, and gets its own turn.
+        if self.refuses(node) && self.is_ready(node) {
+            return !self.is_outdated(node);
+        }
         if let Some(ledger) = self.ordering(node, view) {
             // After its restart, it must have found the leader, if there is one.
-            let misses_leader = ledger.has_leader == Some(false) && view.quorum.has_leader;
+            let misses_leader = ledger.has_leader == Some(false) && quorum.has_leader;
             return misses_leader && !self.is_outdated(node);
         }
-        // An outdated pod can have an expired certificate, or not know the administrator yet.
+
+        // Without a quorum, only the node whose turn it is counts. A missing leader alone proves
+        // little, because each restart of the leader is followed by an election. And a ready pod
+        // that does not answer this run may still vote.
+        let mut missing = quorum.with(Vote::Missing);
+        let is_lost = quorum.is_lost() && missing.all(|node| !self.is_ready(node));
+        match self.pod(node).map(|pod| &pod.state) {
+            None
+            | Some(
+                PodState::Stopping | PodState::Starting | PodState::NotReady | PodState::Ready,
+            ) => true,
+            Some(PodState::MachineDown { .. }) => quorum.has_leader && !is_lost,
+            Some(_) => !is_lost,
+        }
+    }
+
+    /// Whether a node answers, but gives this run no blocks.
+    fn refuses(&self, node: &Node) -> bool {
         let found = self.observed.nodes.get(&node.key);
-        let ledgers = found.map(|found| &found.ledgers);
-        let refuses = matches!(ledgers, Some(Err(error)) if !error.is_transient());
-        !(refuses && self.is_ready(node) && self.is_outdated(node))
+        match found.map(|found| &found.ledgers) {
+            None => false,
+            Some(Err(error)) => !error.is_transient(),
+            Some(Ok(ledgers)) => {
+                let mut ledgers = ledgers.values().flatten();
+                ledgers.any(|ledger| ledger.refusal.is_some())
+            }
+        }
     }
 
     /// Why another peer of its org cannot serve the clients of a peer now.

@@ -197,7 +197,8 @@ impl<'a> Planner<'a> {
         // Followers do not deliver blocks.
         let source = nodes
             .filter_map(|node| Some((node, self.observed.ledger(node, name)?)))
-            .filter(|(node, ledger)| !ledger.is_passive && !self.is_damaged(node))
+            .filter(|(_, ledger)| !ledger.is_passive && ledger.refusal.is_none())
+            .filter(|(node, _)| !self.is_damaged(node))
             .max_by_key(|(_, ledger)| ledger.height)
             .map(|(node, _)| node);
         View {

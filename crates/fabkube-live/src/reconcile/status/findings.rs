@@ -58,8 +58,11 @@ pub enum Cause {
     Unschedulable,
     Crashing,
     NotRunning,
+    Stopping,
     JobUnfinished,
     NoAnswer,
+    /// A node answers, but refuses to deliver blocks.
+    NoBlocks,
     NotJoined,
     NotConsenter,
     NoLeader,

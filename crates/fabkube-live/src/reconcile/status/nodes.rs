@@ -62,7 +62,11 @@ impl Diagnosis<'_> {
         let mut missing = Vec::new();
         for channel in &node.channels {
             match ledgers.get(channel) {
-                Some(Ok(_)) => {}
+                Some(Ok(ledger)) => {
+                    if let Some(error) = &ledger.refusal {
+                        self.report(&node.key, self.no_blocks(node, error));
+                    }
+                }
                 Some(Err(error)) => self.failure(node, error),
                 None => missing.push(channel),
             }
@@ -83,6 +87,21 @@ impl Diagnosis<'_> {
             );
             self.report(&node.key, Cause::NotInFiles.finding(message, help));
         }
+    }
+
+    fn no_blocks(&self, node: &Node, error: &Error) -> Finding {
+        let deploy = self.commands.deploy();
+        let help = if self.observed.pod(node).is_some_and(|pod| pod.is_outdated) {
+            format!("the pod still has its old settings: run {deploy}")
+        } else {
+            format!(
+                "undo the last change of its settings, and deploy again; {} shows the reason",
+                self.commands.logs(&node.key.name)
+            )
+        };
+        Cause::NoBlocks
+            .finding("the node runs, but refuses to deliver blocks", help)
+            .with_details(&[error.to_string()])
     }
 
     fn not_joined(&self, channels: &[&String]) -> Finding {

@@ -55,7 +55,7 @@ impl Diagnosis<'_> {
                 format!("wait, or see {}", kubectl("describe pod")),
             ),
             PodState::Stopping => {
-                return Some(Cause::NotRunning.finding(
+                return Some(Cause::Stopping.finding(
                     "the pod is stopping",
                     "wait until Kubernetes has replaced it",
                 ));

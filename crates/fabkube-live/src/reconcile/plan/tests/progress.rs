@@ -66,6 +66,17 @@ fn only_a_lasting_refusal_ends_a_run() {
 }
 
 #[test]
+fn the_timeout_starts_again_while_a_node_catches_up() {
+    let mut case = Case::running();
+    let mut progress = Progress::default();
+    for (second, height) in [(0, 1), (50, 2), (90, 2)] {
+        case.ledger("a0").height = height;
+        progress.note_lags(&case.desired, &case.observed, at(second));
+    }
+    assert_eq!(progress.time_left(at(60), at(100)), at(10));
+}
+
+#[test]
 fn a_record_can_be_written_again_and_again() {
     let case = Case::new(|world| world.files.batch_size = 1);
     let plan = plan(&case.desired, &case.observed);
