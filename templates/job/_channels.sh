@@ -2,20 +2,22 @@
 
 # Stops for whatever a running channel does not allow. It changes nothing.
 check_channel() {
-  for_each_org 'channel.ordering_orgs[]' await "an orderer did not respond" ask_orderers
-  await "the nodes did not say whether they have the channel" check_empty_orderers
-  is_recorded || return 0
+  # An orderer may be down, or know only the administrator's old certificate until it restarts.
+  for_each_org 'channel.ordering_orgs[]' ask_orderers 2>/dev/null || true
+  check_empty_orderers
   await "could not read the configuration" compare_configuration
   for_each_chaincode check_chaincode
 }
 
-# Writes a line `address height` for each orderer of an org. The height is 0 without the channel.
+# Writes a line `address height` for each orderer of an org that answers, and fails if one does not.
+# The height is 0 without the channel.
 ask_orderers() {
-  local address
-  for address in $(get 'org.orderers[]'); do
+  local address status=0
+  for address in $(get 'own_nodes.admin // empty'); do
     ask_orderer "$address" "/$channel" |
-      jq -r --arg address "$address" '"\($address) \(if . then [.height, 1] | max else 0 end)"'
+      jq -r --arg address "$address" '"\($address) \(if . then [.height, 1] | max else 0 end)"' || status=1
   done >"$work/$channel@$org.heights"
+  return "$status"
 }
 
 # An empty orderer would forget its votes, or create other blocks. So it only joins a new channel.
@@ -23,7 +25,7 @@ check_empty_orderers() {
   local heights empty url
   heights=$(cat /dev/null "$work/$channel"@*.heights)
   empty=$(grep --max-count 1 ' 0$' <<<"$heights") || return 0
-  for url in $(get '.metrics[]'); do
+  is_recorded || for url in $(get '.metrics[]'); do
     heights+=$'\n'$(http "$url" | sed -n "/^ledger_blockchain_height{channel=\"$channel\"}/p")
   done
   if is_recorded || grep --quiet --invert-match -e ' [01]$' -e '^$' <<<"$heights"; then
@@ -32,7 +34,9 @@ check_empty_orderers() {
 }
 
 join_orderers() {
-  is_recorded || for_each_org 'channel.ordering_orgs[]' await "an orderer did not join" join_own_orderers
+  for_each_org 'channel.ordering_orgs[]' await "an orderer did not respond" ask_orderers
+  await "the nodes did not say whether they have the channel" check_empty_orderers
+  for_each_org 'channel.ordering_orgs[]' await "an orderer did not join" join_own_orderers
 }
 
 join_own_orderers() {
@@ -49,25 +53,31 @@ join_own_orderers() {
 }
 
 set_up_channel() {
+  local is_new=true
+  if is_recorded; then is_new=false; else join_orderers; fi
   await "the channel was not created" create_channel
-  await "the configuration was not updated" update_configuration
+  if $is_new; then
+    await "the record could not be written" exclusively announce_configuration
+    await "the configuration was not updated" update_configuration
+  fi
   for_each_org 'channel.first_anchors[]' await "the anchor peers were not set" send_anchor_peers
   for_each_org 'channel.peer_orgs[]' join_peers
 }
 
-# Writes the first block to $work/CHANNEL.block. The channel must stay unused until all of its
+# Writes the first block to $work/CHANNEL.first. The channel must stay unused until all of its
 # consenters have it, which matters if they are in several namespaces.
 create_channel() {
   local org='' index
   org=$(get 'channel.creator // channel.orgs[0]')
   if [[ -e $files/$channel.block ]]; then
-    cat "$files/$channel.block" >"$work/$channel.block"
+    cat "$files/$channel.block" >"$work/$channel.first"
+    $is_new || return 0
     for index in $(get 'channel.orderers | to_entries[] | select(.value.is_awaited).key'); do
       at_orderer "$index" channel fetch 0 /dev/null || (($(newest_block) > 0))
     done
-  elif ! fetch_block 0 "$work/$channel.block"; then
+  elif ! fetch_block 0 "$work/$channel.first"; then
     holds 'channel.creator != null' || return
-    submit create --file "$files/$channel.tx" --outputBlock "$work/$channel.block"
+    submit create --file "$files/$channel.tx" --outputBlock "$work/$channel.first"
   fi
 }
 
@@ -155,13 +165,17 @@ join_peers() {
 
 join_peer() {
   local channels error block=$work/block.$BASHPID
-  channels=$(peer_at "$1" channel list)
+  channels=$(peer_at "$1" channel list) || fail_for_missing_peer
   if ! grep --quiet --line-regexp --fixed-strings "$channel" <<<"$channels"; then
-    peer_at "$1" channel join --blockpath "$work/$channel.block"
+    if ! $is_new && holds 'any(own_nodes; .address == $peer and .joins_by_snapshot) and (org.peers | length > 1)' \
+      --arg peer "$1"; then
+      refuse "the peer at $1 has \`joinBy: snapshot\`, and this Job cannot copy a snapshot"
+    fi
+    peer_at "$1" channel join --blockpath "$work/$channel.first"
     say "$channel: the peer at $1 has joined the channel"
   elif error=$(peer_at "$1" channel fetch 0 "$block" --channelID "$channel" 2>&1); then
     # The first bytes of a block contain its hash.
-    cmp --silent --bytes 36 "$block" "$work/$channel.block" ||
+    cmp --silent --bytes 36 "$block" "$work/$channel.first" ||
       stop "the peer at $1 has joined another channel with the same name: see \`fabkube explain FK0915\`"
   else
     # A peer that joined from a snapshot has no first block.
@@ -169,10 +183,11 @@ join_peer() {
   fi
 }
 
-# `peer` only logs the number, and configtxlator cannot read all blocks.
+# Prints the number of the newest block. `peer` only logs it, and configtxlator cannot read all blocks.
+# Usage: newest_block [INDEX_OF_ORDERER]
 newest_block() {
   local peer_log=$work/newest.$BASHPID
-  fetch_block newest /dev/null
+  fetch_block newest /dev/null "$@" || return
   sed -n 's/.*Received block: \([0-9]*\)$/\1/p' "$peer_log" | grep --max-count 1 . ||
     fail "\`peer\` has logged no block"
 }

@@ -9,6 +9,9 @@ export LC_ALL=C
 : "${ACCOUNT:=/var/run/secrets/kubernetes.io/serviceaccount}"
 # In seconds. The timeout of one step leaves enough time to pull images.
 : "${TIMEOUT:=600}" "${PAUSE:=1}"
+# The same for errors that only pass while kubectl applies the manifests, or while a node restarts.
+: "${PATIENCE:=40}"
+lasting='HTTP 40[13]|BAD_REQUEST| is missing: '
 work=$(mktemp -d)
 files=$work/files
 channel='' org='' chaincode='' waited=0
@@ -44,7 +47,7 @@ files after \`kubectl -n $NAMESPACE delete job $JOB\`"
 # Repeats a command until it succeeds. It can read in `waited` for how many seconds it has failed.
 # Usage: await PROBLEM COMMAND...
 await() {
-  local problem=$1 errors=$work/errors.$BASHPID since='' waited=0 reported=0
+  local problem=$1 errors=$work/errors.$BASHPID since='' waited=0 reported=0 hopeful=$SECONDS reason
   while true; do
     # In a condition, bash would ignore `set -e` for the whole command.
     "${@:2}" 2>"$errors" &
@@ -53,6 +56,11 @@ await() {
 
     waited=$((SECONDS - ${since:=$SECONDS}))
     ((waited < TIMEOUT)) || give_up "$problem within $TIMEOUT seconds: $(tail -n 1 "$errors")"
+    if reason=$(grep --max-count 1 --extended-regexp "$lasting" "$errors"); then
+      ((SECONDS - hopeful < PATIENCE)) || give_up "$problem: $reason"
+    else
+      hopeful=$SECONDS
+    fi
     if ((waited >= 2 * reported + 10)); then
       say "waiting: ${channel:+$channel: }$(tail -n 1 "$errors")"
       reported=$waited
@@ -61,17 +69,31 @@ await() {
   done
 }
 
+# Most lookups need only one channel, so each gets a file of its own.
+split_document() {
+  local channel='' index=0 name
+  cat "$files"/network.json.* | jq --compact-output '(.channels |= map({name})), .channels[]' |
+    split --lines 1 --numeric-suffixes --suffix-length 5 - "$work/line."
+  mv "$work/line.00000" "$work/network.json"
+  for name in $(get '.channels[].name'); do
+    index=$((index + 1))
+    mv "$work/line.$(printf %05d "$index")" "$work/$name.entry"
+  done
+}
+
 # Runs a jq filter on network.json. The filter can use `channel`, `org` and `chaincode` for their
 # entries, and the functions of the jq files. Usage: get FILTER [JQ_OPTION...]
 get() {
+  local entry=${channel:+$work/$channel.entry}
   jq --raw-output --compact-output --sort-keys -L "$scripts" "${@:2}" --arg files "$files" \
-    --arg channel "$channel" --arg org "$org" --arg chaincode "$chaincode" '
+    --slurpfile entry "${entry:-/dev/null}" --arg org "$org" --arg chaincode "$chaincode" '
     include "_nodes"; include "_record"; include "_compare"; include "_volumes";
     . as $network
     | def org: $network.orgs[$org];
-      def channel: $network.channels[] | select(.name == $channel);
+      def channel: $entry[0];
       def chaincode: channel.chaincodes[] | select(.name == $chaincode);
-    '"$1" "$files/network.json"
+      def own_nodes: $network.nodes[] | select(.namespace == env.NAMESPACE and .org == $org);
+    '"$1" "$work/network.json"
 }
 
 # A failure of jq does not mean "no".

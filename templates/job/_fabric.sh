@@ -26,9 +26,10 @@ at_orderer() {
 at_any_orderer() {
   local index
   error="the files name no orderer"
-  for index in $(get 'channel.orderers | keys[]'); do
+  for index in ${only_orderer:-$(get 'channel.orderers | keys[]')}; do
     error=$(at_orderer "$index" "$@" 2>&1) && return
-    [[ $error != *@(BAD_REQUEST|FORBIDDEN|proposal|endorse|invalidated)* ]] || break
+    # The others would say the same about a transaction, but may still deliver a block.
+    [[ $error != *@(status: BAD_REQUEST|FORBIDDEN|proposal|endorse|invalidated)* ]] || break
   done
   echo "$error" >&2
   return 1
@@ -52,9 +53,9 @@ ask_orderer() {
     --cacert "$tls/ca.crt" --cert "$tls/tls.crt" --key "$tls/tls.key" "${@:3}"
 }
 
-# Fetches a block as any org that may read the channel. Usage: fetch_block WHICH FILE
+# Fetches a block as any org that may read the channel. Usage: fetch_block WHICH FILE [INDEX_OF_ORDERER]
 fetch_block() {
-  local org='' error
+  local org='' error only_orderer=${3:-}
   for org in $(get 'channel.orgs[]'); do
     if at_any_orderer channel fetch "$1" "$2"; then return; fi
     [[ $error == *FORBIDDEN* ]] || return

@@ -34,13 +34,15 @@ main() {
   say "done"
 }
 
+# Edits of running channels need only a quorum, so they come before the steps that need each node.
 set_up() {
-  for_each_channel check_channel
+  for_each_channel if_recorded check_channel
+  for_each_org '.orgs | keys[]' await "the volumes were not compared" compare_unmarked_volumes
   await "the volumes were not marked" mark_volumes
-  for_each_channel join_orderers
-  await "the records could not be written" exclusively for_each_channel announce_configuration
+  await "the records could not be written" exclusively for_each_channel if_recorded announce_configuration
   touch "$work/may-restart"
 
+  for_each_channel if_recorded await "the configuration was not updated" update_configuration
   for_each_channel set_up_channel
   for_each_org '.orgs | keys[]' install_packages
   for_each_channel await_blocks
@@ -53,7 +55,7 @@ copy_files() {
   mkdir "$files"
   cp "$FILES"/* "$files"
   [[ $(checksum "$files") == "$CHECKSUM" ]] || fail "they differ from those of this Job"
-  cat "$files"/network.json.* >"$files/network.json"
+  split_document
 }
 
 # `fabkube status` shows the last line.

@@ -6,15 +6,23 @@ def is_failing:
   or (.state.waiting | "\(.reason) \(.message)"
     | test("InvalidImageName|NeverPull|pull.*(not found|manifest unknown|denied|nauthorized|no match)"));
 
+# A machine that stops reporting cannot say that the containers are down, nor that they have ended.
+def is_missing:
+  (.metadata.deletionTimestamp // "" | . != "" and fromdate < now - 15)
+  or (.status.conditions // [] | INDEX(.type)
+    | .Ready.status == "False" and .Ready.reason == null and .ContainersReady.status == "True");
+
 # The state of a node, from its StatefulSet and its pod:
 #   unapplied  its StatefulSet is not that of these manifests
 #   current    ready, with the newest settings       outdated  ready, with old settings
 #   starting   not ready yet                         stuck     not ready, with old settings
 #   failing    it crashes with the newest settings, or its image does not exist
+#   missing    its machine does not answer
 def state($set; $pod):
   ($pod.metadata.labels["controller-revision-hash"] != $set.status.updateRevision) as $is_old
   | if .checksum and .checksum != $set.metadata.annotations["checksum/manifest"] then "unapplied"
     elif $set.metadata.generation != $set.status.observedGeneration then "starting"
+    elif $pod | is_missing then "missing"
     elif $pod == null or $pod.metadata.deletionTimestamp then "starting"
     elif any($pod.status.conditions[]?; .type == "Ready" and .status == "True") then
       if $is_old then "outdated" else "current" end
@@ -29,15 +37,75 @@ def with_states($lists):
     | .state = state($objects["StatefulSetList \(.namespace) \(.name)"]; $pod)
     | .uid = $pod.metadata.uid);
 
-# Whether a node must be ready before $next restarts. Orderers restart before peers.
+def missing_nodes:
+  map(select(.state == "missing") | "\(.name) is missing: its machine does not answer") | join("; ");
+
+def id: "\(.namespace)/\(.name)";
+
+# A channel, with the answer of each orderer to a request for the newest block. Further lines name the
+# peers that refuse it.
+def with_answers($lines):
+  (.orderers | length) as $count
+  | {consenters, quorum, is_bft, refusing_peers: $lines[$count:],
+     orderers: [.orderers | to_entries[] | {node: .value.node, answer: $lines[.key]}]};
+
+# Gives each orderer of such a channel the state of its node, and a vote:
+#   delivering  it works                        lagging  it still fetches blocks
+#   silent      it has no vote                  refusing it gives this Job no block, but may have a vote
+def with_votes($nodes):
+  ([.orderers[].answer | tonumber?] | max) as $newest
+  | .orderers[] |= (.state = $nodes[.node // ""].state | .vote =
+    if .state | IN(null, "current", "outdated") | not then "silent"
+    elif .answer | test("^[0-9]+$") then if (.answer | tonumber) + 50 < $newest then "lagging" else "delivering" end
+    elif .answer | test("SERVICE_UNAVAILABLE|NOT_FOUND") then "silent"
+    elif .node or (.answer | test("FORBIDDEN|BAD_REQUEST")) then "refusing"
+    else "silent" end);
+
+# A Raft orderer delivers blocks only while it knows a leader.
+def has_quorum:
+  .consenters - ([.orderers[] | select(.vote == "silent")] | length) >= .quorum
+  or ((.is_bft | not) and any(.orderers[]; .vote == "delivering"));
+
+# The node that a channel waits for before it can do without the orderer $id, or nothing. Orderers
+# that do not work need not wait for each other, because each gets its turn.
+def obstacle_to($id; $nodes):
+  (.orderers[] | select(.node == $id).vote) as $own
+  | [.orderers[] | select(.node != $id)] as $others
+  | first(
+    ($others[] | select(.node and .vote != "delivering")
+      | select($own != "silent" or .state == "current")
+      | select([$own, .vote, .state] != ["refusing", "refusing", "outdated"])
+      | $nodes[.node] + if .state | IN("current", "outdated") then {state: .vote} else {} end),
+    (select($own != "silent" and ($others | map(select(.vote != "silent")) | length) < ([.quorum, .consenters - 1] | min))
+      | $nodes[$id] | .state = "needed"));
+
+# Whether a node must be ready before $next restarts. Orderers restart before peers, and the votes say
+# whether a missing one matters.
 def holds_up($next):
   if .state == "outdated" then .role == "orderer" and $next.role == "peer"
-  else .state != "current" and (.role == "orderer" or $next.role == "peer") end;
+  elif .role == "orderer" then .state | IN("current", "missing") | not
+  else .state != "current" and $next.role == "peer" end;
 
-# The node that the Job of a namespace has to restart or wait for; null if all are current.
-def next_node($namespace):
-  . as $all
-  | def own($state): first($all[] | select(.namespace == $namespace and .state == $state));
-  own("unapplied") // own("stuck")
-  // (own("outdated") as $next | map(select(holds_up($next))) | min_by(.state != "failing") // $next)
-  // own("failing") // own("starting") // null;
+# The node that the Job of a namespace has to restart or wait for; null if all are current and work.
+# $answers has a result of `with_answers` for each running channel, or none. Besides the states and
+# votes above, the node can be:
+#   useless     outdated, and it delivers no blocks
+#   leaderless  outdated, in a channel without a quorum
+#   needed      outdated, but the orderers of other companies cannot do without it
+def next_node($namespace; $answers):
+  INDEX(id) as $nodes | ($answers | map(with_votes($nodes))) as $channels
+  | def votes: id as $id | [$channels[].orderers[] | select(.node == $id).vote];
+  map(if .state != "current" then .
+    elif .namespace == $namespace and (.name | IN($channels[].refusing_peers[])) then .state = "refusing"
+    elif .role == "orderer" then .state = (first(votes[] | select(IN("refusing", "silent"))) // .state)
+    else . end) as $all
+  | def own($state): $all[] | select(.namespace == $namespace and .state == $state);
+  def turn:
+    id as $id | . as $next | [$channels[] | select(any(.orderers[]; .node == $id))] as $joined
+    | first($joined[] | select(has_quorum) | obstacle_to($id; $nodes))
+      // if any($joined[]; has_quorum | not) then .state = "leaderless"
+        else ($all | map(select(holds_up($next))) | min_by(.state != "failing"))
+          // if any(votes[]; . != "delivering") then .state = "useless" else . end end;
+  first(own("unapplied", "stuck"))
+  // ([own("outdated")] | min_by(.role != "orderer", (votes | index("silent") == null, all(. == "delivering"))) | values | turn)
+  // first(own("failing", "refusing", "missing", "starting", "silent")) // null;

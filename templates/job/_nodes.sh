@@ -1,35 +1,82 @@
 # Restarts the nodes of this namespace whose pods have old settings.
+is_set_up=false
 
-# Prints `state namespace name pod-UID` of the node that is next (see _nodes.jq), or nothing.
-next_node() {
-  local namespace selector='labelSelector=app.kubernetes.io/component+in+(peer,orderer)'
+# Writes the states of all nodes (see _nodes.jq) to $work/nodes.
+list_nodes() {
+  local namespace file=$work/nodes.$BASHPID selector='labelSelector=app.kubernetes.io/component+in+(peer,orderer)'
   for namespace in $(get '.namespaces[]'); do
     api GET "/apis/apps/v1/namespaces/$namespace/statefulsets?$selector"
     api GET "/api/v1/namespaces/$namespace/pods?$selector"
-  done >"$work/lists"
-  get '.nodes | with_states($lists) | next_node(env.NAMESPACE) // empty
-    | "\(.state) \(.namespace) \(.name) \(.uid)"' --slurpfile lists "$work/lists"
+  done | get '.nodes | with_states($lists)' --slurpfile lists /dev/stdin >"$file"
+  mv "$file" "$work/nodes"
+}
+
+# Like `get`, with these states as input.
+with_nodes() {
+  get '$nodes[0] | '"$1" --slurpfile nodes "$work/nodes" "${@:2}"
+}
+
+# Prints `state namespace name pod-UID` of the node that is next, or nothing. A ready pod may still not
+# work, so the nodes are asked for a block before each restart, and at the end.
+next_node() {
+  list_nodes
+  : >"$work/answers"
+  if $is_set_up || [[ $(with_nodes 'any(.namespace == env.NAMESPACE and .state == "outdated")') == true ]]; then
+    for_each_channel if_recorded ask_for_blocks >"$work/answers"
+  fi
+  with_nodes 'next_node(env.NAMESPACE; $answers) // empty | "\(.state) \(.namespace) \(.name) \(.uid)"' \
+    --slurpfile answers "$work/answers"
+}
+
+# Prints what the orderers of a channel say, and which peers of this namespace refuse to deliver it.
+ask_for_blocks() {
+  local index answer org='' name address uid
+  {
+    for index in $(get 'channel.orderers | keys[]'); do
+      answer=$(waited=0 newest_block "$index" 2>&1) || true
+      echo "${answer##*$'\n'}"
+    done
+    with_nodes '.[] | select(.namespace == env.NAMESPACE and .state == "current" and (.org | IN(channel.peer_orgs[])))
+      | "\(.org) \(.name) \(.address) \(.uid)"' | while read -r org name address uid; do
+      [[ ! -e $work/$uid.delivers ]] || continue
+      case $(peer_at "$address" channel fetch newest /dev/null --channelID "$channel" 2>&1 && echo yes) in
+        yes) touch "$work/$uid.delivers" ;;
+        *BAD_REQUEST*) echo "$name" ;;
+      esac
+    done
+  } | get 'channel | with_answers($lines | split("\n"))' --rawfile lines /dev/stdin
 }
 
 # kubectl applies objects one by one, and the Secrets may come from elsewhere.
 has_manifests() {
-  local next state name
-  next=$(next_node)
-  read -r state _ name _ <<<"$next"
-  [[ $state != unapplied ]] || ((waited < 20)) ||
+  local name
+  list_nodes
+  name=$(with_nodes 'first(.[] | select(.state == "unapplied").name)')
+  [[ -z $name ]] || ((waited < 20)) ||
     stop_for_other_volumes "Kubernetes has not accepted the StatefulSet $name, probably because its volumes differ"
-  [[ $state != unapplied ]] || fail "the StatefulSet $name differs from the manifests of this Job"
+  [[ -z $name ]] || fail "the StatefulSet $name differs from the manifests of this Job"
   [[ $(checksum "$CERTIFICATES") == "$(get .certificates)" ]] ||
     fail "the Secrets of the nodes have other certificates than your files"
 }
 
-# Returns when all nodes are current, and the set-up has succeeded. Usage: roll_out PID_OF_SET_UP
+# For a peer that does not answer. No chaincode can change without it.
+fail_for_missing_peer() {
+  [[ ! -e $work/nodes ]] || with_nodes 'select(any(.state == "missing" and .role == "peer")) | missing_nodes' >&2
+  exit 1
+}
+
+# Returns when the set-up has succeeded, and all nodes are current and work. Usage: roll_out PID_OF_SET_UP
 roll_out() {
   local next last='' state namespace name uid since=$SECONDS progress=$SECONDS failures=0
   while true; do
-    if kill -0 "$1" 2>/dev/null; then progress=$SECONDS; else wait "$1"; fi
+    if kill -0 "$1" 2>/dev/null; then
+      progress=$SECONDS
+    elif ! $is_set_up; then
+      wait "$1"
+      is_set_up=true
+    fi
     next=$(await "the pods could not be listed" next_node)
-    [[ -n $next ]] || break
+    if [[ -z $next ]] && $is_set_up; then return; fi
     read -r state namespace name uid <<<"$next"
     [[ $next == "$last" ]] || since=$SECONDS
     [[ $uid == "${last##* }" ]] || progress=$SECONDS
@@ -40,22 +87,38 @@ roll_out() {
       failures=0
     elif [[ $state == failing ]] && ((++failures > 25)); then
       give_up "$name does not start (\`kubectl -n $namespace describe pod $name-0\`, \`fabkube logs $name\`)"
-    elif ((SECONDS - progress > TIMEOUT)); then
-      give_up "the network did not become ready within $TIMEOUT seconds: $name is $state"
+    elif $is_set_up && ((SECONDS - since > PATIENCE)); then
+      check_hope "$state" "$name"
     fi
+    ((SECONDS - progress <= TIMEOUT)) ||
+      give_up "the network did not become ready within $TIMEOUT seconds: $name is $state"
     # Unlike a plain `sleep`, this lets a deleted Job end at once.
     sleep 2 &
     wait $!
   done
-  wait "$1"
 }
 
-# A working node waits until the set-up has checked the orderers, because one that has lost its
-# volume is ready but has no vote. It also waits until the previous node has found the others.
+# Stops for the states that waiting does not cure. Usage: check_hope STATE NODE
+check_hope() {
+  case $1 in
+    missing) give_up "$(with_nodes missing_nodes)" ;;
+    refusing) give_up "$2 runs, but delivers no blocks (\`fabkube logs $2\`)" ;;
+    needed) refuse "too few orderers of other companies answer, so a restart of $2 could cost the quorum" ;;
+  esac
+}
+
+# A working node waits until the set-up has compared the network with the files. A state must also
+# last: an orderer delivers blocks until it has missed the leader, and an election takes some seconds.
 # Usage: may_restart STATE NAMESPACE SECONDS_IN_THIS_STATE
 may_restart() {
   [[ $2 == "$NAMESPACE" ]] || return
-  [[ $1 == stuck ]] || [[ $1 == outdated && -e $work/may-restart && $3 -ge 6 ]]
+  case $1 in
+    stuck) ;;
+    outdated) [[ -e $work/may-restart && $3 -ge 8 ]] ;;
+    useless) (($3 >= 8)) ;;
+    leaderless) (($3 >= 30)) ;;
+    *) false ;;
+  esac
 }
 
 # Looks again, because another Job may have restarted a node before this one got the Lease.

@@ -15,6 +15,10 @@ is_recorded() {
   [[ $(<"$work/$channel.record") != null ]]
 }
 
+if_recorded() {
+  if is_recorded; then "$@"; fi
+}
+
 # Stops if the files differ from the record in anything but everyday edits.
 check_record() {
   local newer obstacle of_apply removed edits

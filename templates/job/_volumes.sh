@@ -44,6 +44,44 @@ fetch_note() {
     with_claims 'if is_abandoned($map[0]; $claims) then null else $map[0] end' --slurpfile map /dev/stdin
 }
 
+# A volume without a mark is new, or was restored from a snapshot. If it has ledgers, it gets a mark
+# only if one of them has the first block of the files.
+compare_unmarked_volumes() {
+  local name address admin channels
+  with_claims '[$claims.items[] | select(any(mark; true)).metadata.name] as $marked
+    | own_nodes | "data-\(.name)-0" as $claim | select($network.claims[$claim] and ($claim | IN($marked[]) | not))
+    | "\(.name) \(.address) \(if .role == "peer" then "peer" else .admin // "none" end)"' |
+    while read -r name address admin; do
+      case $admin in
+        peer) channels=$(peer_at "$address" channel list | sed 1d) ;;
+        # Without an admin endpoint, it has a system channel, which comes first.
+        none) channels=$(get '.channels[0].name') ;;
+        *) channels=$(ask_orderer "$admin" '' | jq -r '(.systemChannel, .channels[]?).name // empty') ;;
+      esac
+      [[ -z $channels ]] || compare_ledgers "$name" "$address" "$admin" "$channels"
+    done
+}
+
+# Usage: compare_ledgers NODE ADDRESS ADMIN_ENDPOINT CHANNELS
+compare_ledgers() {
+  local channel='' wanted index block=$work/block.$BASHPID
+  for channel in $4; do
+    [[ -e $work/$channel.entry ]] || continue
+    wanted=$(get 'channel.first_bytes // empty')
+    index=$(get 'channel.orderers | map(.address) | index($address) // empty' --arg address "$2")
+    if [[ -n $wanted && $3 == peer ]]; then
+      peer_at "$2" channel fetch 0 "$block" --channelID "$channel" || ((waited >= PATIENCE)) || return
+    elif [[ -n $wanted && -n $index ]]; then
+      at_orderer "$index" channel fetch 0 "$block" || ((waited >= PATIENCE)) || return
+    fi
+    [[ -s $block ]] || continue
+    [[ $(head --bytes 36 "$block" | base64) != "$wanted" ]] || return 0
+    stop_for_other_network "the volume data-$1-0 has the ledgers"
+  done
+  channel=''
+  refuse "the volume data-$1-0 has ledgers that this Job cannot compare with your files"
+}
+
 mark_volumes() {
   local missing name patch
   check_owner

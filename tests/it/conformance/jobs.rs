@@ -16,7 +16,7 @@ use std::time::Instant;
 pub const ALL: &[&str] = &["records=$RECORDS; main"];
 
 /// Steps of a Job, for channels that a test also changes by hand. They find no record.
-pub const ORDERERS: &str = "for_each_channel check_channel; for_each_channel join_orderers";
+pub const ORDERERS: &str = "for_each_channel join_orderers";
 pub const PEERS: &str = "for_each_channel set_up_channel";
 pub const CHANNELS: &[&str] = &[ORDERERS, PEERS];
 pub const CHAINCODES: &[&str] = &["for_each_org '.orgs | keys[]' install_packages
@@ -70,12 +70,13 @@ next_node() { :; }
 check_owner() { :; }
 check_sizes() { :; }
 restart_foreign_nodes() { :; }
+compare_unmarked_volumes() { :; }
 mark_volumes() { :; }
 echo '{"items": []}' >"$work/claims"
 
 copy_files
 copy_files() { :; }
-sed -i "s|$KEYS|$TMPDIR&|g" "$files/network.json"
+sed -i "s|$KEYS|$TMPDIR&|g" "$work/network.json"
 for name in $(get '.channels[].name'); do echo null >"$work/$name.record"; done
 trap finish EXIT
 "#;

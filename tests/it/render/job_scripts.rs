@@ -264,7 +264,7 @@ fn a_definition_is_replaced_only_if_it_is_recorded_and_not_newer_with_jq() {
 #[ignore = "needs jq"]
 fn the_state_of_a_node_follows_from_its_pod_with_jq() {
     let job = Job::new();
-    let next = "next_node | cut -d ' ' -f 1,3";
+    let next = "ask_for_blocks() { :; }; check_record; next_node | cut -d ' ' -f 1,3";
     // The recorded network had other keys.
     assert_eq!(job.prints(next), "unapplied orderer-orderer0");
     let mut sets = job.answer("statefulsets");
@@ -301,7 +301,7 @@ fn nodes_restart_one_by_one_and_orderers_first_with_jq() {
     let job = Job::new();
     // Two orderers, of which the second is in another namespace, and two peers.
     let choose = r#"get '.nodes[:1] + .nodes | .[1].namespace = "other"
-        | [to_entries[] | .value + {key, state: ($states / " ")[.key]}] | next_node("p").key'"#;
+        | [to_entries[] | .value + {key, state: ($states / " ")[.key]}] | next_node("p"; []).key'"#;
     for (states, next) in [
         ("outdated outdated outdated outdated", "0"),
         ("outdated current failing current", "0"),
@@ -309,6 +309,7 @@ fn nodes_restart_one_by_one_and_orderers_first_with_jq() {
         ("outdated stuck current current", "1"),
         ("current outdated outdated outdated", "1"),
         ("current current outdated outdated", "2"),
+        ("current missing outdated outdated", "2"),
         ("current current outdated failing", "3"),
         ("starting current outdated stuck", "3"),
     ] {
@@ -318,6 +319,109 @@ fn nodes_restart_one_by_one_and_orderers_first_with_jq() {
             "{states}"
         );
     }
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn no_restart_of_an_orderer_costs_the_quorum_with_jq() {
+    let job = Job::new();
+    // Each orderer has the state of its pod, and its answer to a request for the newest block.
+    let choose = r#"get '[$all / " " | to_entries[] | {name: "o\(.key)", words: (.value / "=")}]
+        | map({namespace: "p", name, role: "orderer", state: .words[0], answer: .words[1]})
+        | {consenters: 3, quorum: 2, refusing_peers: [], orderers: map({node: id, answer})} as $channel
+        | map(select(.state != "external")) as $own
+        | ($channel | .orderers[$own | length:][].node = null) as $channel
+        | $own | next_node("p"; [$channel]) // {} | "\(.state) \(.name)"'"#;
+    for (orderers, next) in [
+        ("current=7 current=7 current=7", "null null"),
+        ("current=7 outdated=7 outdated=7", "outdated o1"),
+        ("current=7 outdated=99 outdated=99", "lagging o0"),
+        ("current=BAD_REQUEST outdated=7 outdated=7", "refusing o0"),
+        ("current=7 current=7 current=BAD_REQUEST", "refusing o2"),
+        (
+            "current=SERVICE_UNAVAILABLE outdated=7 outdated=7",
+            "silent o0",
+        ),
+        ("outdated=7 missing=timeout outdated=7", "missing o1"),
+        ("outdated=7 outdated=7 outdated=BAD_REQUEST", "useless o2"),
+        (
+            "current=7 outdated=FORBIDDEN outdated=FORBIDDEN",
+            "useless o1",
+        ),
+        (
+            "current=7 missing=timeout outdated=BAD_REQUEST",
+            "missing o1",
+        ),
+        (
+            "missing=timeout outdated=SERVICE_UNAVAILABLE current=SERVICE_UNAVAILABLE",
+            "leaderless o1",
+        ),
+        ("outdated=7 external=7 external=FORBIDDEN", "outdated o0"),
+        ("outdated=7 external=7 external=timeout", "needed o0"),
+    ] {
+        let found = job.prints(&format!("{choose} --arg all '{orderers}'"));
+        assert_eq!(found, next, "{orderers}");
+    }
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn an_error_that_waiting_cannot_cure_ends_the_job_early_with_jq() {
+    let job = Job::new();
+    let limits = "TIMEOUT=1 PATIENCE=0 PAUSE=0.2";
+    job.stops(
+        &format!("{limits} await denied fail HTTP 403"),
+        "denied: HTTP 403",
+    );
+    job.stops(
+        &format!("{limits} await busy fail HTTP 503"),
+        "busy within 1 seconds",
+    );
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn a_peer_that_joins_by_a_snapshot_is_left_to_apply_with_jq() {
+    let job = Job::new();
+    job.0
+        .append("values.yaml", "orgs: {Org1: {peer: {joinBy: snapshot}}}\n");
+    let crypto_config = job.0.read("crypto-config.yaml");
+    let more_peers = crypto_config.replace("Template: {Count: 1}", "Template: {Count: 2}");
+    job.0.write("crypto-config.yaml", &more_peers);
+    job.render();
+    let join = "peer_at() { :; }; org=org1; join_peer $(get 'org.peers[1]')";
+    job.run(&format!("is_new=true; {join}")).ok();
+    job.stops(&format!("is_new=false; {join}"), "`joinBy: snapshot`");
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn a_volume_without_a_mark_is_compared_with_jq() {
+    let job = Job::new();
+    let compare = |block: &str| {
+        format!(
+            "peer_at() {{ [[ $3 == list ]] && printf 'Channels:\\nmychannel\\n' || cp {block} $5; }}
+            org=org1 channel=; compare_unmarked_volumes"
+        )
+    };
+    job.run(&compare("files/mychannel.block")).ok();
+    job.stops(&compare("checksum"), "FK0920");
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn an_upgrade_without_its_arguments_stops_before_any_approval_with_jq() {
+    let job = Job::new();
+    let compare = "check_record; chaincode=assets; check_origin() { :; }; compare_definition";
+    job.0.write("answers/--instantiated.json", "");
+    let with_init = "      initRequired: true\n      initArguments: [Create]\n";
+    job.0.append("network.yaml", with_init);
+    job.render();
+    job.stops(compare, "upgradeArguments");
+
+    job.0.append("network.yaml", "      upgradeArguments: []\n");
+    job.render();
+    job.run(compare).ok();
 }
 
 #[test]

@@ -13,6 +13,7 @@ mod stored;
 mod testing;
 
 pub use config::membership::Membership;
+pub(crate) use config::membership::{bft_quorum, raft_quorum};
 pub use config::outline::Outline;
 pub use config::policy::{
     commit_policy, endorsement, endorsement_rule, implicit_collection_policies, msp_ids,

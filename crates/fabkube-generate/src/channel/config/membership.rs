@@ -69,8 +69,7 @@ impl Membership {
         u64::from(self.is_bft() && role == Role::Orderer)
     }
 
-    /// How many consenters must agree; `None` for Solo and Kafka. For BFT, see fabric
-    /// `common/policies/bft.go`, ComputeBFTQuorum.
+    /// How many consenters must agree; `None` for Solo and Kafka.
     pub fn quorum(&self) -> Option<usize> {
         self.quorum_of(self.consenters.len())
     }
@@ -78,9 +77,18 @@ impl Membership {
     /// The same for another number of consenters.
     pub fn quorum_of(&self, all: usize) -> Option<usize> {
         match &*self.consensus {
-            ETCDRAFT => Some(all / 2 + 1),
-            BFT => Some((all + all.saturating_sub(1) / 3 + 1).div_ceil(2)),
+            ETCDRAFT => Some(raft_quorum(all)),
+            BFT => Some(bft_quorum(all)),
             _ => None,
         }
     }
+}
+
+pub(crate) fn raft_quorum(consenters: usize) -> usize {
+    consenters / 2 + 1
+}
+
+/// fabric `common/policies/bft.go`, ComputeBFTQuorum.
+pub(crate) fn bft_quorum(consenters: usize) -> usize {
+    (consenters + consenters.saturating_sub(1) / 3 + 1).div_ceil(2)
 }

@@ -6,12 +6,17 @@ use super::files::Files;
 use crate::channel::{self, Current, EditablePart, Faults, Part, Start};
 use crate::desired::{self, Digests, joins, plain};
 use crate::pipeline::bundle::BundleContent;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::{
-    Channel, CreatedBy, MspSource, Network, Org, OrgKind, OrgRoot, Problems, Rule, Stop, names,
+    Channel, Consensus, CreatedBy, MspSource, Network, Org, OrgKind, OrgRoot, Problems, Rule, Stop,
+    names,
 };
 use serde::Serialize;
 use serde_json::Value;
 use std::collections::BTreeMap;
+
+/// The length of the encoded header of a first block.
+const HEADER: usize = 36;
 
 /// A channel, for the Job of one namespace. Orgs are named as in the document's `orgs`.
 #[derive(Serialize)]
@@ -24,6 +29,9 @@ pub(super) struct ChannelEntry<'a> {
     digests: &'a Digests,
     /// The digests with which a new channel differs.
     start: Digests,
+    /// The first bytes of its first block, which contain its hash, in base64. `None` if a transaction
+    /// creates the channel.
+    first_bytes: Option<String>,
     is_bft: bool,
     is_shared: bool,
     /// Those whose nodes have its ledger.
@@ -39,6 +47,11 @@ pub(super) struct ChannelEntry<'a> {
     first_anchors: Vec<&'a str>,
     /// External ones come last.
     orderers: Vec<OrdererEntry>,
+    /// The number of its consenters, including those of other companies; with Solo and Kafka, of its
+    /// orderers.
+    consenters: usize,
+    /// How many of them must agree on a block.
+    quorum: usize,
     parts: Vec<PartEntry<'a>>,
     chaincodes: Vec<ChaincodeEntry<'a>>,
 }
@@ -47,6 +60,8 @@ pub(super) struct ChannelEntry<'a> {
 struct OrdererEntry {
     #[serde(flatten)]
     endpoint: Endpoint,
+    /// `NAMESPACE/NAME`, unless it is external.
+    node: Option<String>,
     /// Whether it is a consenter that the Job of another namespace joins.
     is_awaited: bool,
 }
@@ -75,6 +90,7 @@ pub(super) struct PreparedChannel<'a> {
     desired: &'a desired::Channel,
     faults: &'a Faults,
     digests: Digests,
+    first_bytes: Option<String>,
     start: Start,
     /// The project's orgs in its configuration.
     members: Vec<&'a Org>,
@@ -96,6 +112,7 @@ impl<'a> PreparedChannel<'a> {
         let configs = &content.payload.configs;
 
         let mut files = Files::new();
+        let mut first_bytes = None;
         let start = if channel.created_by == CreatedBy::Transaction {
             let creation = channel::without_time(&channel::channel_creation(channel)?)?;
             files.insert(format!("{name}.tx"), creation);
@@ -105,6 +122,9 @@ impl<'a> PreparedChannel<'a> {
             Start::of_transaction(system, &configs[name])
         } else {
             let block = &content.payload.genesis_artifacts[name];
+            first_bytes = block
+                .get(..HEADER)
+                .map(|bytes| BASE64_STANDARD.encode(bytes));
             if channel.created_by == CreatedBy::Block {
                 files.insert(format!("{name}.block"), block.clone());
             }
@@ -136,6 +156,7 @@ impl<'a> PreparedChannel<'a> {
             desired,
             faults: &faults[name],
             digests: Digests::new(desired, &content.desired, &content.payload),
+            first_bytes,
             setters: setters(network, channel, &members, &start.parts),
             start,
             members,
@@ -167,12 +188,15 @@ impl<'a> PreparedChannel<'a> {
             org.namespace == namespace && channel.created_by == CreatedBy::Transaction
         });
         let parts = self.start.parts.iter().zip(&self.setters);
+        let orderers = self.orderers(namespace);
+        let (consenters, quorum) = self.quorum().unwrap_or((orderers.len(), 1));
         Some(ChannelEntry {
             name: &channel.name,
             record: names::digests(&network.name, &channel.name),
             record_of_apply: names::record(&network.name, &channel.name),
             digests: &self.digests,
             start: Digests::of_subjects(&self.start.differences),
+            first_bytes: self.first_bytes.clone(),
             is_bft: desired.is_bft,
             is_shared: !desired.others.is_empty(),
             orgs,
@@ -185,7 +209,9 @@ impl<'a> PreparedChannel<'a> {
             signers: named(&|_| true),
             creator: creator.map(|org| &*org.name),
             first_anchors: named(&|org| self.files.contains_key(&anchors_file(org, channel))),
-            orderers: self.orderers(namespace),
+            orderers,
+            consenters,
+            quorum,
             parts: parts
                 .filter_map(|(part, setter)| self.part(part, *setter, namespace))
                 .collect(),
@@ -227,6 +253,20 @@ impl<'a> PreparedChannel<'a> {
         })
     }
 
+    /// The number of consenters, and how many must agree. `None` for Solo and Kafka.
+    fn quorum(&self) -> Option<(usize, usize)> {
+        // A profile without orderers gets those of the system channel.
+        let system = self.network.system_channel();
+        let inherited = system.and_then(|system| system.config.consensus());
+        let consensus = self.channel.config.consensus().or(inherited)?;
+        let consenters = consensus.consenters().len();
+        match consensus {
+            Consensus::Solo | Consensus::Kafka { .. } => None,
+            Consensus::Raft { .. } => Some((consenters, channel::raft_quorum(consenters))),
+            Consensus::Bft { .. } => Some((consenters, channel::bft_quorum(consenters))),
+        }
+    }
+
     fn orderers(&self, namespace: &str) -> Vec<OrdererEntry> {
         let mut all = Vec::new();
         for org in self
@@ -240,6 +280,7 @@ impl<'a> PreparedChannel<'a> {
                 if is_consenter || self.desired.consenters.is_empty() {
                     all.push(OrdererEntry {
                         endpoint: Endpoint::of_node(org, node),
+                        node: Some(format!("{}/{}", node.namespace, node.name)),
                         is_awaited: is_consenter && org.namespace != namespace,
                     });
                 }
@@ -272,6 +313,7 @@ impl<'a> PreparedChannel<'a> {
                 };
                 all.push(OrdererEntry {
                     endpoint,
+                    node: None,
                     is_awaited: false,
                 });
             }

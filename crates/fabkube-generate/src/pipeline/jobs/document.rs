@@ -9,7 +9,7 @@ use crate::render::Object;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::agent::{Agent, admin_folder};
 use fabkube_model::{
-    Labels, Lifecycle, Listener, Network, Org, OrgRoot, Role, ServicePort, Tls, names,
+    JoinBy, Labels, Lifecycle, Listener, Network, Org, OrgRoot, Role, ServicePort, Tls, names,
 };
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -54,6 +54,15 @@ struct NodeEntry<'a> {
     namespace: &'a str,
     name: &'a str,
     role: &'static str,
+    org: &'a str,
+    /// `host:port`.
+    address: &'a str,
+    /// The same for the admin endpoint of an orderer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    admin: Option<String>,
+    /// Whether it takes a snapshot of another peer, which only `apply` can copy.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    joins_by_snapshot: bool,
     /// The file with the TLS root certificates of its org.
     root: String,
     /// Of its StatefulSet, if that is in the Job's namespace.
@@ -73,8 +82,6 @@ struct OrgEntry<'a> {
     tls_options: Vec<String>,
     /// `host:port` of each.
     peers: Vec<&'a str>,
-    /// `host:port` of each admin endpoint.
-    orderers: Vec<String>,
     packages: Vec<PackageEntry<'a>>,
 }
 
@@ -179,6 +186,7 @@ fn nodes<'a>(network: &'a Network, namespace: &str, objects: &'a [Object]) -> Ve
         .map(|object| (&object.manifest.name, &object.checksum))
         .collect();
 
+    let has_snapshots = network.fabric_version.features().snapshots;
     let mut nodes: Vec<_> = network.nodes().collect();
     nodes.sort_by_key(|node| node.role != Role::Orderer);
     nodes
@@ -187,6 +195,11 @@ fn nodes<'a>(network: &'a Network, namespace: &str, objects: &'a [Object]) -> Ve
             namespace: &node.namespace,
             name: &node.name,
             role: node.role.as_str(),
+            org: &network.org(node.id.org()).name,
+            address: &node.address,
+            admin: ServicePort::to(Listener::Admin, &node.service_ports)
+                .map(|port| format!("{}:{port}", node.host)),
+            joins_by_snapshot: node.join_by == JoinBy::Snapshot && has_snapshots,
             root: OrgRoot::of(network.org(node.id.org())).file,
             checksum: checksums
                 .get(&node.name)
@@ -200,10 +213,6 @@ fn org_entry<'a>(network: &Network, org: &'a Org, content: &'a BundleContent) ->
     let folder = admin_folder(org);
     let has_tls = network.tls == Tls::On;
     let peers = org.nodes.iter().filter(|node| node.role == Role::Peer);
-    let orderers = org.nodes.iter().filter_map(|node| {
-        let port = ServicePort::to(Listener::Admin, &node.service_ports)?;
-        Some(format!("{}:{port}", node.host))
-    });
     let packages = content
         .packages
         .iter()
@@ -233,7 +242,6 @@ fn org_entry<'a>(network: &Network, org: &'a Org, content: &'a BundleContent) ->
             format!("--keyfile={folder}/tls/tls.key"),
         ],
         peers: peers.map(|node| &*node.address).collect(),
-        orderers: orderers.collect(),
         packages: packages
             .map(|packed| PackageEntry {
                 id: &packed.package.id,

@@ -71,13 +71,10 @@ impl JobRenderer<'_> {
             .job(&job, of_agent, &scripts.without_contents());
         let draft = renderer.scope(&draft, &mut Problems::new());
 
-        let mut others = network.org_namespaces();
-        others.retain(|namespace| *namespace != job.workload.namespace);
-        let of_network = self.objects.iter().filter(|Object { manifest, .. }| {
-            let namespace = manifest.namespace.as_deref().unwrap_or_default();
-            // Pods have checksums of their Secrets.
-            !others.contains(&namespace) && !manifest.is_secret()
-        });
+        // Pods have checksums of their Secrets. Other namespaces count, because a mistake there can
+        // fail this Job, which has to run again after the correction.
+        let of_network = self.objects.iter();
+        let of_network = of_network.filter(|object| !object.manifest.is_secret());
         let mut hash = Sha256::new_with_prefix(&scripts.checksum);
         for object in of_network.chain(&objects).chain(&draft) {
             hash.update(&object.checksum);

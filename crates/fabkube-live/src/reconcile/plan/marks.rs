@@ -3,12 +3,14 @@
 use super::draft::Plan;
 use super::planner::Planner;
 use crate::reconcile::action::{Action, Effect, Step, Wait};
+use fabkube_generate::desired::Node;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {
     pub(super) fn with_marks(&self, mut plan: Plan) -> Plan {
-        // A volume from an earlier fabkube has ledgers but no mark, and may be of another network.
-        // If a node had shown another first block, the plan would have been refused.
+        // A volume that was restored from a snapshot has ledgers but no mark, and may be of another
+        // network. If a node had shown another first block, the plan would have been refused. A node
+        // that lacks the first block is compared with the others by a later one.
         let nodes = self.observed.nodes.values();
         let has_seen_first_block = nodes
             .flat_map(|node| node.ledgers.iter().flatten())
@@ -23,8 +25,8 @@ impl Planner<'_> {
             };
             let found = found.mark.as_ref();
             let mark = mark.after(found);
-            let is_own =
-                found.is_some() || has_seen_first_block || self.observed.has_no_ledgers(node);
+            let is_compared = has_seen_first_block && self.has_shown_blocks(node);
+            let is_own = found.is_some() || is_compared || self.observed.has_no_ledgers(node);
             if is_own && found != Some(&mark) {
                 waiting.insert(&node.key);
                 let action = Action::Mark { claim, mark };
@@ -37,5 +39,12 @@ impl Planner<'_> {
             }
         }
         plan
+    }
+
+    fn has_shown_blocks(&self, node: &Node) -> bool {
+        let channels = node.channels.iter();
+        let mut ledgers = channels.filter_map(|channel| self.observed.ledger(node, channel));
+        !self.is_damaged(node)
+            && ledgers.any(|ledger| ledger.genesis.is_some() || !ledger.blocks.is_empty())
     }
 }

@@ -19,9 +19,6 @@ pub const KEYS: &str = "/etc/fabkube";
 /// Where the CronJob mounts the claim for backups.
 const BACKUPS: &str = "/backups";
 
-/// The time in which the scripts must set up or restart 20 nodes, in seconds.
-const JOB_DEADLINE: usize = 3600;
-
 /// The operator's port for probes and metrics.
 pub const PORT: u16 = 9443;
 
@@ -80,8 +77,6 @@ pub enum Kind {
     Scripts {
         /// The image of the network's peers, if it has any.
         peer_image: Option<Image>,
-        /// In seconds. It ends a Job whose container never starts; each step has a shorter limit.
-        deadline: usize,
     },
     /// Of Argo.
     Workflow,
@@ -175,7 +170,6 @@ impl Network {
         let peers = self.orgs.iter().find(|org| org.has_peers());
         let scripts = Kind::Scripts {
             peer_image: peers.map(|org| org.nodes[0].image.clone()),
-            deadline: JOB_DEADLINE * (1 + self.nodes().count() / 20),
         };
         let (kind, image) = match &self.agents.image {
             Some(image) => (Kind::Job, image),

@@ -83,6 +83,13 @@ fn an_empty_volume_is_marked_before_the_join_and_unknown_ledgers_are_not() {
 }
 
 #[test]
+fn only_the_volumes_whose_ledgers_were_compared_get_a_mark() {
+    let mut case = with_blocks(Case::running());
+    case.ledger("o0").genesis = Some(Vec::new());
+    assert_eq!(case.ready(), ["mark volume: o0"]);
+}
+
+#[test]
 fn the_owner_restarts_nodes_with_foreign_keys_without_a_quorum() {
     let mut case = marked();
     case.observed.authorities = [(key("msp"), ["theirs".into()].into())].into();
