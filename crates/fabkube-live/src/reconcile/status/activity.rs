@@ -4,7 +4,7 @@ use super::{Cause, Diagnosis};
 use crate::reconcile::history::{Entry, Outcome};
 use crate::reconcile::observed::{Job, JobState};
 use crate::reconcile::owner::Owner;
-use fabkube_generate::desired::Key;
+use fabkube_generate::desired::{Digests, Key};
 use fabkube_model::{Code, names};
 use std::slice;
 
@@ -32,6 +32,11 @@ impl<'a> Diagnosis<'a> {
         if operated.is_empty() {
             for (namespace, job) in &activity.jobs {
                 self.job(namespace, job);
+            }
+            if activity.holders.is_empty() && self.is_unfinished() {
+                let message = "an earlier change is unfinished, so the Jobs accept no manifests";
+                let help = format!("run {} with the newest files", self.commands.deploy());
+                self.report(&desired.name, Cause::Outdated.finding(message, help));
             }
         }
 
@@ -64,6 +69,12 @@ impl<'a> Diagnosis<'a> {
         }
     }
 
+    /// Whether a run has begun a change, so that the Jobs accept no files.
+    fn is_unfinished(&self) -> bool {
+        let mut digests = self.observed.inventory.digests.values();
+        digests.any(Digests::is_unfinished)
+    }
+
     fn job(&mut self, namespace: &str, job: &Job) {
         let logs = self.commands.logs("job");
         let kubectl = |verb: &str| {
@@ -93,11 +104,17 @@ impl<'a> Diagnosis<'a> {
             }
             JobState::Failed(reason) => {
                 let message = format!("the Job in `{namespace}` has failed");
-                let help = format!(
-                    "do what it says, or see {logs}; to repeat it, run {}, and apply the \
-                     manifests again",
-                    kubectl("delete")
-                );
+                let deploy = self.commands.deploy();
+                // The same Job would only say that again.
+                let help = if reason.contains(": run `fabkube apply`") || self.is_unfinished() {
+                    format!("run {deploy}")
+                } else {
+                    format!(
+                        "correct the cause, and run {deploy}; or run {}, and apply the manifests \
+                         again",
+                        kubectl("delete")
+                    )
+                };
                 Cause::JobFailed
                     .finding(message, help)
                     .with_details(slice::from_ref(reason))

@@ -28,6 +28,9 @@ const OTHER_PLATFORM: &[&str] = &[
     "no matching manifest",
 ];
 
+/// How Go and Erlang report a full volume.
+const FULL_DISK: &[&str] = &["no space left", "disk quota exceeded", "enospc"];
+
 /// How the scheduler reports machines that cannot reach a local volume.
 const LOCAL_VOLUME: &[&str] = &[
     "volume node affinity",
@@ -82,6 +85,17 @@ impl Diagnosis<'_> {
                 if pod.mentions(OTHER_PLATFORM) =>
             {
                 self.other_platform()
+            }
+            PodState::Crashing { container, .. } if pod.mentions(FULL_DISK) => {
+                let help = format!(
+                    "raise `storage.size` of `{container}` in values.yaml, and run {deploy}"
+                );
+                let message = format!("the volume of the container `{container}` is full");
+                return Some(
+                    Cause::Crashing
+                        .finding(message, help)
+                        .with_details(&pod.details),
+                );
             }
             PodState::NoImage { image } => self.no_image(pod, image),
             PodState::Crashing {
