@@ -7,7 +7,7 @@ use super::{
 use crate::crypto::{self, Usage, Wallet};
 use fabkube_model::{
     Consensus, Content, CreatedBy, Lifecycle, Listener, Network, OrgId, ServicePort, StateDatabase,
-    Storage, Tls, names,
+    Storage, Tls, backup, names,
 };
 use fabkube_model::{Defined, defined};
 use std::collections::{BTreeMap, BTreeSet};
@@ -60,6 +60,10 @@ impl Desired {
                 certificates: certificates.collect(),
                 partner_namespaces: partner_namespaces(network),
                 job_secrets: job_secrets(network),
+                backup_claim: match &network.agents.backups.store {
+                    backup::Store::Claim { name } => Some(name.clone()),
+                    _ => None,
+                },
                 jobs_run_loop: network.agents.has_jobs && network.agents.image.is_some(),
                 jobs: BTreeSet::new(),
             },

@@ -129,6 +129,10 @@ impl Live {
 
         for namespace in namespaces {
             for (key, claim) in self.cluster.claims(namespace, &[]).await? {
+                // It may have the labels of a copied claim, and must outlive the ledgers.
+                if self.desired.local.backup_claim.as_ref() == Some(&key.name) {
+                    continue;
+                }
                 let workload = Key::new(namespace, &claim.app);
                 let is_named_after_it = workload.is_owner_of(&key.name);
                 if claim.network == self.desired.name

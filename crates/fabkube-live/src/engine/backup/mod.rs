@@ -78,16 +78,14 @@ pub(crate) struct Run<'a> {
     stopped: RefCell<Vec<&'a Workload>>,
 }
 
-async fn stateful_set(cluster: &Cluster, key: &Key) -> Result<StatefulSet, Error> {
+/// `help` is for a StatefulSet that is not deployed.
+async fn stateful_set(cluster: &Cluster, key: &Key, help: &str) -> Result<StatefulSet, Error> {
     match cluster.stateful_set(key).await {
         Err(cluster::Error::NotFound(_)) => {
             let message = format!(
                 "`{key}` is not deployed in the namespace `{}`",
                 key.namespace
             );
-            let help = "run `fabkube apply`; before a restore from a claim, start only the nodes: \
-                        `fabkube render --set jobs.enabled=false,operator.enabled=false | kubectl \
-                        apply -f -`";
             Err(Problem::new(Code::UnusableBackup, message)
                 .help(help)
                 .into())
@@ -168,7 +166,7 @@ impl<'a> Run<'a> {
         let mut claims = BTreeSet::new();
         let sets = self.live.desired.stateful_sets();
         for wanted in sets.filter(|set| !missing.contains(&set.key)) {
-            let set = &stateful_set(&self.live.cluster, &wanted.key).await?;
+            let set = &stateful_set(&self.live.cluster, &wanted.key, "run `fabkube apply`").await?;
             claims.extend(set.claims(wanted.stateful_pods));
         }
         Ok(claims)

@@ -169,7 +169,11 @@ impl Store {
             .iter()
             .find(|node| node.key.namespace == *namespace)
             .ok_or_else(|| Error::Store(format!("the namespace `{namespace}` has no node")))?;
-        let set = super::stateful_set(&cluster, &node.key).await?;
+        // With their Job, the nodes would take transactions that a restore then deletes.
+        let help = "a claim can only be read beside the nodes, so start them without their Job: \
+                    `fabkube render --set jobs.enabled=false,operator.enabled=false | kubectl apply \
+                    -f -`";
+        let set = super::stateful_set(&cluster, &node.key, help).await?;
         let pod = cluster
             .mount(&set, "data", name, HELPER_LIMIT, HELPER_LIMIT)
             .await
