@@ -6,6 +6,7 @@ use fabkube_generate::{
 };
 use fabkube_model::{
     CreatedBy, FabricVersion, JoinBy, Lifecycle, Place, Principal, PrincipalRole, Role, Rule,
+    Storage,
 };
 use fabric_proto::msp::MspPrincipal;
 use fabric_proto::policies::SignaturePolicyEnvelope;
@@ -30,6 +31,8 @@ pub(crate) struct Files {
     pub batch_size: usize,
     /// Stands for all settings of pods.
     pub setting: usize,
+    /// The StorageClass of all volumes. They are created without one.
+    pub class: Option<&'static str>,
     /// Of the chaincode `cc`, which all channels have.
     pub version: usize,
     /// Whether the org `b` may read its collection.
@@ -82,6 +85,7 @@ impl Default for Files {
             consensus: "etcdraft",
             batch_size: 0,
             setting: 0,
+            class: None,
             version: 1,
             shares_data: false,
             keys: BTreeMap::new(),
@@ -275,6 +279,22 @@ impl Files {
         }
     }
 
+    /// Only those that have a class.
+    fn volumes(&self) -> Vec<desired::Volume> {
+        let Some(class) = self.class else {
+            return Vec::new();
+        };
+        let volume = |node: &String| desired::Volume {
+            workload: key(node),
+            name: "data",
+            storage: Storage {
+                size: String::new(),
+                class: Some(class.into()),
+            },
+        };
+        self.nodes().iter().map(volume).collect()
+    }
+
     /// `blocks` has the configuration in the genesis block of each channel.
     pub(crate) fn desired(&self, blocks: &BTreeMap<&str, Config>) -> Desired {
         let workloads = self.workloads();
@@ -300,7 +320,10 @@ impl Files {
             backup_key: None,
             cluster_domain: String::new(),
             allowed: BTreeSet::new(),
-            local: desired::Local::default(),
+            local: desired::Local {
+                volumes: self.volumes(),
+                ..desired::Local::default()
+            },
             limits: RunLimits {
                 mode: Mode::WithManifests(self.objects()),
                 signers: self

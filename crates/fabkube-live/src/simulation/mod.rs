@@ -10,6 +10,7 @@ mod cluster;
 mod faults;
 pub(crate) mod files;
 mod histories;
+mod obedient;
 mod old_pipeline;
 mod runs;
 mod world;
