@@ -10,11 +10,22 @@ use std::time::{Duration, Instant};
 
 pub const REPOSITORY: &str = env!("CARGO_MANIFEST_DIR");
 
+/// How the files reach the network.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Way {
+    /// The pipe, with a Job that runs scripts.
+    Scripts,
+    /// The pipe, with a Job that runs fabkube's image.
+    Image,
+    Apply,
+}
+
 /// Its namespaces are deleted at the end, unless the test has failed.
 pub struct Network {
     pub name: String,
     pub files: Files,
     pub folder: PathBuf,
+    pub way: Way,
 }
 
 /// The fabkube under test.
@@ -91,6 +102,7 @@ impl Network {
             name,
             files,
             folder,
+            way: Way::Scripts,
         };
         network.write();
         network.sh("kubectl delete namespace -l $OWN");
@@ -106,7 +118,11 @@ impl Network {
     }
 
     pub fn write(&self) {
-        self.files.write(&self.folder, &self.name);
+        let mut files = self.files.clone();
+        if self.way == Way::Image {
+            files.values["fabkube"]["image"] = crate::images::fabkube();
+        }
+        files.write(&self.folder, &self.name);
     }
 
     /// Runs commands in the project. Returns their stdout, or else all of their output. `$NS` is
@@ -190,11 +206,24 @@ impl Network {
         Some(result)
     }
 
-    /// The pipe must succeed, and leave nothing to `apply` but objects that are no longer rendered.
+    /// Deploys the files in the network's way. Fails with what the Job or `apply` says.
+    pub fn deploy(&self) -> Result<(), String> {
+        match self.way {
+            Way::Scripts | Way::Image => self.pipe(),
+            Way::Apply => self.apply("").map(drop),
+        }
+    }
+
+    /// The deployment must succeed, and leave nothing to do but to delete objects that are no longer
+    /// rendered.
     #[track_caller]
     pub fn green(&self) {
         let mut watch = Watch::start(&self.name);
-        if let Err(reason) = self.pipe_while(|| watch.check()) {
+        let result = match self.way {
+            Way::Scripts | Way::Image => self.pipe_while(|| watch.check()),
+            Way::Apply => self.deploy(),
+        };
+        if let Err(reason) = result {
             panic!("{}: {reason}", self.name);
         }
         self.check_plan();
@@ -212,11 +241,11 @@ impl Network {
         });
     }
 
-    /// The pipe must fail, without a new block. Returns its reason.
+    /// The deployment must fail, without a new block. Returns its reason.
     #[track_caller]
     pub fn red(&self) -> String {
         let height = self.height();
-        let reason = self.pipe().expect_err("the pipe is green");
+        let reason = self.deploy().expect_err("the deployment is green");
         assert_eq!(self.height(), height, "{reason}");
         reason
     }

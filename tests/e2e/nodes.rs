@@ -60,6 +60,31 @@ impl Network {
         eprintln!("{}: {key}", self.name);
     }
 
+    /// Ends a node's pod, but keeps Kubernetes from replacing it, as a dead machine does.
+    pub fn hold_pod(&self, node: &str) {
+        self.set_finalizers(node, &["example.com/dead-machine"]);
+        self.sh(&format!(
+            "kubectl -n $NS delete pod {node}-0 --now --wait=false"
+        ));
+    }
+
+    /// Undoes [`Self::hold_pod`], and waits for the new pod.
+    pub fn release_pod(&self, node: &str) {
+        self.set_finalizers(node, &[]);
+        within(120, || {
+            self.try_sh(&format!(
+                "kubectl -n $NS wait pod {node}-0 --for condition=Ready"
+            ))
+        });
+    }
+
+    fn set_finalizers(&self, node: &str, finalizers: &[&str]) {
+        let patch = json!({"metadata": {"finalizers": finalizers}});
+        self.sh(&format!(
+            "kubectl -n $NS patch pod {node}-0 --type merge -p '{patch}'"
+        ));
+    }
+
     /// Gives a node an empty volume. That of its CouchDB stays.
     pub fn lose_volume(&self, node: &str) {
         self.sh(&format!(

@@ -2,9 +2,9 @@
 
 use super::controller::{self, APPLICATION, ArgoCd};
 use super::recipe;
-use crate::edits::{edit_settings, settings};
 use crate::files::Files;
 use crate::network::Network;
+use crate::scenarios::{edit_settings, settings};
 use serde_json::json;
 
 const APPLY_SECRETS: &str = "fabkube render --secrets only | kubectl apply -f -";
