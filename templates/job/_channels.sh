@@ -2,11 +2,19 @@
 
 # Stops for whatever a running channel does not allow. It changes nothing.
 check_channel() {
-  # An orderer may be down, or know only the administrator's old certificate until it restarts.
+  await "could not read the configuration" check_configuration
+  for_each_chaincode check_chaincode
+}
+
+check_configuration() {
+  check_orderers
+  compare_configuration
+}
+
+# An orderer may be down, or know only the administrator's old certificate until it restarts.
+check_orderers() {
   for_each_org 'channel.ordering_orgs[]' ask_orderers 2>/dev/null || true
   check_empty_orderers
-  await "could not read the configuration" compare_configuration
-  for_each_chaincode check_chaincode
 }
 
 # Writes a line `address height` for each orderer of an org that answers, and fails if one does not.
@@ -34,9 +42,13 @@ check_empty_orderers() {
 }
 
 join_orderers() {
-  for_each_org 'channel.ordering_orgs[]' await "an orderer did not respond" ask_orderers
+  await "an orderer did not respond" ask_all_orderers
   await "the nodes did not say whether they have the channel" check_empty_orderers
   for_each_org 'channel.ordering_orgs[]' await "an orderer did not join" join_own_orderers
+}
+
+ask_all_orderers() {
+  for_each_org 'channel.ordering_orgs[]' ask_orderers || fail_for_missing orderer
 }
 
 join_own_orderers() {
@@ -165,12 +177,9 @@ join_peers() {
 
 join_peer() {
   local channels error block=$work/block.$BASHPID
-  channels=$(peer_at "$1" channel list) || fail_for_missing_peer
+  channels=$(peer_at "$1" channel list) || fail_for_missing peer
   if ! grep --quiet --line-regexp --fixed-strings "$channel" <<<"$channels"; then
-    if ! $is_new && holds 'any(own_nodes; .address == $peer and .joins_by_snapshot) and (org.peers | length > 1)' \
-      --arg peer "$1"; then
-      refuse "the peer at $1 has \`joinBy: snapshot\`, and this Job cannot copy a snapshot"
-    fi
+    $is_new || check_no_snapshot "$1"
     peer_at "$1" channel join --blockpath "$work/$channel.first"
     say "$channel: the peer at $1 has joined the channel"
   elif error=$(peer_at "$1" channel fetch 0 "$block" --channelID "$channel" 2>&1); then
@@ -181,6 +190,18 @@ join_peer() {
     # A peer that joined from a snapshot has no first block.
     [[ $error == *"can't read the block"* ]] || fail "$error"
   fi
+}
+
+# A peer with `joinBy: snapshot` starts with the state of another peer of its org, if one has the channel.
+check_no_snapshot() {
+  local address channels
+  holds 'any(own_nodes; .address == $peer and .joins_by_snapshot)' --arg peer "$1" || return 0
+  for address in $(get 'org.peers[]'); do
+    channels=$(peer_at "$address" channel list)
+    if grep --quiet --line-regexp --fixed-strings "$channel" <<<"$channels"; then
+      refuse "the peer at $1 has \`joinBy: snapshot\`, and this Job cannot copy a snapshot"
+    fi
+  done
 }
 
 # Prints the number of the newest block. `peer` only logs it, and configtxlator cannot read all blocks.

@@ -47,7 +47,7 @@ files after \`kubectl -n $NAMESPACE delete job $JOB\`"
 # Repeats a command until it succeeds. It can read in `waited` for how many seconds it has failed.
 # Usage: await PROBLEM COMMAND...
 await() {
-  local problem=$1 errors=$work/errors.$BASHPID since='' waited=0 reported=0 hopeful=$SECONDS reason
+  local problem=$1 errors=$work/errors.$BASHPID since='' waited=0 limit=$TIMEOUT reported=0 hopeful=$SECONDS reason
   while true; do
     # In a condition, bash would ignore `set -e` for the whole command.
     "${@:2}" 2>"$errors" &
@@ -55,7 +55,10 @@ await() {
     [[ ! -e $work/failed ]] || exit 3
 
     waited=$((SECONDS - ${since:=$SECONDS}))
-    ((waited < TIMEOUT)) || give_up "$problem within $TIMEOUT seconds: $(tail -n 1 "$errors")"
+    if ((waited >= limit)); then
+      peers_catch_up || give_up "$problem within $waited seconds: $(tail -n 1 "$errors")"
+      limit=$((waited + TIMEOUT))
+    fi
     if reason=$(grep --max-count 1 --extended-regexp "$lasting" "$errors"); then
       ((SECONDS - hopeful < PATIENCE)) || give_up "$problem: $reason"
     else

@@ -2,9 +2,12 @@
 
 # Runs Fabric's `peer`, and prints only its error on stderr. Usage: peer_at ADDRESS ARGUMENT...
 peer_at() {
-  local variables log=${peer_log:-$work/log.$BASHPID}
+  local variables log=${peer_log:-$work/log.$BASHPID} program=(peer)
+  # It would wait for a block without any limit.
+  [[ $3 != fetch ]] || program=(timeout 60 peer)
   mapfile -t variables < <(get 'org.environment[]')
-  env "${variables[@]}" ${1:+CORE_PEER_ADDRESS="$1"} peer "${@:2}" 2>"$log" </dev/null && return
+  env "${variables[@]}" ${1:+CORE_PEER_ADDRESS="$1"} ${peer_root:+CORE_PEER_TLS_ROOTCERT_FILE="$peer_root"} \
+    "${program[@]}" "${@:2}" 2>"$log" </dev/null && return
   grep '^Error' "$log" >&2 || tail -n 1 "$log" >&2
   return 1
 }

@@ -61,9 +61,10 @@ def with_votes($nodes):
     elif .node or (.answer | test("FORBIDDEN|BAD_REQUEST")) then "refusing"
     else "silent" end);
 
-# A Raft orderer delivers blocks only while it knows a leader.
+# A Raft orderer delivers blocks only while it knows a leader. An external one that this Job cannot reach
+# may still vote.
 def has_quorum:
-  .consenters - ([.orderers[] | select(.vote == "silent")] | length) >= .quorum
+  .consenters - (.orderers | map(select(.vote == "silent" and (.node or (.answer | test("UNAVAILABLE"))))) | length) >= .quorum
   or ((.is_bft | not) and any(.orderers[]; .vote == "delivering"));
 
 # The node that a channel waits for before it can do without the orderer $id, or nothing. Orderers

@@ -39,7 +39,8 @@ ask_for_blocks() {
     with_nodes '.[] | select(.namespace == env.NAMESPACE and .state == "current" and (.org | IN(channel.peer_orgs[])))
       | "\(.org) \(.name) \(.address) \(.uid)"' | while read -r org name address uid; do
       [[ ! -e $work/$uid.delivers ]] || continue
-      case $(peer_at "$address" channel fetch newest /dev/null --channelID "$channel" 2>&1 && echo yes) in
+      # A peer from a snapshot says that it lacks the first block, but would wait for the newest.
+      case $(peer_at "$address" channel fetch 0 /dev/null --channelID "$channel" 2>&1 && echo yes) in
         yes) touch "$work/$uid.delivers" ;;
         *BAD_REQUEST*) echo "$name" ;;
       esac
@@ -59,15 +60,35 @@ has_manifests() {
     fail "the Secrets of the nodes have other certificates than your files"
 }
 
-# For a peer that does not answer. No chaincode can change without it.
-fail_for_missing_peer() {
-  [[ ! -e $work/nodes ]] || with_nodes 'select(any(.state == "missing" and .role == "peer")) | missing_nodes' >&2
+# Fails a step that needs each node of a role, and names those that are missing. Usage: fail_for_missing ROLE
+fail_for_missing() {
+  [[ ! -e $work/nodes ]] ||
+    with_nodes 'select(any(.state == "missing" and .role == $role)) | missing_nodes' --arg role "$1" >&2
   exit 1
+}
+
+# Whether a new peer of any namespace has got blocks since this process last asked. With a long ledger,
+# the steps that wait for it take any time.
+peers_catch_up() {
+  local file=$work/heights.$BASHPID before
+  [[ -e $work/nodes ]] || return
+  before=$(cat "$file" 2>/dev/null) || true
+  for_each_channel ask_new_peers >"$file" 2>/dev/null
+  [[ -s $file && $(<"$file") != "$before" ]]
+}
+
+ask_new_peers() {
+  local org='' address root
+  org=$(get 'channel.orgs[0]')
+  with_nodes '.[] | select(.role == "peer" and .state == "starting") | "\(.address) \(.root)"' |
+    while read -r address root; do
+      peer_root=$files/$root peer_at "$address" channel getinfo --channelID "$channel"
+    done
 }
 
 # Returns when the set-up has succeeded, and all nodes are current and work. Usage: roll_out PID_OF_SET_UP
 roll_out() {
-  local next last='' state namespace name uid since=$SECONDS progress=$SECONDS failures=0
+  local next last='' seen='' state namespace name uid since=$SECONDS progress=$SECONDS failures=0
   while true; do
     if kill -0 "$1" 2>/dev/null; then
       progress=$SECONDS
@@ -79,19 +100,21 @@ roll_out() {
     if [[ -z $next ]] && $is_set_up; then return; fi
     read -r state namespace name uid <<<"$next"
     [[ $next == "$last" ]] || since=$SECONDS
-    [[ $uid == "${last##* }" ]] || progress=$SECONDS
+    if [[ $seen != *"$uid"* ]]; then progress=$SECONDS seen+=" $uid"; fi
     last=$next
 
     if may_restart "$state" "$namespace" $((SECONDS - since)); then
       await "$name was not restarted" exclusively restart_node "$next"
-      failures=0
+      failures=0 progress=$SECONDS
     elif [[ $state == failing ]] && ((++failures > 25)); then
       give_up "$name does not start (\`kubectl -n $namespace describe pod $name-0\`, \`fabkube logs $name\`)"
     elif $is_set_up && ((SECONDS - since > PATIENCE)); then
       check_hope "$state" "$name"
     fi
-    ((SECONDS - progress <= TIMEOUT)) ||
-      give_up "the network did not become ready within $TIMEOUT seconds: $name is $state"
+    if ((SECONDS - progress > TIMEOUT)); then
+      peers_catch_up || give_up "the network did not become ready within $TIMEOUT seconds: $name is $state"
+      progress=$SECONDS
+    fi
     # Unlike a plain `sleep`, this lets a deleted Job end at once.
     sleep 2 &
     wait $!
@@ -103,6 +126,7 @@ check_hope() {
   case $1 in
     missing) give_up "$(with_nodes missing_nodes)" ;;
     refusing) give_up "$2 runs, but delivers no blocks (\`fabkube logs $2\`)" ;;
+    silent) for_each_channel check_orderers ;;
     needed) refuse "too few orderers of other companies answer, so a restart of $2 could cost the quorum" ;;
   esac
 }

@@ -64,22 +64,31 @@ compare_unmarked_volumes() {
 
 # Usage: compare_ledgers NODE ADDRESS ADMIN_ENDPOINT CHANNELS
 compare_ledgers() {
-  local channel='' wanted index block=$work/block.$BASHPID
+  local channel='' wanted index error block=$work/block.$BASHPID
   for channel in $4; do
     [[ -e $work/$channel.entry ]] || continue
     wanted=$(get 'channel.first_bytes // empty')
     index=$(get 'channel.orderers | map(.address) | index($address) // empty' --arg address "$2")
-    if [[ -n $wanted && $3 == peer ]]; then
-      peer_at "$2" channel fetch 0 "$block" --channelID "$channel" || ((waited >= PATIENCE)) || return
-    elif [[ -n $wanted && -n $index ]]; then
-      at_orderer "$index" channel fetch 0 "$block" || ((waited >= PATIENCE)) || return
+    [[ -n $wanted && ($3 == peer || -n $index) ]] || continue
+    if ! error=$(fetch_first_block "$2" "$index" "$block" 2>&1); then
+      [[ $error == *@(FORBIDDEN|NOT_FOUND)* ]] || fail "$error"
+      continue
     fi
-    [[ -s $block ]] || continue
     [[ $(head --bytes 36 "$block" | base64) != "$wanted" ]] || return 0
+    channel=''
     stop_for_other_network "the volume data-$1-0 has the ledgers"
   done
   channel=''
   refuse "the volume data-$1-0 has ledgers that this Job cannot compare with your files"
+}
+
+# Usage: fetch_first_block ADDRESS INDEX_IF_IT_IS_AN_ORDERER FILE
+fetch_first_block() {
+  if [[ -n $2 ]]; then
+    at_orderer "$2" channel fetch 0 "$3"
+  else
+    peer_at "$1" channel fetch 0 "$3" --channelID "$channel"
+  fi
 }
 
 mark_volumes() {

@@ -18,7 +18,14 @@ fn first_help(output: &str) -> Option<String> {
 
 /// The first command in a help that may change something.
 fn first_command(help: &str) -> Option<&str> {
-    let only_read = [" explain ", " logs ", " describe ", " get ", " backup list", " status"];
+    let only_read = [
+        " explain ",
+        " logs ",
+        " describe ",
+        " get ",
+        " backup list",
+        " status",
+    ];
     let mut quoted = help.split('`').skip(1).step_by(2);
     let command =
         quoted.find(|text| text.starts_with("fabkube ") || text.starts_with("kubectl "))?;

@@ -358,6 +358,10 @@ fn no_restart_of_an_orderer_costs_the_quorum_with_jq() {
         ),
         ("outdated=7 external=7 external=FORBIDDEN", "outdated o0"),
         ("outdated=7 external=7 external=timeout", "needed o0"),
+        (
+            "outdated=FORBIDDEN external=timeout external=timeout",
+            "needed o0",
+        ),
     ] {
         let found = job.prints(&format!("{choose} --arg all '{orderers}'"));
         assert_eq!(found, next, "{orderers}");
@@ -373,10 +377,7 @@ fn an_error_that_waiting_cannot_cure_ends_the_job_early_with_jq() {
         &format!("{limits} await denied fail HTTP 403"),
         "denied: HTTP 403",
     );
-    job.stops(
-        &format!("{limits} await busy fail HTTP 503"),
-        "busy within 1 seconds",
-    );
+    job.stops(&format!("{limits} await busy fail HTTP 503"), "busy within");
 }
 
 #[test]
@@ -389,7 +390,8 @@ fn a_peer_that_joins_by_a_snapshot_is_left_to_apply_with_jq() {
     let more_peers = crypto_config.replace("Template: {Count: 1}", "Template: {Count: 2}");
     job.0.write("crypto-config.yaml", &more_peers);
     job.render();
-    let join = "peer_at() { :; }; org=org1; join_peer $(get 'org.peers[1]')";
+    let join = "peer_at() { [[ $1 != org1-peer0* ]] || echo mychannel; }
+        org=org1; join_peer $(get 'org.peers[1]')";
     job.run(&format!("is_new=true; {join}")).ok();
     job.stops(&format!("is_new=false; {join}"), "`joinBy: snapshot`");
 }
