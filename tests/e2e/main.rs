@@ -18,6 +18,9 @@ mod files;
 mod images;
 mod network;
 mod nodes;
+#[path = "../it/docs/page.rs"]
+mod page;
+mod reader;
 mod watch;
 
 mod aging;
