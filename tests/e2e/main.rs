@@ -34,6 +34,7 @@ mod guides;
 mod leak;
 mod operations;
 mod obedient;
+mod pages;
 mod partner;
 mod scenarios;
 mod sequences;

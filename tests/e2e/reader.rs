@@ -16,7 +16,7 @@ pub struct Reader {
     /// Contains the project, the kubeconfig and the clones of CI.
     pub folder: PathBuf,
     /// Marks the namespaces that this test has created.
-    label: String,
+    pub label: String,
 }
 
 impl Reader {
@@ -56,6 +56,10 @@ impl Reader {
             self.label
         ));
         fs::remove_dir_all(&self.folder).unwrap();
+    }
+
+    pub fn try_sh(&mut self, script: &str) -> Result<String, String> {
+        self.terminal.run(&format!("{TIME_LIMIT}\n{script}"))
     }
 
     #[track_caller]

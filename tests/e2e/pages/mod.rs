@@ -1,0 +1,12 @@
+//! Follows the pages of docs/ that have commands for a running network. Each test also does what
+//! the page asks for in its sentences. Short pages share a network.
+
+mod data;
+mod project;
+mod sections;
+
+mod keys;
+mod settings;
+
+use project::Project;
+use sections::Page;
