@@ -1,4 +1,4 @@
-//! After a leak, a BFT network revokes a user and replaces all its CAs. Then an old pipeline runs.
+//! After a leak, a BFT network replaces all its CAs. Then an old pipeline runs.
 
 use crate::files::Files;
 use crate::network::{Network, within};
@@ -15,26 +15,13 @@ fn long_new_cas_with_bft() {
         orderers: vec![0, 1, 2, 3],
         ..store_files(1)
     };
-    let mut network = Network::new("leak", files);
-    network.files.values["orgs"]["Org1"]["users"]["eve"]["role"] = "client".into();
+    let network = Network::new("leak", files);
     network.apply("").unwrap();
     network.put("first");
 
-    revoke(&network);
     network.sh("mkdir .old; cp -a * .old");
     replace_cas(&network);
     old_pipeline(&network);
-}
-
-/// The revocation must also cover the certificate from before a renewal.
-fn revoke(network: &Network) {
-    network.sh(&format!("cp -a {USERS}/eve@*/msp .eve"));
-    query_as(network, ".eve").unwrap();
-    network.sh("fabkube crypto renew --node eve@org1.example.com
-        fabkube crypto revoke eve@org1.example.com");
-    network.apply("").unwrap();
-    network.put("revoked");
-    assert_is_denied(network, ".eve");
 }
 
 fn replace_cas(network: &Network) {

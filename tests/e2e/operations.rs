@@ -1,14 +1,9 @@
-//! What the pipe's Jobs leave to `apply`, to backups and to the operator.
+//! What the pipe's Jobs leave to `apply` and to backups.
 
 use crate::files::Files;
-use crate::images;
-use crate::network::{Network, within};
-use crate::watch::Watch;
-use serde_json::json;
+use crate::network::Network;
 
 const READ: &str = r#"peer chaincode query -C trade -n assets -c '{"Args":["Read","car"]}'"#;
-const LOSE_VOLUME: &str =
-    "kubectl -n $NS delete pvc/data-org1-peer0-0 pod/org1-peer0-0 --timeout 3m";
 
 fn one_org(name: &str) -> Network {
     let orgs = [(1, 1)].into();
@@ -90,35 +85,4 @@ fn restore(network: &Network) {
     network.transact("late");
     assert_leaked_key_is_refused(network);
     network.sh("fabkube plan --check");
-}
-
-#[test]
-#[ignore = "needs a cluster"]
-fn operator() {
-    let mut network = one_org("operator");
-    network.files.values["fabkube"]["image"] = images::fabkube();
-    network.files.values["operator"] = json!({"enabled": true});
-    pipe_to_operator(&network);
-    network.transact("car");
-
-    network.files.batch_size = 50;
-    network.files.chaincode["version"] = "1.1".into();
-    pipe_to_operator(&network);
-    assert_eq!(batch_size(&network), 50);
-    assert_eq!(network.definition()["version"], "1.1");
-
-    network.sh(LOSE_VOLUME);
-    within(240, || network.try_as_admin(READ));
-    network.transact("bus");
-    assert_eq!(network.sh("kubectl -n $NS get jobs -o name"), "");
-}
-
-#[track_caller]
-fn pipe_to_operator(network: &Network) {
-    let mut watch = Watch::start(&network.name);
-    network.start_pipe().unwrap();
-    within(300, || {
-        watch.check().unwrap_or_else(|reason| panic!("{reason}"));
-        network.try_sh("kubectl -n $NS rollout status deployment/$NS-operator --timeout 15s")
-    });
 }

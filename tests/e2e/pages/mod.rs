@@ -6,6 +6,8 @@ mod project;
 mod sections;
 
 mod keys;
+mod leak;
+mod operator;
 mod settings;
 
 use project::Project;
