@@ -5,6 +5,7 @@ mod data;
 mod project;
 mod sections;
 
+mod backup;
 mod keys;
 mod leak;
 mod operator;
