@@ -26,7 +26,6 @@ mod watch;
 mod aging;
 mod chaos;
 mod consortium;
-mod damage;
 mod editing;
 mod faults;
 mod gitops;

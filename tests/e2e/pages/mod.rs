@@ -6,6 +6,7 @@ mod project;
 mod sections;
 
 mod backup;
+mod damage;
 mod keys;
 mod leak;
 mod operator;

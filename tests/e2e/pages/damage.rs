@@ -1,0 +1,126 @@
+//! docs/damage.md.
+
+use super::project::script;
+use super::sections::skip;
+use super::{Page, Project};
+use crate::network::within;
+use crate::page::Step;
+use serde_json::json;
+
+const LOST_BLOCKS: &str = "The orderers have lost blocks";
+
+#[test]
+#[ignore = "needs a cluster"]
+fn long_damage_with_couchdb() {
+    let mut page = Page::open("damage");
+    skip(&page.section(LOST_BLOCKS), "`long_lost_blocks` follows it");
+    let mut project = Project::init("damage", "--orderers 3 --peers 2");
+    project.set("peer: {stateDatabase: couchdb}");
+    project.deploy();
+
+    let [delete_machine, empty, join] = page.steps("Replace a lost machine");
+    skip(&[delete_machine], "the cluster has only one machine");
+    project.procedure([&empty, &join]);
+
+    // Its CouchDB stays, and is then ahead of its blocks.
+    project.write();
+    lose_volume(&mut project, "org1-peer0");
+    project.sh("fabkube apply");
+    project.check();
+
+    let [start] = page.steps("Recover from damage");
+    project.write();
+    // With this folder, the peer does not notice that its CouchDB is older than its volume.
+    let decoy = "rm -r ledgersData; mkdir -p ledgersData/chains/chains/decoy";
+    in_volume(&mut project, "org1-peer1", decoy);
+    await_damage(&mut project);
+    project.try_sh("fabkube repair").unwrap_err();
+    project.consenting(|project| repair(project, &start));
+
+    project.write();
+    let truncate = "truncate -s 9 $(find . -path '*/index/MANIFEST-*')";
+    in_volume(&mut project, "orderer-orderer1", truncate);
+    in_volume(&mut project, "org1-peer0", truncate);
+    await_damage(&mut project);
+    repair(&mut project, &start);
+
+    project.write();
+    lose_volume(&mut project, "orderer-orderer1");
+    lose_volume(&mut project, "orderer-orderer2");
+    await_damage(&mut project);
+    repair(&mut project, &start);
+
+    project.sh("mv channel-artifacts .lost
+        fabkube channel fetch 0 -o channel-artifacts/mychannel.block
+        fabkube plan --check");
+    project.finish();
+}
+
+#[test]
+#[ignore = "needs a cluster"]
+fn long_lost_blocks() {
+    let mut page = Page::only("damage", LOST_BLOCKS);
+    let mut project = Project::smallest("blocks");
+    project.write();
+    let orderer = "orderer-orderer0";
+    in_volume(&mut project, orderer, "mkdir .old; cp -a * .old");
+    project.write();
+    in_volume(&mut project, orderer, "rm -r *; mv .old/* .");
+    await_damage(&mut project);
+
+    project.follow(&page.section(LOST_BLOCKS));
+    project.wait();
+    // As the page says, this costs the newer blocks and all private data.
+    project.expect("store get key0; store get key1", "Ada\n\n");
+    project.keys.clear();
+    project.finish();
+}
+
+/// `status` must fail, and the reader then goes on with `repair`.
+#[track_caller]
+fn repair(project: &mut Project, start: &Step) {
+    let (status, repair) = script(start).split_once('\n').unwrap();
+    project.try_sh(status).unwrap_err();
+    project.sh(repair);
+    project.check();
+}
+
+/// Waits until `apply` reports damage that it cannot cure.
+#[track_caller]
+fn await_damage(project: &mut Project) {
+    within(400, || match project.try_sh("fabkube apply --timeout 2m") {
+        Err(output) if output.contains("FK0927") => Ok(()),
+        other => Err(format!("{other:?}")),
+    });
+}
+
+fn lose_volume(project: &mut Project, node: &str) {
+    project.sh(&format!(
+        "kubectl -n $NS delete pvc/data-{node}-0 pod/{node}-0 --now --timeout 3m"
+    ));
+}
+
+/// Stops a node, runs a script in its volume, and starts it again.
+fn in_volume(project: &mut Project, node: &str, script: &str) {
+    let pod = project.json(&format!("kubectl -n $NS get pod {node}-0 -o json"));
+    let mut containers = pod["spec"]["containers"].as_array().unwrap().iter();
+    let owner = containers.find(|one| one["name"] != "couchdb").unwrap();
+    project.sh(&format!(
+        "kubectl -n $NS scale statefulset {node} --replicas 0
+        kubectl -n $NS delete pod {node}-0 --now --ignore-not-found"
+    ));
+    project.create(&json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "vandal"}, "spec": {
+        "restartPolicy": "Never", "securityContext": pod["spec"]["securityContext"],
+        "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": format!("data-{node}-0")}}],
+        "containers": [{
+            "name": "vandal", "image": owner["image"], "securityContext": owner["securityContext"],
+            "command": ["sh", "-ec", script], "workingDir": "/data",
+            "volumeMounts": [{"name": "data", "mountPath": "/data"}],
+        }],
+    }}));
+    project.sh(&format!(
+        "kubectl -n $NS wait pod vandal --for jsonpath={{.status.phase}}=Succeeded --timeout 2m
+        kubectl -n $NS delete pod vandal
+        kubectl -n $NS scale statefulset {node} --replicas 1"
+    ));
+}
