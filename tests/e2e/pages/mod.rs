@@ -6,6 +6,7 @@ mod project;
 mod sections;
 
 mod backup;
+mod chaincode;
 mod damage;
 mod keys;
 mod leak;

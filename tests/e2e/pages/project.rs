@@ -227,8 +227,11 @@ pub fn script(step: &Step) -> &str {
 }
 
 fn as_typed(script: &str) -> String {
-    let replace = |script: String, (old, new): &(&str, &str)| script.replace(old, new);
-    REPLACEMENTS.iter().fold(script.to_owned(), replace)
+    let mut script = script.to_owned();
+    for (old, new) in REPLACEMENTS {
+        script = script.replace(old, new);
+    }
+    script
 }
 
 fn merge(old: &mut Value, new: Value) {

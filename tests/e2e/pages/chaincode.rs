@@ -1,0 +1,145 @@
+//! The pages about daily work: channels, chaincode, clients, monitoring and ledger.
+
+use super::project::PIPE;
+use super::sections::skip;
+use super::{Page, Project};
+use crate::network::{REPOSITORY, lock_ports, within, write_admin_script};
+use serde_json::Value;
+
+#[test]
+#[ignore = "needs a cluster"]
+fn long_channels_chaincode_clients_and_ledger() {
+    let mut project = Project::init("work", "--org Org2 --orderers 1 --peers 1");
+    let mut page = Page::open("channels");
+    project.sh("fabkube render >/dev/null; cp channel-artifacts/mychannel.block .old");
+    project.replace(
+        "configtx.yaml",
+        "BatchTimeout: 300ms",
+        "BatchTimeout: 200ms",
+    );
+    project.follow(&page.section("If a genesis block no longer matches configtx.yaml"));
+    project
+        .try_sh("cmp .old channel-artifacts/mychannel.block")
+        .unwrap_err();
+    project.deploy();
+    project.procedure(&page.section("Sign an update offline"));
+    let size = "/groups/Orderer/values/BatchSize/value/max_message_count";
+    assert_eq!(project.config().pointer(size).unwrap(), 100);
+
+    chaincode(&mut project);
+    clients(&mut project);
+    monitoring(&mut project);
+    ledger(&mut project);
+
+    let example: Value = serde_yaml::from_str(page.example("name: trade")).unwrap();
+    project.edit("network.yaml", |file| {
+        file["network"]["channels"] = example["network"]["channels"].clone();
+    });
+    project.sh(PIPE);
+    project.check();
+    project.expect("peer channel list | grep -c ^trade", "1\n");
+    project.finish();
+}
+
+fn chaincode(project: &mut Project) {
+    let mut page = Page::open("chaincode");
+    skip(
+        &page.section("Build from source"),
+        "the tests have no registry",
+    );
+    let [list, deploy] = page.steps("Add a chaincode");
+    project.sh(&format!(
+        "mkdir -p samples/app; cp -r '{REPOSITORY}/samples/app/chaincode' samples/app"
+    ));
+    // The block is a whole file, and the reader keeps their own channels and chaincodes.
+    let mut own = Value::Null;
+    project.edit("network.yaml", |file| own = file["network"].clone());
+    project.follow([&list]);
+    let example: Value = serde_yaml::from_str(page.example("name: prices")).unwrap();
+    project.edit("network.yaml", |file| {
+        let mut assets = file["network"]["chaincodes"][0].take();
+        assets["collections"] = example["collections"].clone();
+        own["chaincodes"].as_array_mut().unwrap().push(assets);
+        file["network"] = own;
+    });
+    project.procedure([&deploy]);
+    project.sh("fabkube chaincode invoke assets Create car1 Ada");
+    let read = r#"peer chaincode query -C mychannel -n assets -c '{"Args":["Read","car1"]}'"#;
+    project.expect(read, "{\"id\":\"car1\",\"owner\":\"Ada\"}\n");
+}
+
+fn clients(project: &mut Project) {
+    let mut page = Page::open("clients");
+    let [connect, set, deploy] = page.steps("1. Get an identity");
+    // The application is Fabric's `peer`.
+    let query = r#"peer chaincode query -C mychannel -n store -c '{"Args":["get","key0"]}'"#;
+    write_admin_script(&project.reader.folder, &format!("{query} | grep Ada"));
+    let start = format!(
+        "cd '{}'; bash -eo pipefail commands",
+        project.reader.folder.display()
+    );
+    project.reader.terminal.stand_in("npm", &start);
+    let ports = lock_ports();
+    project.follow([&connect]);
+    drop(ports);
+
+    project.add_namespace("shop");
+    project.procedure([&set, &deploy]);
+    project.sh(r#"cp -a crypto-config/peerOrganizations/org1*/users/User1@*/msp .shop
+        rm .shop/signcerts/* .shop/keystore/*
+        save() { kubectl -n shop get secret org1-user-shop -o "jsonpath={.data.$1\.pem}" | base64 -d >$2; }
+        save cert .shop/signcerts/cert.pem
+        save key .shop/keystore/priv_sk"#);
+    assert!(project.accepts(".shop"));
+
+    project.follow(&page.section("Older SDKs"));
+    assert!(project.json("cat connection.json")["peers"].is_object());
+}
+
+fn monitoring(project: &mut Project) {
+    let mut page = Page::open("monitoring");
+    let setup = page.section("Monitor and tune a network");
+    skip(&setup, "the cluster has no Prometheus Operator");
+    project.procedure(&page.section("Make a network faster"));
+}
+
+/// `bench` and `ledger` must count what the chaincode counts, while most calls lose a conflict.
+fn ledger(project: &mut Project) {
+    let earlier = count_invalid(project);
+    let report =
+        project.json("fabkube bench -o json --duration 3s --clients 5 store copy key0 key0 0s");
+    assert_eq!(report["limit"]["cause"], "key-conflicts", "{report}");
+    assert_eq!(report["failed"], count_invalid(project) - earlier);
+
+    let history = within(60, || {
+        project.in_peer("-n $NS org1-peer0-0", "store history key0")
+    });
+    let history: Vec<(String, Value)> = serde_json::from_str(&history).unwrap();
+    assert_eq!(report["valid"], history.len() - 1, "{report}");
+    let shown = project.json("fabkube ledger history store key0 -o json");
+    assert_eq!(shown.as_array().unwrap().len(), history.len());
+    for (position, (id, _)) in history.iter().enumerate() {
+        assert_eq!(shown[position]["transaction"]["id"], *id);
+    }
+    let private = project.json("fabkube ledger history store key0 --collection deals -o json");
+    assert_eq!(private.as_array().unwrap().len(), 1);
+
+    let mut page = Page::open("ledger");
+    project.sh(&format!("TRANSACTION={}", &history[0].0[..12]));
+    project.follow(&page.section("Why a transaction failed"));
+    project.follow(&page.section("Keys and their history"));
+
+    // Without its argument, this function panics.
+    project
+        .try_sh("fabkube chaincode invoke store delete")
+        .unwrap_err();
+    within(60, || {
+        project.try_sh("fabkube logs store | grep 'index out of range'")
+    });
+}
+
+fn count_invalid(project: &mut Project) -> usize {
+    let text = project.sh("fabkube ledger blocks --invalid -o json 2>/dev/null");
+    let all = serde_json::Deserializer::from_str(&text).into_iter::<Value>();
+    all.count()
+}
