@@ -12,6 +12,7 @@ mod keys;
 mod leak;
 mod operator;
 mod settings;
+mod upgrade;
 
 use project::Project;
 use sections::Page;
