@@ -37,5 +37,4 @@ mod pages;
 mod partner;
 mod scenarios;
 mod sequences;
-mod tools;
 mod upgrade;

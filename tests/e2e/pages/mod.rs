@@ -5,6 +5,7 @@ mod data;
 mod project;
 mod sections;
 
+mod apply;
 mod backup;
 mod chaincode;
 mod damage;

@@ -1,0 +1,69 @@
+//! docs/apply.md and docs/teardown.md: a peer replaces another one, and then the network ends.
+
+use super::{Page, Project};
+
+#[test]
+#[ignore = "needs a cluster"]
+fn long_apply_and_teardown() {
+    let mut project = Project::init("apply", "--org Org2 --orderers 1 --peers 1");
+    project.deploy();
+    replace_peer(&mut project);
+
+    let mut page = Page::open("teardown");
+    project.procedure(&page.section("Delete the volumes of a removed node"));
+    assert_eq!(names(&mut project, "pvc -l app=org2-peer0"), "");
+
+    project.follow(&page.section("Stop a network, keep its data"));
+    assert_eq!(names(&mut project, "sts,deploy,svc"), "");
+    project.deploy();
+    project.read();
+
+    project.follow(&page.section("Delete a network and its data"));
+    assert_eq!(names(&mut project, "pvc,secret"), "");
+
+    project.sh("cp channel-artifacts/mychannel.block .old");
+    project.replace(
+        "configtx.yaml",
+        "BatchTimeout: 300ms",
+        "BatchTimeout: 200ms",
+    );
+    project.follow(&page.section("Start again"));
+    project.wait();
+    project
+        .try_sh("cmp .old channel-artifacts/mychannel.block")
+        .unwrap_err();
+    project.expect("store get key0", "\n");
+    project.keys.clear();
+    project.finish();
+}
+
+fn replace_peer(project: &mut Project) {
+    let mut page = Page::open("apply");
+    let apply = page.section("Changes that need `fabkube apply`");
+    project.follow(&page.section("Start a peer from a snapshot"));
+    project.write();
+    project.edit("crypto-config.yaml", |file| {
+        file["PeerOrgs"][1]["Template"]["Count"] = 2.into();
+    });
+    project.follow(&apply);
+    project.check();
+    let block = r#"peer chaincode query -C mychannel -n qscc -c '{"Args":["GetBlockByNumber","mychannel","1"]}'"#;
+    let answer = project.in_peer("-n $NS org2-peer1-0", block).unwrap_err();
+    assert!(answer.contains("bootstrapped from a snapshot"), "{answer}");
+
+    project.write();
+    project.edit("crypto-config.yaml", |file| {
+        file["PeerOrgs"][1]["Template"] = serde_json::json!({"Start": 1, "Count": 1});
+    });
+    project.replace("configtx.yaml", "peer0.org2", "peer1.org2");
+    let refusal = project.try_sh("fabkube apply").unwrap_err();
+    assert!(refusal.contains("FK0928"), "{refusal}");
+    project.consenting(|project| project.follow(&apply));
+    project.check();
+    assert_eq!(names(project, "pods -l app=org2-peer0"), "");
+    assert_ne!(names(project, "pvc -l app=org2-peer0"), "");
+}
+
+fn names(project: &mut Project, objects: &str) -> String {
+    project.sh(&format!("kubectl -n $NS get {objects} -o name"))
+}
