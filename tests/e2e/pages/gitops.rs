@@ -1,0 +1,67 @@
+//! docs/gitops.md with Kustomize and a pipeline, and docs/environments.md.
+
+use super::sections::skip;
+use super::{Page, Project};
+use crate::network::within;
+
+#[test]
+#[ignore = "needs a cluster"]
+fn long_gitops_and_environments() {
+    let mut project = Project::init("gitops", "--orderers 1 --peers 1");
+    gitops(&mut project);
+    environments(&mut project);
+    project.reader.clean_up();
+}
+
+fn gitops(project: &mut Project) {
+    let mut page = Page::open("gitops");
+    skip(
+        &page.section("Encrypt the Secrets for Flux"),
+        "the cluster has no Flux",
+    );
+    skip(
+        &page.section("Deploy as a Helm chart"),
+        "`gitops::helm` follows it",
+    );
+
+    let [render, secrets] = page.steps("Deploy with Argo CD, Flux or Kustomize");
+    project.follow([&render]);
+    project.sh("kubectl apply -k deploy");
+    project.follow([&secrets]);
+
+    project.replace(
+        "configtx.yaml",
+        "BatchTimeout: 300ms",
+        "BatchTimeout: 200ms",
+    );
+    project.procedure(&page.section("Deploy with kubectl in a pipeline"));
+    let timeout = "/groups/Orderer/values/BatchTimeout/value/timeout";
+    assert_eq!(project.config().pointer(timeout).unwrap(), "200ms");
+}
+
+fn environments(project: &mut Project) {
+    let mut page = Page::open("environments");
+    project.follow(&page.section("Make your network an environment"));
+    project.sh(r#"echo "namespaces: {name: $NS}" >environments/prod/values.yaml"#);
+    project.edit("values.yaml", |values| {
+        values.as_object_mut().unwrap().remove("namespaces");
+    });
+    project.sh("fabkube plan -e prod --check");
+    project.read();
+
+    project.add_namespace("staging");
+    project.sh(r#"kubectl config rename-context "$(kubectl config current-context)" staging"#);
+    project.follow(&page.section("Add an environment"));
+    project.follow(&page.section("Give an environment its own nodes, channels or chaincodes"));
+    project.sh("fabkube check
+        fabkube status -e staging --wait
+        fabkube chaincode invoke -e staging store put key0 Bob
+        fabkube plan -e prod --check");
+    for (namespace, owner) in [("$NS", "Ada\n"), ("staging", "Bob\n")] {
+        let peer = format!("-n {namespace} org1-peer0-0");
+        assert_eq!(
+            within(60, || project.in_peer(&peer, "store get key0")),
+            owner
+        );
+    }
+}
