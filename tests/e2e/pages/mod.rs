@@ -13,6 +13,7 @@ mod gitops;
 mod keys;
 mod leak;
 mod operator;
+mod parties;
 mod settings;
 mod upgrade;
 
