@@ -2,7 +2,8 @@
 //!
 //! Offline commands really run, and must print what the page shows. For a live command, which needs
 //! a cluster, these tests only show that fabkube accepts its arguments and the project. External
-//! programs do nothing. `tests/e2e` follows the README and the three guides on a cluster.
+//! programs do nothing. `tests/e2e` follows the README and the three guides on a cluster, and
+//! `tests/e2e/pages` most other pages with live commands.
 
 use super::page::{self, Action, Terminal};
 use crate::support::{Project, copy_tree, has_extension, program, read, root};
