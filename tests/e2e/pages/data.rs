@@ -64,7 +64,9 @@ impl Project {
 
     /// Runs commands in a peer's container, where `store ARGUMENT…` queries that very peer.
     pub fn in_peer(&mut self, pod: &str, commands: &str) -> Result<String, String> {
-        let store = r#"store() {
+        let store = r#"tls=/etc/hyperledger/tls
+        export CORE_PEER_TLS_CLIENTKEY_FILE=$tls/tls.key CORE_PEER_TLS_CLIENTCERT_FILE=$tls/tls.crt
+        store() {
             list=$(printf ',"%s"' "$@")
             peer chaincode query -C mychannel -n store -c "{\"Args\":[${list#,}]}"
         }"#;

@@ -9,6 +9,7 @@ mod apply;
 mod backup;
 mod chaincode;
 mod damage;
+mod exposure;
 mod gitops;
 mod keys;
 mod leak;
