@@ -73,7 +73,13 @@ impl World {
     /// Runs the first command in a help. `None` if it has none that changes something.
     fn follow(&mut self, help: &str) -> Option<Exit> {
         let mut quoted = help.split('`').skip(1).step_by(2);
-        let only_read = [" explain ", " logs ", " describe ", " backup list", " status"];
+        let only_read = [
+            " explain ",
+            " logs ",
+            " describe ",
+            " backup list",
+            " status",
+        ];
         match quoted.find(|text| text.starts_with("fabkube ") || text.starts_with("kubectl "))? {
             "fabkube apply" => Some(self.run_apply()),
             "fabkube repair" => Some(self.run_repair()),

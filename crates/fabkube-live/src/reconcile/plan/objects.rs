@@ -302,6 +302,12 @@ fn refusal(object: &ObjectKey, found: &Object) -> Option<Problem> {
                 ("Namespace", None) => "if the cluster's administrator creates it, write \
                                         `namespaces: {create: false}` in values.yaml"
                     .to_owned(),
+                ("Service", None) if reason.contains("port is already allocated") => {
+                    "`kubectl get services -A` shows which Service has this port; if the node has \
+                     moved, delete its old Service, and otherwise set another `nodePort` in \
+                     values.yaml"
+                        .to_owned()
+                }
                 (_, None) => "correct the setting in values.yaml, or get the rights in \
                               `fabkube explain troubleshoot`; if another tool applies the \
                               manifests, add `--skip-manifests`"

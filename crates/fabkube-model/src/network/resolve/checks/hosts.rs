@@ -53,7 +53,8 @@ pub(super) fn check_aliases(cx: &Context<'_>, orgs: &[Org]) {
                 alias.ip
             );
             let help = format!(
-                "remove this host from `hostAliases`: it already resolves to its Service `{}`",
+                "remove this host from `hostAliases`, so that pods use its Service `{}`; if they \
+                 cannot resolve it, add the rules of `fabkube cluster coredns --outside`",
                 node.name
             );
             cx.report_at(Code::AliasForOwnNode, &alias.place, message, help);
