@@ -187,7 +187,7 @@ impl Progress {
             let (can_heal, usual) = match finding.cause {
                 Cause::NoImage | Cause::Crashing | Cause::NoBlocks => (false, Duration::ZERO),
                 Cause::MachineDown => (waits_for_machines, Duration::ZERO),
-                Cause::Stopping => (waits_for_machines, TIME_TO_STOP),
+                Cause::NoPod => (waits_for_machines, TIME_TO_STOP),
                 Cause::SlowPull => (true, Duration::ZERO),
                 Cause::Unschedulable | Cause::UnboundClaim => (true, TIME_TO_PROVISION),
                 Cause::NotRunning if !finding.details.is_empty() => (true, TIME_TO_START),
@@ -196,7 +196,7 @@ impl Progress {
             let mut is_new = false;
             let mut is_broken = false;
             for subject in &finding.subjects {
-                let is_held = matches!(finding.cause, Cause::MachineDown | Cause::Stopping);
+                let is_held = matches!(finding.cause, Cause::MachineDown | Cause::NoPod);
                 let gets_new_pod = replaced.contains(subject) && !is_held;
                 if !subjects.contains(subject) || gets_new_pod {
                     continue;
@@ -298,7 +298,7 @@ impl Progress {
         let is_starting = self.findings.iter().any(|finding| {
             matches!(
                 finding.cause,
-                Cause::NotRunning | Cause::Stopping | Cause::NoAnswer
+                Cause::NotRunning | Cause::NoPod | Cause::NoAnswer
             )
         });
         let is_hopeless = !plan.damage.is_empty() && !is_starting;

@@ -58,7 +58,8 @@ pub enum Cause {
     Unschedulable,
     Crashing,
     NotRunning,
-    Stopping,
+    /// The last pod is stopping or has ended, and Kubernetes has not created the next one.
+    NoPod,
     JobUnfinished,
     NoAnswer,
     /// A node answers, but refuses to deliver blocks.

@@ -58,7 +58,7 @@ impl Diagnosis<'_> {
                 format!("wait, or see {}", kubectl("describe pod")),
             ),
             PodState::Stopping => {
-                return Some(Cause::Stopping.finding(
+                return Some(Cause::NoPod.finding(
                     "the pod is stopping",
                     "wait until Kubernetes has replaced it",
                 ));

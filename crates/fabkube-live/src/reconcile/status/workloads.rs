@@ -200,7 +200,7 @@ impl Diagnosis<'_> {
         if found.pods.is_empty() {
             let events = self.commands.kubectl(&key.namespace, "get events");
             let finding =
-                Cause::NotRunning.finding("Kubernetes has created no pod", format!("see {events}"));
+                Cause::NoPod.finding("Kubernetes has created no pod", format!("see {events}"));
             return vec![finding.with_details(found.failure.as_slice())];
         }
 
