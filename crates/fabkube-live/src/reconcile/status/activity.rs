@@ -1,12 +1,23 @@
 //! Jobs, other runs of fabkube, and pods that the files do not describe.
 
 use super::{Cause, Diagnosis};
+use crate::reconcile::Observed;
 use crate::reconcile::history::{Entry, Outcome};
 use crate::reconcile::observed::{Job, JobState};
 use crate::reconcile::owner::Owner;
-use fabkube_generate::desired::{Digests, Key};
+use fabkube_generate::desired::{Desired, Digests, Key};
 use fabkube_model::{Code, names};
 use std::slice;
+
+/// Whether a run has ended in the middle of a change. The scripts then accept no manifests.
+pub(super) fn awaits_apply(desired: &Desired, observed: &Observed) -> bool {
+    let mut digests = observed.inventory.digests.values();
+    let mut jobs = observed.activity.jobs.values();
+    digests.any(Digests::is_unfinished)
+        && observed.activity.holders.is_empty()
+        && desired.operated_namespaces().is_empty()
+        && jobs.all(|job| job.state != JobState::Running)
+}
 
 impl<'a> Diagnosis<'a> {
     pub(super) fn activity(&mut self) {
@@ -33,8 +44,8 @@ impl<'a> Diagnosis<'a> {
             for (namespace, job) in &activity.jobs {
                 self.job(namespace, job);
             }
-            if activity.holders.is_empty() && self.is_unfinished() {
-                let message = "an earlier change is unfinished, so the Jobs accept no manifests";
+            if awaits_apply(desired, self.observed) {
+                let message = "an earlier change is unfinished";
                 let help = format!("run {} with the newest files", self.commands.deploy());
                 self.report(&desired.name, Cause::Outdated.finding(message, help));
             }
@@ -69,12 +80,6 @@ impl<'a> Diagnosis<'a> {
         }
     }
 
-    /// Whether a run has begun a change, so that the Jobs accept no files.
-    fn is_unfinished(&self) -> bool {
-        let mut digests = self.observed.inventory.digests.values();
-        digests.any(Digests::is_unfinished)
-    }
-
     fn job(&mut self, namespace: &str, job: &Job) {
         let logs = self.commands.logs("job");
         let kubectl = |verb: &str| {
@@ -106,7 +111,9 @@ impl<'a> Diagnosis<'a> {
                 let message = format!("the Job in `{namespace}` has failed");
                 let deploy = self.commands.deploy();
                 // The same Job would only say that again.
-                let help = if reason.contains(": run `fabkube apply`") || self.is_unfinished() {
+                let help = if reason.contains(": run `fabkube apply`")
+                    || awaits_apply(self.desired, self.observed)
+                {
                     format!("run {deploy}")
                 } else {
                     format!(

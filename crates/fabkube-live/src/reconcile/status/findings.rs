@@ -78,7 +78,7 @@ pub enum Cause {
     NotReady,
     /// The files have a change that has not reached the network.
     NotApplied,
-    /// Nothing says from which files the channels were deployed.
+    /// Nothing says from which files the channels were deployed, or a change is unfinished.
     NoRecord,
     Unreadable,
     NoAccess,

@@ -1,5 +1,6 @@
 //! Whether the files have reached the network, whichever tool deploys them.
 
+use super::activity::awaits_apply;
 use super::findings::Findings;
 use super::{Cause, Commands, Finding, Health, Status};
 use crate::reconcile::Observed;
@@ -54,7 +55,11 @@ impl Status {
                     channel.digests.after(Some(found)).unfinished() != found.unfinished()
                 })
             });
-            if differs {
+            if differs && awaits_apply(rendered, observed) {
+                let message = "an earlier change is unfinished, and no Job can finish it";
+                let help = format!("run {}", commands.deploy());
+                findings.add(&channel.name, Cause::NoRecord.finding(message, help));
+            } else if differs {
                 let message = "the channel was last deployed from other files";
                 findings.add(&channel.name, Cause::NotApplied.finding(message, &help));
             }

@@ -551,3 +551,31 @@ fn pruned_records_end_the_wait() {
     status.require_files(&case.desired, &case.observed, &Commands::default());
     assert!(status.awaited().is_none());
 }
+
+#[test]
+fn an_unfinished_change_ends_the_wait_and_needs_apply() {
+    let mut case = healthy();
+    case.desired.channels[0].digests = desired::Digests::parse("2 BatchTimeout");
+    let found = desired::Digests::parse("1 BatchTimeout").unfinished();
+    let name = fabkube_model::names::digests(&case.desired.name, "trade");
+    case.observed.inventory.digests = [(key(&name), found)].into();
+    let mut status = Status::new(&case.desired, &case.observed, &Commands::default(), NOW);
+    status.require_files(&case.desired, &case.observed, &Commands::default());
+    assert!(status.is_stuck());
+    assert_eq!(status.problems[0].help, "run `fabkube apply`");
+}
+
+#[test]
+fn a_full_volume_needs_more_space_and_no_repair() {
+    let mut case = healthy();
+    case.observed.nodes.remove(&key("a"));
+    let pod = case.pod("a");
+    pod.state = PodState::Crashing {
+        container: "peer".into(),
+        exit_code: 2,
+    };
+    pod.details = vec!["panic: write 000001.log: no space left on device".into()];
+    let status = Status::new(&case.desired, &case.observed, &Commands::default(), NOW);
+    let help = &status.problems[0].help;
+    assert!(help.contains("storage.size") && !help.contains("repair"));
+}
