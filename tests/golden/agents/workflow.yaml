@@ -199,7 +199,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-31869b90f92b09512dac
+    checksum/manifest: sha256-396c41a807983281fac4
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow

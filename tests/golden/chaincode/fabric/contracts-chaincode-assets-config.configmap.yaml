@@ -16,7 +16,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-21fceac0f6c923605dbc
+    checksum/manifest: sha256-809c905945925d8ad6d3
 data:
   assets.yaml: |
     channels:
@@ -29,6 +29,8 @@ data:
           - Org2MSP
         initRequired: false
         initArguments:
+          - init
+        upgradeArguments:
           - init
         endorsementPlugin: escc
         validationPlugin: vscc

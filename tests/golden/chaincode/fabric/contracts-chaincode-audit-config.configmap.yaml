@@ -16,7 +16,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-ca57c71804b404375426
+    checksum/manifest: sha256-2a69f8dbdb77e5e7a78b
 data:
   audit.yaml: |
     channels:
@@ -28,6 +28,8 @@ data:
           - Org2MSP
         initRequired: false
         initArguments:
+          - init
+        upgradeArguments:
           - init
         endorsementPlugin: escc
         validationPlugin: vscc

@@ -16,7 +16,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-12e2cd128bf272dc484e
+    checksum/manifest: sha256-3030398aa4cabfe2d073
 data:
   store.yaml: |
     channels:
@@ -30,6 +30,8 @@ data:
           - Org3MSP
         initRequired: false
         initArguments:
+          - init
+        upgradeArguments:
           - init
         endorsementPlugin: escc
         validationPlugin: vscc

@@ -16,7 +16,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-dcbbf907fab50ff1f5b1
+    checksum/manifest: sha256-09a483d6cb6121976a54
 data:
   assets.yaml: |
     channels:
@@ -28,6 +28,8 @@ data:
           - Org1MSP
         initRequired: false
         initArguments:
+          - init
+        upgradeArguments:
           - init
         endorsementPlugin: escc
         validationPlugin: vscc

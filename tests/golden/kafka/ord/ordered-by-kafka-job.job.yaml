@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-fab7d1d09f
+  name: ordered-by-kafka-job-ef7620bc4d
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -30,7 +30,6 @@ spec:
             - 1
             - 2
             - 3
-  activeDeadlineSeconds: 3600
   template:
     metadata:
       labels:
@@ -67,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "5b3f47193fe5c3d24af0618ae9f1fb7057fc3b5a79f43a1d9d9e622e460bfc92"
+            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
           env:
             - name: NAMESPACE
               value: ord
@@ -79,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "bbc3428f5c0c20fd8f1757b2a9efc559100486b84bcf579655b9a30453898eff"
+              value: "fd0d1870612441d9e1c6124539529d50b9c97fd66bf90f6d72a74367377b7c1c"
           resources:
             requests:
               cpu: 50m

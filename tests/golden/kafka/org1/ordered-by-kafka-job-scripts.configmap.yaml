@@ -41,8 +41,7 @@ data:
     query_committed() {
       local answer
       if holds .instantiates; then
-        answer=$(peer_at "$1" chaincode list --instantiated --channelID "$channel") || return
-        jq -Rs --arg name "$chaincode" 'capture("Name: \($name), Version: (?<version>[^,]+)") // {}' <<<"$answer"
+        query_instantiated "$1"
       elif answer=$(peer_at "$1" lifecycle chaincode querycommitted --channelID "$channel" \
         --name "$chaincode" --output json 2>&1); then
         echo "$answer"
@@ -53,7 +52,15 @@ data:
       fi
     }
 
+    # The same for the lifecycle of Fabric 1.4.
+    query_instantiated() {
+      local answer
+      answer=$(peer_at "$1" chaincode list --instantiated --channelID "$channel") || return
+      jq -Rs --arg name "$chaincode" 'capture("Name: \($name), Version: (?<version>[^,]+)") // {}' <<<"$answer"
+    }
+
     # Sets its caller's `committed` to the channel's definition, and stops if the files must not replace it.
+    # Sets `instantiated` to what Fabric 1.4 has left, if that matters for `Init`.
     compare_definition() {
       local org='' address found obstacle
       for org in $(get 'chaincode.orgs[]'); do
@@ -63,6 +70,15 @@ data:
       done
       [[ -n $committed ]] || return
 
+      instantiated='{}'
+      if holds '.lists_instantiated and chaincode.definition.init_required'; then
+        instantiated=$(query_instantiated "$address")
+      fi
+      if holds 'chaincode | calls_init_again($committed; $instantiated; $network.instantiates)' \
+        --argjson committed "$committed" --argjson instantiated "$instantiated"; then
+        upgrade_arguments >/dev/null
+      fi
+
       found=$(get '$committed | definition | select(. != chaincode.definition) // empty' --argjson committed "$committed")
       [[ -n $found ]] || return 0
       check_origin "chaincode $chaincode" "$found"
@@ -70,9 +86,15 @@ data:
       [[ -z $obstacle ]] || stop "$obstacle"
     }
 
+    upgrade_arguments() {
+      holds 'chaincode.upgrade != null' || stop "Fabric calls \`Init\` again, on the chaincode's data: write \
+    \`upgradeArguments: []\` in network.yaml, or arguments with which \`Init\` keeps the data"
+      get chaincode.upgrade
+    }
+
     # Peers are asked early only about an edit, because they may need a restart before they answer.
     check_chaincode() {
-      local committed=''
+      local committed='' instantiated
       holds 'chaincode.orgs != []' || return 0
       if [[ $(with_record '"chaincode \($chaincode)" as $it | $record[$it] and is_changed($record; $it)') == true ]]; then
         await "no peer returned the definition" compare_definition
@@ -84,8 +106,7 @@ data:
       org=$(get 'chaincode.orgs[0] // empty')
       [[ -n $org ]] || return 0
       await "the server did not start" reach_servers
-      await "the definition was not committed" define
-      if holds 'chaincode.definition.init_required'; then await "it was not initialized" initialize; fi
+      await "the definition was not committed or initialized" define
       say "$channel: $chaincode $(get chaincode.definition.version) is ready"
     }
 
@@ -100,14 +121,15 @@ data:
 
     # Takes the next step towards the definition in the files. Succeeds once none is left.
     define() {
-      local committed='' current sequence options approvals lacking
+      local committed='' instantiated current sequence options approvals lacking
       compare_definition
       current=$(jq '.sequence // 0' <<<"$committed")
       # Sequences have no gaps, so a new definition with `sequence: 2` takes two commits.
       sequence=$((current + 1))
-      if holds 'chaincode | .definition == ($committed | definition) and .sequence <= ($committed.sequence // 0)' \
-        --argjson committed "$committed"; then
-        sequence=$current
+      if holds 'chaincode.definition == ($committed | definition)' --argjson committed "$committed"; then
+        ((current < $(get chaincode.sequence))) || sequence=$current
+        # After a further commit, a first version would look like an upgrade.
+        if ((current == 1 && sequence == 2)); then initialize; fi
       fi
       mapfile -t options < <(get 'chaincode | .options[], "--collections-config=\($files)/\(.collections // empty)"')
       if holds .instantiates; then
@@ -126,9 +148,10 @@ data:
         fail "the approvals are not confirmed yet"
       fi
       ((sequence == current)) || commit
+      initialize
     }
 
-    # The functions from here to `instantiate` use the variables of `define`.
+    # The following functions use the variables of `define`.
 
     # Runs a command after the record has got the new definition, and the version that it replaces.
     # Subjects have `?` for special characters.
@@ -179,10 +202,14 @@ data:
     }
 
     instantiate() {
-      local verb=upgrade
-      [[ $committed != '{}' ]] || verb=instantiate
+      local verb=instantiate input
+      input=$(get chaincode.init)
+      if [[ $committed != '{}' ]]; then
+        verb=upgrade
+        input=$(upgrade_arguments)
+      fi
       if holds chaincode.is_sent_here; then
-        exclusively change_chaincode at_any_orderer chaincode "$verb" --ctor "$(get chaincode.init)" "${options[@]}"
+        exclusively change_chaincode at_any_orderer chaincode "$verb" --ctor "$input" "${options[@]}"
         # This command cannot wait for its transaction.
         sleep 5
       fi
@@ -191,15 +218,24 @@ data:
 
     # A chaincode is initialized if a peer passes a query on to it, whatever it then answers.
     initialize() {
-      local org='' call error
-      org=$(get 'chaincode.runner // chaincode.orgs[0]')
-      call=(--name "$chaincode" --ctor "$(get chaincode.init)")
-      if holds 'chaincode.runner == null' || error=$(own_peer chaincode query --channelID "$channel" "${call[@]}" 2>&1) ||
-        [[ $error == *"endorsement failure"* && $error != *@(error in simulation|make sure the chaincode)* ]]; then
+      local org='' input error
+      holds 'chaincode | .definition.init_required and .runner != null' || return 0
+      org=$(get chaincode.runner)
+      if error=$(own_peer chaincode query --channelID "$channel" --name "$chaincode" --ctor '{"Args": [""]}' 2>&1) ||
+        [[ $error == *"endorsement failure"* && $error != *@(error in simulation|make sure the chaincode)* ]] ||
+        [[ $error == *"chaincode stream terminated"* ]]; then
         return
       fi
+      # For example, the chaincode's server may not answer yet.
+      [[ $error == *"has not been initialized"* ]] || fail "$error"
+
+      if ((current == 1)) && [[ $instantiated == '{}' ]]; then
+        input=$(get chaincode.init)
+      else
+        input=$(upgrade_arguments)
+      fi
       echo "$error" >&2
-      exclusively send_init "${call[@]}"
+      exclusively send_init --name "$chaincode" --ctor "$input"
     }
 
     send_init() {
@@ -210,20 +246,30 @@ data:
 
     # Stops for whatever a running channel does not allow. It changes nothing.
     check_channel() {
-      for_each_org 'channel.ordering_orgs[]' await "an orderer did not respond" ask_orderers
-      await "the nodes did not say whether they have the channel" check_empty_orderers
-      is_recorded || return 0
-      await "could not read the configuration" compare_configuration
+      await "could not read the configuration" check_configuration
       for_each_chaincode check_chaincode
     }
 
-    # Writes a line `address height` for each orderer of an org. The height is 0 without the channel.
+    check_configuration() {
+      check_orderers
+      compare_configuration
+    }
+
+    # An orderer may be down, or know only the administrator's old certificate until it restarts.
+    check_orderers() {
+      for_each_org 'channel.ordering_orgs[]' ask_orderers 2>/dev/null || true
+      check_empty_orderers
+    }
+
+    # Writes a line `address height` for each orderer of an org that answers, and fails if one does not.
+    # The height is 0 without the channel.
     ask_orderers() {
-      local address
-      for address in $(get 'org.orderers[]'); do
+      local address status=0
+      for address in $(get 'own_nodes.admin // empty'); do
         ask_orderer "$address" "/$channel" |
-          jq -r --arg address "$address" '"\($address) \(if . then [.height, 1] | max else 0 end)"'
+          jq -r --arg address "$address" '"\($address) \(if . then [.height, 1] | max else 0 end)"' || status=1
       done >"$work/$channel@$org.heights"
+      return "$status"
     }
 
     # An empty orderer would forget its votes, or create other blocks. So it only joins a new channel.
@@ -231,7 +277,7 @@ data:
       local heights empty url
       heights=$(cat /dev/null "$work/$channel"@*.heights)
       empty=$(grep --max-count 1 ' 0$' <<<"$heights") || return 0
-      for url in $(get '.metrics[]'); do
+      is_recorded || for url in $(get '.metrics[]'); do
         heights+=$'\n'$(http "$url" | sed -n "/^ledger_blockchain_height{channel=\"$channel\"}/p")
       done
       if is_recorded || grep --quiet --invert-match -e ' [01]$' -e '^$' <<<"$heights"; then
@@ -240,7 +286,13 @@ data:
     }
 
     join_orderers() {
-      is_recorded || for_each_org 'channel.ordering_orgs[]' await "an orderer did not join" join_own_orderers
+      await "an orderer did not respond" ask_all_orderers
+      await "the nodes did not say whether they have the channel" check_empty_orderers
+      for_each_org 'channel.ordering_orgs[]' await "an orderer did not join" join_own_orderers
+    }
+
+    ask_all_orderers() {
+      for_each_org 'channel.ordering_orgs[]' ask_orderers || fail_for_missing orderer
     }
 
     join_own_orderers() {
@@ -257,25 +309,31 @@ data:
     }
 
     set_up_channel() {
+      local is_new=true
+      if is_recorded; then is_new=false; else join_orderers; fi
       await "the channel was not created" create_channel
-      await "the configuration was not updated" update_configuration
+      if $is_new; then
+        await "the record could not be written" exclusively announce_configuration
+        await "the configuration was not updated" update_configuration
+      fi
       for_each_org 'channel.first_anchors[]' await "the anchor peers were not set" send_anchor_peers
       for_each_org 'channel.peer_orgs[]' join_peers
     }
 
-    # Writes the first block to $work/CHANNEL.block. The channel must stay unused until all of its
+    # Writes the first block to $work/CHANNEL.first. The channel must stay unused until all of its
     # consenters have it, which matters if they are in several namespaces.
     create_channel() {
       local org='' index
       org=$(get 'channel.creator // channel.orgs[0]')
       if [[ -e $files/$channel.block ]]; then
-        cat "$files/$channel.block" >"$work/$channel.block"
+        cat "$files/$channel.block" >"$work/$channel.first"
+        $is_new || return 0
         for index in $(get 'channel.orderers | to_entries[] | select(.value.is_awaited).key'); do
           at_orderer "$index" channel fetch 0 /dev/null || (($(newest_block) > 0))
         done
-      elif ! fetch_block 0 "$work/$channel.block"; then
+      elif ! fetch_block 0 "$work/$channel.first"; then
         holds 'channel.creator != null' || return
-        submit create --file "$files/$channel.tx" --outputBlock "$work/$channel.block"
+        submit create --file "$files/$channel.tx" --outputBlock "$work/$channel.first"
       fi
     }
 
@@ -363,13 +421,14 @@ data:
 
     join_peer() {
       local channels error block=$work/block.$BASHPID
-      channels=$(peer_at "$1" channel list)
+      channels=$(peer_at "$1" channel list) || fail_for_missing peer
       if ! grep --quiet --line-regexp --fixed-strings "$channel" <<<"$channels"; then
-        peer_at "$1" channel join --blockpath "$work/$channel.block"
+        $is_new || check_no_snapshot "$1"
+        peer_at "$1" channel join --blockpath "$work/$channel.first"
         say "$channel: the peer at $1 has joined the channel"
       elif error=$(peer_at "$1" channel fetch 0 "$block" --channelID "$channel" 2>&1); then
         # The first bytes of a block contain its hash.
-        cmp --silent --bytes 36 "$block" "$work/$channel.block" ||
+        cmp --silent --bytes 36 "$block" "$work/$channel.first" ||
           stop "the peer at $1 has joined another channel with the same name: see \`fabkube explain FK0915\`"
       else
         # A peer that joined from a snapshot has no first block.
@@ -377,10 +436,23 @@ data:
       fi
     }
 
-    # `peer` only logs the number, and configtxlator cannot read all blocks.
+    # A peer with `joinBy: snapshot` starts with the state of another peer of its org, if one has the channel.
+    check_no_snapshot() {
+      local address channels
+      holds 'any(own_nodes; .address == $peer and .joins_by_snapshot)' --arg peer "$1" || return 0
+      for address in $(get 'org.peers[]'); do
+        channels=$(peer_at "$address" channel list)
+        if grep --quiet --line-regexp --fixed-strings "$channel" <<<"$channels"; then
+          refuse "the peer at $1 has \`joinBy: snapshot\`, and this Job cannot copy a snapshot"
+        fi
+      done
+    }
+
+    # Prints the number of the newest block. `peer` only logs it, and configtxlator cannot read all blocks.
+    # Usage: newest_block [INDEX_OF_ORDERER]
     newest_block() {
       local peer_log=$work/newest.$BASHPID
-      fetch_block newest /dev/null
+      fetch_block newest /dev/null "$@" || return
       sed -n 's/.*Received block: \([0-9]*\)$/\1/p' "$peer_log" | grep --max-count 1 . ||
         fail "\`peer\` has logged no block"
     }
@@ -419,6 +491,9 @@ data:
     : "${ACCOUNT:=/var/run/secrets/kubernetes.io/serviceaccount}"
     # In seconds. The timeout of one step leaves enough time to pull images.
     : "${TIMEOUT:=600}" "${PAUSE:=1}"
+    # The same for errors that only pass while kubectl applies the manifests, or while a node restarts.
+    : "${PATIENCE:=40}"
+    lasting='HTTP 40[13]|BAD_REQUEST| is missing: '
     work=$(mktemp -d)
     files=$work/files
     channel='' org='' chaincode='' waited=0
@@ -454,7 +529,7 @@ data:
     # Repeats a command until it succeeds. It can read in `waited` for how many seconds it has failed.
     # Usage: await PROBLEM COMMAND...
     await() {
-      local problem=$1 errors=$work/errors.$BASHPID since='' waited=0 reported=0
+      local problem=$1 errors=$work/errors.$BASHPID since='' waited=0 limit=$TIMEOUT reported=0 hopeful=$SECONDS reason
       while true; do
         # In a condition, bash would ignore `set -e` for the whole command.
         "${@:2}" 2>"$errors" &
@@ -462,7 +537,15 @@ data:
         [[ ! -e $work/failed ]] || exit 3
 
         waited=$((SECONDS - ${since:=$SECONDS}))
-        ((waited < TIMEOUT)) || give_up "$problem within $TIMEOUT seconds: $(tail -n 1 "$errors")"
+        if ((waited >= limit)); then
+          peers_catch_up || give_up "$problem within $waited seconds: $(tail -n 1 "$errors")"
+          limit=$((waited + TIMEOUT))
+        fi
+        if reason=$(grep --max-count 1 --extended-regexp "$lasting" "$errors"); then
+          ((SECONDS - hopeful < PATIENCE)) || give_up "$problem: $reason"
+        else
+          hopeful=$SECONDS
+        fi
         if ((waited >= 2 * reported + 10)); then
           say "waiting: ${channel:+$channel: }$(tail -n 1 "$errors")"
           reported=$waited
@@ -471,17 +554,31 @@ data:
       done
     }
 
+    # Most lookups need only one channel, so each gets a file of its own.
+    split_document() {
+      local channel='' index=0 name
+      cat "$files"/network.json.* | jq --compact-output '(.channels |= map({name})), .channels[]' |
+        split --lines 1 --numeric-suffixes --suffix-length 5 - "$work/line."
+      mv "$work/line.00000" "$work/network.json"
+      for name in $(get '.channels[].name'); do
+        index=$((index + 1))
+        mv "$work/line.$(printf %05d "$index")" "$work/$name.entry"
+      done
+    }
+
     # Runs a jq filter on network.json. The filter can use `channel`, `org` and `chaincode` for their
     # entries, and the functions of the jq files. Usage: get FILTER [JQ_OPTION...]
     get() {
+      local entry=${channel:+$work/$channel.entry}
       jq --raw-output --compact-output --sort-keys -L "$scripts" "${@:2}" --arg files "$files" \
-        --arg channel "$channel" --arg org "$org" --arg chaincode "$chaincode" '
+        --slurpfile entry "${entry:-/dev/null}" --arg org "$org" --arg chaincode "$chaincode" '
         include "_nodes"; include "_record"; include "_compare"; include "_volumes";
         . as $network
         | def org: $network.orgs[$org];
-          def channel: $network.channels[] | select(.name == $channel);
+          def channel: $entry[0];
           def chaincode: channel.chaincodes[] | select(.name == $chaincode);
-        '"$1" "$files/network.json"
+          def own_nodes: $network.nodes[] | select(.namespace == env.NAMESPACE and .org == $org);
+        '"$1" "$work/network.json"
     }
 
     # A failure of jq does not mean "no".
@@ -567,14 +664,24 @@ data:
       elif .sequence > 0 and .sequence <= $committed.sequence then
         "the channel already has sequence \($committed.sequence): remove `sequence` from network.yaml"
       else empty end;
+
+    # Whether committing a chaincode makes Fabric call `Init` on the data of an earlier version. Fabric 1.4
+    # always does. Later releases remember the version that was initialized.
+    def calls_init_again($committed; $instantiated; $always):
+      (.definition.init_required or $always)
+      and if $committed == {} then $instantiated != {}
+        else .definition.version != $committed.version or ($always or $committed.init_required | not) end;
   _fabric.sh: |
     # Calls Fabric's nodes as the administrator of `org`.
 
     # Runs Fabric's `peer`, and prints only its error on stderr. Usage: peer_at ADDRESS ARGUMENT...
     peer_at() {
-      local variables log=${peer_log:-$work/log.$BASHPID}
+      local variables log=${peer_log:-$work/log.$BASHPID} program=(peer)
+      # It would wait for a block without any limit.
+      [[ $3 != fetch ]] || program=(timeout 60 peer)
       mapfile -t variables < <(get 'org.environment[]')
-      env "${variables[@]}" ${1:+CORE_PEER_ADDRESS="$1"} peer "${@:2}" 2>"$log" </dev/null && return
+      env "${variables[@]}" ${1:+CORE_PEER_ADDRESS="$1"} ${peer_root:+CORE_PEER_TLS_ROOTCERT_FILE="$peer_root"} \
+        "${program[@]}" "${@:2}" 2>"$log" </dev/null && return
       grep '^Error' "$log" >&2 || tail -n 1 "$log" >&2
       return 1
     }
@@ -596,9 +703,10 @@ data:
     at_any_orderer() {
       local index
       error="the files name no orderer"
-      for index in $(get 'channel.orderers | keys[]'); do
+      for index in ${only_orderer:-$(get 'channel.orderers | keys[]')}; do
         error=$(at_orderer "$index" "$@" 2>&1) && return
-        [[ $error != *@(BAD_REQUEST|FORBIDDEN|proposal|endorse|invalidated)* ]] || break
+        # The others would say the same about a transaction, but may still deliver a block.
+        [[ $error != *@(status: BAD_REQUEST|FORBIDDEN|proposal|endorse|invalidated)* ]] || break
       done
       echo "$error" >&2
       return 1
@@ -622,9 +730,9 @@ data:
         --cacert "$tls/ca.crt" --cert "$tls/tls.crt" --key "$tls/tls.key" "${@:3}"
     }
 
-    # Fetches a block as any org that may read the channel. Usage: fetch_block WHICH FILE
+    # Fetches a block as any org that may read the channel. Usage: fetch_block WHICH FILE [INDEX_OF_ORDERER]
     fetch_block() {
-      local org='' error
+      local org='' error only_orderer=${3:-}
       for org in $(get 'channel.orgs[]'); do
         if at_any_orderer channel fetch "$1" "$2"; then return; fi
         [[ $error == *FORBIDDEN* ]] || return
@@ -687,7 +795,7 @@ data:
       wanted=$(get .cluster_domain)
       if [[ $found != "$wanted" ]] && resolves "$found" && ! resolves "$wanted"; then
         stop "the cluster has another DNS domain: set \`clusterDomain: $found\` in values.yaml. If the \
-    network has never run, then run \`fabkube destroy --delete-volumes\`, and deploy \`fabkube render --new-network\`"
+    network has never run, delete all its ledgers with \`fabkube destroy --delete-volumes\`, and deploy \`fabkube render --new-network\`"
       fi
     }
 
@@ -813,13 +921,15 @@ data:
       say "done"
     }
 
+    # Edits of running channels need only a quorum, so they come before the steps that need each node.
     set_up() {
-      for_each_channel check_channel
+      for_each_channel if_recorded check_channel
+      for_each_org '.orgs | keys[]' await "the volumes were not compared" compare_unmarked_volumes
       await "the volumes were not marked" mark_volumes
-      for_each_channel join_orderers
-      await "the records could not be written" exclusively for_each_channel announce_configuration
+      await "the records could not be written" exclusively for_each_channel if_recorded announce_configuration
       touch "$work/may-restart"
 
+      for_each_channel if_recorded await "the configuration was not updated" update_configuration
       for_each_channel set_up_channel
       for_each_org '.orgs | keys[]' install_packages
       for_each_channel await_blocks
@@ -832,7 +942,7 @@ data:
       mkdir "$files"
       cp "$FILES"/* "$files"
       [[ $(checksum "$files") == "$CHECKSUM" ]] || fail "they differ from those of this Job"
-      cat "$files"/network.json.* >"$files/network.json"
+      split_document
     }
 
     # `fabkube status` shows the last line.
@@ -848,15 +958,23 @@ data:
       or (.state.waiting | "\(.reason) \(.message)"
         | test("InvalidImageName|NeverPull|pull.*(not found|manifest unknown|denied|nauthorized|no match)"));
 
+    # A machine that stops reporting cannot say that the containers are down, nor that they have ended.
+    def is_missing:
+      (.metadata.deletionTimestamp // "" | . != "" and fromdate < now - 15)
+      or (.status.conditions // [] | INDEX(.type)
+        | .Ready.status == "False" and .Ready.reason == null and .ContainersReady.status == "True");
+
     # The state of a node, from its StatefulSet and its pod:
     #   unapplied  its StatefulSet is not that of these manifests
     #   current    ready, with the newest settings       outdated  ready, with old settings
     #   starting   not ready yet                         stuck     not ready, with old settings
     #   failing    it crashes with the newest settings, or its image does not exist
+    #   missing    its machine does not answer
     def state($set; $pod):
       ($pod.metadata.labels["controller-revision-hash"] != $set.status.updateRevision) as $is_old
       | if .checksum and .checksum != $set.metadata.annotations["checksum/manifest"] then "unapplied"
         elif $set.metadata.generation != $set.status.observedGeneration then "starting"
+        elif $pod | is_missing then "missing"
         elif $pod == null or $pod.metadata.deletionTimestamp then "starting"
         elif any($pod.status.conditions[]?; .type == "Ready" and .status == "True") then
           if $is_old then "outdated" else "current" end
@@ -871,77 +989,225 @@ data:
         | .state = state($objects["StatefulSetList \(.namespace) \(.name)"]; $pod)
         | .uid = $pod.metadata.uid);
 
-    # Whether a node must be ready before $next restarts. Orderers restart before peers.
+    def missing_nodes:
+      map(select(.state == "missing") | "\(.name) is missing: its machine does not answer") | join("; ");
+
+    def id: "\(.namespace)/\(.name)";
+
+    # A channel, with the answer of each orderer to a request for the newest block. Further lines name the
+    # peers that refuse it.
+    def with_answers($lines):
+      (.orderers | length) as $count
+      | {consenters, quorum, is_bft, refusing_peers: $lines[$count:],
+         orderers: [.orderers | to_entries[] | {node: .value.node, answer: $lines[.key]}]};
+
+    # Gives each orderer of such a channel the state of its node, and a vote:
+    #   delivering  it works                        lagging  it still fetches blocks
+    #   silent      it has no vote                  refusing it gives this Job no block, but may have a vote
+    def with_votes($nodes):
+      ([.orderers[].answer | tonumber?] | max) as $newest
+      | .orderers[] |= (.state = $nodes[.node // ""].state | .vote =
+        if .state | IN(null, "current", "outdated") | not then "silent"
+        elif .answer | test("^[0-9]+$") then if (.answer | tonumber) + 50 < $newest then "lagging" else "delivering" end
+        elif .answer | test("SERVICE_UNAVAILABLE|NOT_FOUND") then "silent"
+        elif .node or (.answer | test("FORBIDDEN|BAD_REQUEST")) then "refusing"
+        else "silent" end);
+
+    # A Raft orderer delivers blocks only while it knows a leader. An external one that this Job cannot reach
+    # may still vote.
+    def has_quorum:
+      .consenters - (.orderers | map(select(.vote == "silent" and (.node or (.answer | test("UNAVAILABLE"))))) | length) >= .quorum
+      or ((.is_bft | not) and any(.orderers[]; .vote == "delivering"));
+
+    # The node that a channel waits for before it can do without the orderer $id, or nothing. Orderers
+    # that do not work need not wait for each other, because each gets its turn.
+    def obstacle_to($id; $nodes):
+      (.orderers[] | select(.node == $id).vote) as $own
+      | [.orderers[] | select(.node != $id)] as $others
+      | first(
+        ($others[] | select(.node and .vote != "delivering")
+          | select($own != "silent" or .state == "current")
+          | select([$own, .vote, .state] != ["refusing", "refusing", "outdated"])
+          | $nodes[.node] + if .state | IN("current", "outdated") then {state: .vote} else {} end),
+        (select($own != "silent" and ($others | map(select(.vote != "silent")) | length) < ([.quorum, .consenters - 1] | min))
+          | $nodes[$id] | .state = "needed"));
+
+    # Whether a node must be ready before $next restarts. Orderers restart before peers, and the votes say
+    # whether a missing one matters.
     def holds_up($next):
       if .state == "outdated" then .role == "orderer" and $next.role == "peer"
-      else .state != "current" and (.role == "orderer" or $next.role == "peer") end;
+      elif .role == "orderer" then .state | IN("current", "missing") | not
+      else .state != "current" and $next.role == "peer" end;
 
-    # The node that the Job of a namespace has to restart or wait for; null if all are current.
-    def next_node($namespace):
-      . as $all
-      | def own($state): first($all[] | select(.namespace == $namespace and .state == $state));
-      own("unapplied") // own("stuck")
-      // (own("outdated") as $next | map(select(holds_up($next))) | min_by(.state != "failing") // $next)
-      // own("failing") // own("starting") // null;
+    # The node that the Job of a namespace has to restart or wait for; null if all are current and work.
+    # $answers has a result of `with_answers` for each running channel, or none. Besides the states and
+    # votes above, the node can be:
+    #   useless     outdated, and it delivers no blocks
+    #   leaderless  outdated, in a channel without a quorum
+    #   needed      outdated, but the orderers of other companies cannot do without it
+    def next_node($namespace; $answers):
+      INDEX(id) as $nodes | ($answers | map(with_votes($nodes))) as $channels
+      | def votes: id as $id | [$channels[].orderers[] | select(.node == $id).vote];
+      map(if .state != "current" then .
+        elif .namespace == $namespace and (.name | IN($channels[].refusing_peers[])) then .state = "refusing"
+        elif .role == "orderer" then .state = (first(votes[] | select(IN("refusing", "silent"))) // .state)
+        else . end) as $all
+      | def own($state): $all[] | select(.namespace == $namespace and .state == $state);
+      def turn:
+        id as $id | . as $next | [$channels[] | select(any(.orderers[]; .node == $id))] as $joined
+        | first($joined[] | select(has_quorum) | obstacle_to($id; $nodes))
+          // if any($joined[]; has_quorum | not) then .state = "leaderless"
+            else ($all | map(select(holds_up($next))) | min_by(.state != "failing"))
+              // if any(votes[]; . != "delivering") then .state = "useless" else . end end;
+      first(own("unapplied", "stuck"))
+      // ([own("outdated")] | min_by(.role != "orderer", (votes | index("silent") == null, all(. == "delivering"))) | values | turn)
+      // first(own("failing", "refusing", "missing", "starting", "silent")) // null;
   _nodes.sh: |
     # Restarts the nodes of this namespace whose pods have old settings.
+    is_set_up=false
 
-    # Prints `state namespace name pod-UID` of the node that is next (see _nodes.jq), or nothing.
-    next_node() {
-      local namespace selector='labelSelector=app.kubernetes.io/component+in+(peer,orderer)'
+    # Writes the states of all nodes (see _nodes.jq) to $work/nodes.
+    list_nodes() {
+      local namespace file=$work/nodes.$BASHPID selector='labelSelector=app.kubernetes.io/component+in+(peer,orderer)'
       for namespace in $(get '.namespaces[]'); do
         api GET "/apis/apps/v1/namespaces/$namespace/statefulsets?$selector"
         api GET "/api/v1/namespaces/$namespace/pods?$selector"
-      done >"$work/lists"
-      get '.nodes | with_states($lists) | next_node(env.NAMESPACE) // empty
-        | "\(.state) \(.namespace) \(.name) \(.uid)"' --slurpfile lists "$work/lists"
+      done | get '.nodes | with_states($lists)' --slurpfile lists /dev/stdin >"$file"
+      mv "$file" "$work/nodes"
+    }
+
+    # Like `get`, with these states as input.
+    with_nodes() {
+      get '$nodes[0] | '"$1" --slurpfile nodes "$work/nodes" "${@:2}"
+    }
+
+    # Prints `state namespace name pod-UID` of the node that is next, or nothing. A ready pod may still not
+    # work, so the nodes are asked for a block before each restart, and at the end.
+    next_node() {
+      list_nodes
+      : >"$work/answers"
+      if $is_set_up || [[ $(with_nodes 'any(.namespace == env.NAMESPACE and .state == "outdated")') == true ]]; then
+        for_each_channel if_recorded ask_for_blocks >"$work/answers"
+      fi
+      with_nodes 'next_node(env.NAMESPACE; $answers) // empty | "\(.state) \(.namespace) \(.name) \(.uid)"' \
+        --slurpfile answers "$work/answers"
+    }
+
+    # Prints what the orderers of a channel say, and which peers of this namespace refuse to deliver it.
+    ask_for_blocks() {
+      local index answer org='' name address uid
+      {
+        for index in $(get 'channel.orderers | keys[]'); do
+          answer=$(waited=0 newest_block "$index" 2>&1) || true
+          echo "${answer##*$'\n'}"
+        done
+        with_nodes '.[] | select(.namespace == env.NAMESPACE and .state == "current" and (.org | IN(channel.peer_orgs[])))
+          | "\(.org) \(.name) \(.address) \(.uid)"' | while read -r org name address uid; do
+          [[ ! -e $work/$uid.delivers ]] || continue
+          # A peer from a snapshot says that it lacks the first block, but would wait for the newest.
+          case $(peer_at "$address" channel fetch 0 /dev/null --channelID "$channel" 2>&1 && echo yes) in
+            yes) touch "$work/$uid.delivers" ;;
+            *BAD_REQUEST*) echo "$name" ;;
+          esac
+        done
+      } | get 'channel | with_answers($lines | split("\n"))' --rawfile lines /dev/stdin
     }
 
     # kubectl applies objects one by one, and the Secrets may come from elsewhere.
     has_manifests() {
-      local next state name
-      next=$(next_node)
-      read -r state _ name _ <<<"$next"
-      [[ $state != unapplied ]] || ((waited < 20)) ||
+      local name
+      list_nodes
+      name=$(with_nodes 'first(.[] | select(.state == "unapplied").name)')
+      [[ -z $name ]] || ((waited < 20)) ||
         stop_for_other_volumes "Kubernetes has not accepted the StatefulSet $name, probably because its volumes differ"
-      [[ $state != unapplied ]] || fail "the StatefulSet $name differs from the manifests of this Job"
+      [[ -z $name ]] || fail "the StatefulSet $name differs from the manifests of this Job"
       [[ $(checksum "$CERTIFICATES") == "$(get .certificates)" ]] ||
         fail "the Secrets of the nodes have other certificates than your files"
     }
 
-    # Returns when all nodes are current, and the set-up has succeeded. Usage: roll_out PID_OF_SET_UP
+    # Fails a step that needs each node of a role, and names those that are missing. Usage: fail_for_missing ROLE
+    fail_for_missing() {
+      [[ ! -e $work/nodes ]] ||
+        with_nodes 'select(any(.state == "missing" and .role == $role)) | missing_nodes' --arg role "$1" >&2
+      exit 1
+    }
+
+    # Whether a new peer of any namespace has got blocks since this process last asked. With a long ledger,
+    # the steps that wait for it take any time.
+    peers_catch_up() {
+      local file=$work/heights.$BASHPID before
+      [[ -e $work/nodes ]] || return
+      before=$(cat "$file" 2>/dev/null) || true
+      for_each_channel ask_new_peers >"$file" 2>/dev/null
+      [[ -s $file && $(<"$file") != "$before" ]]
+    }
+
+    ask_new_peers() {
+      local org='' address root
+      org=$(get 'channel.orgs[0]')
+      with_nodes '.[] | select(.role == "peer" and .state == "starting") | "\(.address) \(.root)"' |
+        while read -r address root; do
+          peer_root=$files/$root peer_at "$address" channel getinfo --channelID "$channel"
+        done
+    }
+
+    # Returns when the set-up has succeeded, and all nodes are current and work. Usage: roll_out PID_OF_SET_UP
     roll_out() {
-      local next last='' state namespace name uid since=$SECONDS progress=$SECONDS failures=0
+      local next last='' seen='' state namespace name uid since=$SECONDS progress=$SECONDS failures=0
       while true; do
-        if kill -0 "$1" 2>/dev/null; then progress=$SECONDS; else wait "$1"; fi
+        if kill -0 "$1" 2>/dev/null; then
+          progress=$SECONDS
+        elif ! $is_set_up; then
+          wait "$1"
+          is_set_up=true
+        fi
         next=$(await "the pods could not be listed" next_node)
-        [[ -n $next ]] || break
+        if [[ -z $next ]] && $is_set_up; then return; fi
         read -r state namespace name uid <<<"$next"
         [[ $next == "$last" ]] || since=$SECONDS
-        [[ $uid == "${last##* }" ]] || progress=$SECONDS
+        if [[ $seen != *"$uid"* ]]; then progress=$SECONDS seen+=" $uid"; fi
         last=$next
 
         if may_restart "$state" "$namespace" $((SECONDS - since)); then
           await "$name was not restarted" exclusively restart_node "$next"
-          failures=0
+          failures=0 progress=$SECONDS
         elif [[ $state == failing ]] && ((++failures > 25)); then
           give_up "$name does not start (\`kubectl -n $namespace describe pod $name-0\`, \`fabkube logs $name\`)"
-        elif ((SECONDS - progress > TIMEOUT)); then
-          give_up "the network did not become ready within $TIMEOUT seconds: $name is $state"
+        elif $is_set_up && ((SECONDS - since > PATIENCE)); then
+          check_hope "$state" "$name"
+        fi
+        if ((SECONDS - progress > TIMEOUT)); then
+          peers_catch_up || give_up "the network did not become ready within $TIMEOUT seconds: $name is $state"
+          progress=$SECONDS
         fi
         # Unlike a plain `sleep`, this lets a deleted Job end at once.
         sleep 2 &
         wait $!
       done
-      wait "$1"
     }
 
-    # A working node waits until the set-up has checked the orderers, because one that has lost its
-    # volume is ready but has no vote. It also waits until the previous node has found the others.
+    # Stops for the states that waiting does not cure. Usage: check_hope STATE NODE
+    check_hope() {
+      case $1 in
+        missing) give_up "$(with_nodes missing_nodes)" ;;
+        refusing) give_up "$2 runs, but delivers no blocks (\`fabkube logs $2\`)" ;;
+        silent) for_each_channel check_orderers ;;
+        needed) refuse "too few orderers of other companies answer, so a restart of $2 could cost the quorum" ;;
+      esac
+    }
+
+    # A working node waits until the set-up has compared the network with the files. A state must also
+    # last: an orderer delivers blocks until it has missed the leader, and an election takes some seconds.
     # Usage: may_restart STATE NAMESPACE SECONDS_IN_THIS_STATE
     may_restart() {
       [[ $2 == "$NAMESPACE" ]] || return
-      [[ $1 == stuck ]] || [[ $1 == outdated && -e $work/may-restart && $3 -ge 6 ]]
+      case $1 in
+        stuck) ;;
+        outdated) [[ -e $work/may-restart && $3 -ge 8 ]] ;;
+        useless) (($3 >= 8)) ;;
+        leaderless) (($3 >= 30)) ;;
+        *) false ;;
+      esac
     }
 
     # Looks again, because another Job may have restarted a node before this one got the Lease.
@@ -1064,6 +1330,10 @@ data:
 
     is_recorded() {
       [[ $(<"$work/$channel.record") != null ]]
+    }
+
+    if_recorded() {
+      if is_recorded; then "$@"; fi
     }
 
     # Stops if the files differ from the record in anything but everyday edits.
@@ -1207,7 +1477,7 @@ data:
     }
 
     stop_for_other_volumes() {
-      stop "$1 (FK0921): undo the edit, or run \`fabkube apply\` to enlarge volumes or change the state database; $start_again"
+      stop "$1 (FK0921): undo the edit, or run \`fabkube apply\` to enlarge volumes or change the state database"
     }
 
     # After `fabkube destroy`, Kubernetes accepts any StatefulSet, and gives it the old volumes.
@@ -1222,6 +1492,53 @@ data:
     fetch_note() {
       api GET "$config_maps/$1" |
         with_claims 'if is_abandoned($map[0]; $claims) then null else $map[0] end' --slurpfile map /dev/stdin
+    }
+
+    # A volume without a mark is new, or was restored from a snapshot. If it has ledgers, it gets a mark
+    # only if one of them has the first block of the files.
+    compare_unmarked_volumes() {
+      local name address admin channels
+      with_claims '[$claims.items[] | select(any(mark; true)).metadata.name] as $marked
+        | own_nodes | "data-\(.name)-0" as $claim | select($network.claims[$claim] and ($claim | IN($marked[]) | not))
+        | "\(.name) \(.address) \(if .role == "peer" then "peer" else .admin // "none" end)"' |
+        while read -r name address admin; do
+          case $admin in
+            peer) channels=$(peer_at "$address" channel list | sed 1d) ;;
+            # Without an admin endpoint, it has a system channel, which comes first.
+            none) channels=$(get '.channels[0].name') ;;
+            *) channels=$(ask_orderer "$admin" '' | jq -r '(.systemChannel, .channels[]?).name // empty') ;;
+          esac
+          [[ -z $channels ]] || compare_ledgers "$name" "$address" "$admin" "$channels"
+        done
+    }
+
+    # Usage: compare_ledgers NODE ADDRESS ADMIN_ENDPOINT CHANNELS
+    compare_ledgers() {
+      local channel='' wanted index error block=$work/block.$BASHPID
+      for channel in $4; do
+        [[ -e $work/$channel.entry ]] || continue
+        wanted=$(get 'channel.first_bytes // empty')
+        index=$(get 'channel.orderers | map(.address) | index($address) // empty' --arg address "$2")
+        [[ -n $wanted && ($3 == peer || -n $index) ]] || continue
+        if ! error=$(fetch_first_block "$2" "$index" "$block" 2>&1); then
+          [[ $error == *@(FORBIDDEN|NOT_FOUND)* ]] || fail "$error"
+          continue
+        fi
+        [[ $(head --bytes 36 "$block" | base64) != "$wanted" ]] || return 0
+        channel=''
+        stop_for_other_network "the volume data-$1-0 has the ledgers"
+      done
+      channel=''
+      refuse "the volume data-$1-0 has ledgers that this Job cannot compare with your files"
+    }
+
+    # Usage: fetch_first_block ADDRESS INDEX_IF_IT_IS_AN_ORDERER FILE
+    fetch_first_block() {
+      if [[ -n $2 ]]; then
+        at_orderer "$2" channel fetch 0 "$3"
+      else
+        peer_at "$1" channel fetch 0 "$3" --channelID "$channel"
+      fi
     }
 
     mark_volumes() {

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-ebde9446e3
+  name: ordered-by-kafka-job-9e6290d499
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -30,7 +30,6 @@ spec:
             - 1
             - 2
             - 3
-  activeDeadlineSeconds: 3600
   template:
     metadata:
       labels:
@@ -67,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "5b3f47193fe5c3d24af0618ae9f1fb7057fc3b5a79f43a1d9d9e622e460bfc92"
+            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
           env:
             - name: NAMESPACE
               value: org1
@@ -79,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "d378387d1ccc1a191f91e06060ce357d255250adadc50b31d7a609f9e0eb2dec"
+              value: "97b304357736c37dc01c403e3e3afd9213b5d7eb66a1a4e4533c96d66505f82a"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-73dc3cb84d
+  name: sample-job-060f478358
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -30,7 +30,6 @@ spec:
             - 1
             - 2
             - 3
-  activeDeadlineSeconds: 3600
   template:
     metadata:
       labels:
@@ -67,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "5b3f47193fe5c3d24af0618ae9f1fb7057fc3b5a79f43a1d9d9e622e460bfc92"
+            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
           env:
             - name: NAMESPACE
               value: fabric
@@ -79,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "1e8801fcb7daa5bfb3678d455ee783d0c620b4d41a8b770edd4d5bca1ac02334"
+              value: "704ae74d90cb0758c271e80e9b4bd518a29c8462f820327ebdd0d7823a08311b"
           resources:
             requests:
               cpu: 50m
