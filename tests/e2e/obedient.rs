@@ -5,7 +5,7 @@ use crate::network::{Network, within};
 use crate::nodes::store_files;
 use serde_json::json;
 
-const STATUS: &str = "fabkube status --wait --timeout 1m";
+const STATUS: &str = "fabkube status --wait --timeout 25s";
 
 /// The first `help:` of some output, with the lines that continue it.
 fn first_help(output: &str) -> Option<String> {

@@ -153,9 +153,8 @@ impl Diagnosis<'_> {
         for (kind, key) in &self.observed.activity.missing {
             let message = format!("missing {kind}: the pods that mount it cannot start");
             let help = format!(
-                "apply your manifests again, including those of {}, or run {deploy}; if you have \
-                 created it yourself, create it again",
-                self.commands.fabkube("render --secrets only")
+                "run {deploy}, or apply your manifests again, including their Secrets; if you have \
+                 created it yourself, create it again"
             );
             self.report(key, Cause::MissingMount.finding(message, help));
         }
