@@ -25,6 +25,7 @@ fn first_command(help: &str) -> Option<&str> {
         " get ",
         " backup list",
         " status",
+        " plan",
     ];
     let mut quoted = help.split('`').skip(1).step_by(2);
     let command =
@@ -107,7 +108,7 @@ fn long_advice_loses_no_data() {
     network.pipe().unwrap_err();
     network.obey(STATUS).unwrap_err();
     network.sh("rm -r *; mv .own/* .");
-    network.obey(STATUS).unwrap();
+    network.obey(STATUS).unwrap_err();
 
     network.green();
     network.put("last");
