@@ -115,7 +115,7 @@ impl<'a> Document<'a> {
             instantiates: network
                 .installed_chaincodes()
                 .any(|chaincode| chaincode.lifecycle == Lifecycle::Instantiation),
-            lists_instantiated: network.fabric_version.major < 3,
+            lists_instantiated: network.fabric_version.features().lists_instantiated,
             metrics: metrics(network),
             msp_ids: network.orgs.iter().map(|org| &*org.msp_id).collect(),
             nodes: nodes(network, namespace, objects),

@@ -63,7 +63,7 @@ pub(super) async fn observe(
             first,
             orgs: BTreeMap::new(),
             has_partners: probe.live.desired.partners().next().is_some(),
-            lists_instantiated: probe.live.desired.version.major < 3,
+            lists_instantiated: probe.live.desired.version.features().lists_instantiated,
         };
         for (probe, peer) in peers.filter(|(probe, _)| probe.height(name) >= Some(height)) {
             let org = &probe.node.msp_id;

@@ -32,6 +32,9 @@ pub struct Features {
     pub bft_knows_keys: bool,
     /// Peers support the chaincode lifecycle with approvals (`_lifecycle`), and external builders.
     pub lifecycle: bool,
+    /// Peers can list the chaincodes that Fabric 1.4 has instantiated (`lscc`, removed in Fabric
+    /// 3.0).
+    pub lists_instantiated: bool,
     /// The peer's image has the builder of chaincode as a service (`images/peer/Dockerfile`,
     /// 2.4.1).
     pub ccaas_builder: bool,
@@ -79,6 +82,7 @@ impl FabricVersion {
                 || (!since(2, 0) && self >= FabricVersion::new(1, 4, 9)),
             bft_knows_keys: self >= FabricVersion::new(3, 1, 2),
             lifecycle: since(2, 0),
+            lists_instantiated: !since(3, 0),
             ccaas_builder: self >= FabricVersion::new(2, 4, 1),
             own_deliveries: since(2, 2),
             limits: since(2, 1),
