@@ -98,6 +98,12 @@ pub(super) struct PreparedChannel<'a> {
     setters: Vec<Option<&'a str>>,
 }
 
+/// The number of a channel's consenters, and how many of them must agree.
+struct Quorum {
+    consenters: usize,
+    needed: usize,
+}
+
 impl<'a> PreparedChannel<'a> {
     /// `index` is its position among the network's channels.
     pub(super) fn new(
@@ -189,7 +195,10 @@ impl<'a> PreparedChannel<'a> {
         });
         let parts = self.start.parts.iter().zip(&self.setters);
         let orderers = self.orderers(namespace);
-        let (consenters, quorum) = self.quorum().unwrap_or((orderers.len(), 1));
+        let Quorum { consenters, needed } = self.quorum().unwrap_or(Quorum {
+            consenters: orderers.len(),
+            needed: 1,
+        });
         Some(ChannelEntry {
             name: &channel.name,
             record: names::digests(&network.name, &channel.name),
@@ -211,7 +220,7 @@ impl<'a> PreparedChannel<'a> {
             first_anchors: named(&|org| self.files.contains_key(&anchors_file(org, channel))),
             orderers,
             consenters,
-            quorum,
+            quorum: needed,
             parts: parts
                 .filter_map(|(part, setter)| self.part(part, *setter, namespace))
                 .collect(),
@@ -253,18 +262,19 @@ impl<'a> PreparedChannel<'a> {
         })
     }
 
-    /// The number of consenters, and how many must agree. `None` for Solo and Kafka.
-    fn quorum(&self) -> Option<(usize, usize)> {
+    /// `None` for Solo and Kafka.
+    fn quorum(&self) -> Option<Quorum> {
         // A profile without orderers gets those of the system channel.
         let system = self.network.system_channel();
         let inherited = system.and_then(|system| system.config.consensus());
         let consensus = self.channel.config.consensus().or(inherited)?;
         let consenters = consensus.consenters().len();
-        match consensus {
-            Consensus::Solo | Consensus::Kafka { .. } => None,
-            Consensus::Raft { .. } => Some((consenters, channel::raft_quorum(consenters))),
-            Consensus::Bft { .. } => Some((consenters, channel::bft_quorum(consenters))),
-        }
+        let needed = match consensus {
+            Consensus::Solo | Consensus::Kafka { .. } => return None,
+            Consensus::Raft { .. } => channel::raft_quorum(consenters),
+            Consensus::Bft { .. } => channel::bft_quorum(consenters),
+        };
+        Some(Quorum { consenters, needed })
     }
 
     fn orderers(&self, namespace: &str) -> Vec<OrdererEntry> {
