@@ -84,7 +84,7 @@ impl World {
             "fabkube apply" => Some(self.run_apply()),
             "fabkube repair" => Some(self.run_repair()),
             command if only_read.iter().any(|verb| command.contains(verb)) => None,
-            command => panic!("nobody has checked what `{command}` deletes"),
+            command => panic!("unchecked command `{command}`"),
         }
     }
 

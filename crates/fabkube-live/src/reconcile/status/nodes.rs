@@ -90,9 +90,8 @@ impl Diagnosis<'_> {
     }
 
     fn no_blocks(&self, node: &Node, error: &Error) -> Finding {
-        let deploy = self.commands.deploy();
         let help = if self.observed.pod(node).is_some_and(|pod| pod.is_outdated) {
-            format!("the pod still has its old settings: run {deploy}")
+            self.help_for_outdated_pod()
         } else {
             format!(
                 "undo the last change of its settings, and deploy again; {} shows the reason",

@@ -118,9 +118,17 @@ impl Diagnosis<'_> {
             ),
         };
         if pod.is_outdated {
-            finding.help = format!("the pod still has its old settings: run {deploy}");
+            finding.help = self.help_for_outdated_pod();
         }
         Some(finding.with_details(&pod.details))
+    }
+
+    /// The files may already have the cure for whatever is wrong with such a pod.
+    pub(super) fn help_for_outdated_pod(&self) -> String {
+        format!(
+            "the pod still has its old settings: run {}",
+            self.commands.deploy()
+        )
     }
 
     fn unschedulable(&self, pod: &Pod) -> Finding {
