@@ -194,6 +194,13 @@ impl Cluster {
     }
 }
 
+/// A peer follows each failed connection to an orderer with a warning that only announces its next
+/// attempt (`blocksprovider.go`).
+fn names_cause(line: &str) -> bool {
+    let is_warning = line.contains(" WARN ") || line.contains(" ERRO ");
+    is_warning && !line.contains("Attempt to re-connect in")
+}
+
 /// For lines that explain a problem, which are optional. Their machine may be the one that is down.
 const LOG_DEADLINE: Duration = Duration::from_secs(3);
 
@@ -204,12 +211,10 @@ const LAST_LINES: Option<i64> = Some(100);
 const TRACE_LINES: i64 = 1000;
 
 impl Cluster {
-    /// The last warning or error of a peer or an orderer.
+    /// The last warning or error of a peer or an orderer that names a cause.
     pub async fn last_warning(&self, pod: &Key, container: &str) -> Option<String> {
         let lines = self.log(pod, container, LAST_LINES).await;
-        lines
-            .into_iter()
-            .rfind(|line| line.contains(" WARN ") || line.contains(" ERRO "))
+        lines.into_iter().rfind(|line| names_cause(line))
     }
 
     /// The first line of a Go panic, or else the last lines.
@@ -280,5 +285,19 @@ impl Cluster {
             .filter(|line| !line.trim().is_empty())
             .map(|line| anstream::adapter::strip_str(line).to_string())
             .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn announcement_of_a_retry_is_not_a_cause() {
+        let warning = |text| format!("2026-01-01 00:00:00.000 UTC 0042 WARN [peer] -> {text}");
+        let failure = warning("Could not connect to ordering service: no such host");
+        let retry = warning("Disconnected from ordering service. Attempt to re-connect in 1.2s");
+        assert!(names_cause(&failure));
+        assert!(!names_cause(&retry));
     }
 }
