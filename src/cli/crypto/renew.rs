@@ -117,11 +117,12 @@ fn report_renewed(all: &[Renewed], choice: &RenewalChoice<'_>, project: &Project
     report::line(format!("the old certificates are kept, such as {kept}"));
 
     let again = project.same_flags();
-    // The Job does not update the MSPs in channels.
+    // The Job updates neither the MSPs in channels nor the addresses of orderers.
     let changes_msp = |renewed: &Renewed| {
         renewed.admincerts > 0 || matches!(renewed.holder, Holder::Authority(_))
     };
-    let mut next = if choice.missing_roles || all.iter().any(changes_msp) {
+    let needs_apply = choice.missing_roles || choice.missing_sans || all.iter().any(changes_msp);
+    let mut next = if needs_apply {
         format!("deploy them: `fabkube apply{again}`")
     } else {
         format!("deploy them: `fabkube render{again} | kubectl apply -f -`")

@@ -213,7 +213,7 @@ fn renew_reuses_keys_and_keeps_old_certificates() {
     assert_contains!(ran.stderr, "server.crt; now names `org1-peer0.other` and ");
     assert_contains!(
         ran.stderr,
-        "\nnext: deploy them: `fabkube render -n other | kubectl apply -f -`, which restarts"
+        "\nnext: deploy them: `fabkube apply -n other`, which restarts"
     );
     assert!(ran.stdout.is_empty());
     let kept = project
