@@ -6,8 +6,8 @@ COPY . .
 ARG FABKUBE_RELEASE_IMAGE
 # Static, so that the image needs no libraries. Only with a target named do build scripts stay as they are.
 RUN target=$(rustc --print host-tuple) \
- && RUSTFLAGS="-C target-feature=+crt-static" cargo build --locked --release --target "$target" \
- && mv "target/$target/release/fabkube" /fabkube
+ && RUSTFLAGS="-C target-feature=+crt-static" cargo build --locked --profile dist --target "$target" \
+ && mv "target/$target/dist/fabkube" /fabkube
 
 FROM busybox:1.37.0@sha256:a7dbc319b1438115a207e11930dc4bb3e643dcb3ec0bdd694bb36cd8fad289ec
 # S3 and Azure have certificates from public CAs.

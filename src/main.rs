@@ -8,8 +8,7 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    // Exit after a panic. Release builds would abort, which could write private keys to a core
-    // dump.
+    // A panic in any thread ends the program, with the exit code for failures. Rust's own is 101.
     let report = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         report(panic);

@@ -56,10 +56,10 @@ jobs:
           sudo apt-get update && sudo apt-get install --yes musl-tools
           echo TARGET_CC=musl-gcc >>"$GITHUB_ENV"
       - run: rustup target add "$TARGET"
-      - run: cargo build --locked --release --target "$TARGET"
-      - run: target/"$TARGET"/release/fabkube init "$RUNNER_TEMP/new" && grep ghcr.io "$RUNNER_TEMP/new/values.yaml"
-      - run: target/"$TARGET"/release/fabkube render -C samples >/dev/null
-      - run: tar -czf "$ARCHIVE" LICENSE -C "target/$TARGET/release" fabkube
+      - run: cargo build --locked --profile dist --target "$TARGET"
+      - run: target/"$TARGET"/dist/fabkube init "$RUNNER_TEMP/new" && grep ghcr.io "$RUNNER_TEMP/new/values.yaml"
+      - run: target/"$TARGET"/dist/fabkube render -C samples >/dev/null
+      - run: tar -czf "$ARCHIVE" LICENSE -C "target/$TARGET/dist" fabkube
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: ${{ matrix.target }}
