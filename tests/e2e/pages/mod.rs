@@ -13,6 +13,7 @@ mod exposure;
 mod gitops;
 mod keys;
 mod leak;
+mod migrate;
 mod operator;
 mod parties;
 mod settings;
