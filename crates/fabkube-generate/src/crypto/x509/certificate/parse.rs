@@ -5,8 +5,6 @@ use super::signature::Signature;
 use super::{Fields, Issuance, KeyKind, extensions, fingerprint};
 use crate::crypto::x509::der::{self, INTEGER, SEQUENCE};
 use crate::crypto::x509::name::Name;
-use p256::elliptic_curve::bigint::U576;
-use p256::elliptic_curve::bigint::modular::runtime_mod::{DynResidue, DynResidueParams};
 use std::collections::BTreeMap;
 
 const VERSION: u8 = 0xa0;
@@ -105,51 +103,12 @@ fn public_key(element: &[u8]) -> Option<(KeyKind, &[u8])> {
 
 /// The name of a curve, if Go knows it, and the point is on it and is not compressed.
 fn curve(oid: &[u8], point: &[u8]) -> Option<&'static str> {
-    let coordinates = point.strip_prefix(&[4])?;
     let (name, is_valid) = match der::oid(oid)?.as_slice() {
-        [1, 3, 132, 0, 33] => ("P-224", P224.contains(coordinates)?),
+        [1, 3, 132, 0, 33] => ("P-224", p224::PublicKey::from_sec1_bytes(point).is_ok()),
         [1, 2, 840, 10045, 3, 1, 7] => ("P-256", p256::PublicKey::from_sec1_bytes(point).is_ok()),
         [1, 3, 132, 0, 34] => ("P-384", p384::PublicKey::from_sec1_bytes(point).is_ok()),
-        [1, 3, 132, 0, 35] => ("P-521", P521.contains(coordinates)?),
+        [1, 3, 132, 0, 35] => ("P-521", p521::PublicKey::from_sec1_bytes(point).is_ok()),
         _ => return None,
     };
-    is_valid.then_some(name)
-}
-
-/// A curve y² = x³ - 3x + b of NIST SP 800-186, in hex. These two are too rare for their own crates.
-struct Curve {
-    prime: &'static str,
-    b: &'static str,
-}
-
-const P224: Curve = Curve {
-    prime: "ffffffffffffffffffffffffffffffff000000000000000000000001",
-    b: "b4050a850c04b3abf54132565044b0b7d7bfd8ba270b39432355ffb4",
-};
-
-const P521: Curve = Curve {
-    prime: "01ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff\
-            ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff",
-    b: "0051953eb9618e1c9a1f929a21a0b68540eea2da725b99b315f3b8b489918ef109\
-        e156193951ec7e937b1652c0bd3bb1bf073573df883d2c34f1ef451fd46b503f00",
-};
-
-impl Curve {
-    /// Whether a point is on it; `None` if the coordinates are out of range.
-    fn contains(&self, coordinates: &[u8]) -> Option<bool> {
-        let prime = hex::decode(self.prime).ok()?;
-        let b = hex::decode(self.b).ok()?;
-        let (x, y) = coordinates.split_at_checked(prime.len())?;
-        if y.len() != prime.len() || x.max(y) >= prime.as_slice() {
-            return None;
-        }
-        let number = |bytes: &[u8]| {
-            let mut padded = [0; U576::BYTES];
-            padded[U576::BYTES - bytes.len()..].copy_from_slice(bytes);
-            U576::from_be_slice(&padded)
-        };
-        let field = DynResidueParams::new(&number(&prime));
-        let [x, y, b] = [x, y, b.as_slice()].map(|bytes| DynResidue::new(&number(bytes), field));
-        Some(y * y == x * x * x - (x + x + x) + b)
-    }
+    (is_valid && point.starts_with(&[4])).then_some(name)
 }
