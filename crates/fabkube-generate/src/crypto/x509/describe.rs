@@ -1,7 +1,6 @@
 //! Certificates and revocation lists in words, for reviewers.
 
 use super::certificate::{Certificate, fingerprint};
-use super::name::Name;
 use super::revocation_list::List;
 use fabkube_model::guard;
 use fabric_proto::pem;
@@ -19,7 +18,7 @@ pub(crate) fn describe(bytes: &[u8]) -> Option<String> {
         lines.extend(comments(&text[done..block.range.start]));
         done = block.range.end;
         if let Ok(read) = Certificate::parse(&bytes[block.range.clone()]) {
-            lines.extend(certificate(&read)?);
+            lines.extend(certificate(&read));
             continue;
         }
         // Fabric reads a list only at the start of a file.
@@ -51,10 +50,10 @@ fn comments(text: &str) -> Vec<String> {
         .collect()
 }
 
-fn certificate(certificate: &Certificate) -> Option<Vec<String>> {
+fn certificate(certificate: &Certificate) -> Vec<String> {
     let mut lines = vec![
         format!("subject: {}", certificate.subject_text),
-        format!("issuer: {}", Name::parse(&certificate.issuer)?),
+        format!("issuer: {}", certificate.issuer_text),
     ];
     lines.extend(
         certificate
@@ -70,5 +69,5 @@ fn certificate(certificate: &Certificate) -> Option<Vec<String>> {
     lines.push(format!("valid from: {}", certificate.not_before.date()));
     lines.push(format!("expires: {}", certificate.not_after.date()));
     lines.push(format!("checksum: {}", certificate.checksum()));
-    Some(lines)
+    lines
 }

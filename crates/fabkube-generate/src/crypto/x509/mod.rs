@@ -1,6 +1,7 @@
 //! Certificates and private keys: parsing, verifying and issuing them. It reads no files.
 
 pub(super) mod der;
+mod canonical;
 mod name;
 pub(super) mod certificate;
 pub(super) mod revocation_list;

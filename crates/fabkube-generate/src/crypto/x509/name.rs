@@ -1,93 +1,70 @@
-//! Reads the name of a subject or an issuer (Go's `crypto/x509`, `parseName`).
+//! The name of a subject or an issuer, as Go reads it (`crypto/x509`, `parseName`).
 
-use super::der::{self, SEQUENCE, SET};
-use std::borrow::Cow;
-use std::fmt;
+use super::canonical::is_list_of;
+use super::der::{self, OID};
+use x509_parser::asn1_rs::{Any, Tag};
+use x509_parser::objects::{oid_registry, oid2abbrev};
+use x509_parser::oid_registry::{OID_X509_COMMON_NAME, OID_X509_ORGANIZATIONAL_UNIT};
+use x509_parser::x509::X509Name;
 
-/// A distinguished name. It prints as `C=US, OU=client + OU=sales, CN=alice`.
-pub(crate) struct Name<'a>(Vec<Vec<Attribute<'a>>>);
-
-struct Attribute<'a> {
-    /// `CN`, or an object identifier.
-    kind: Cow<'static, str>,
-    value: Cow<'a, str>,
+/// A distinguished name.
+#[derive(Default)]
+pub(crate) struct Name {
+    /// All of it: `C=US, OU=client + OU=sales, CN=alice`.
+    pub text: String,
+    /// The last CN, which is the one that Go takes.
+    pub common_name: String,
+    /// The OUs, in order.
+    pub units: Vec<String>,
 }
 
-impl<'a> Name<'a> {
+impl Name {
     /// `None` if it is invalid.
-    pub(crate) fn parse(element: &'a [u8]) -> Option<Self> {
-        let mut sets = Vec::new();
-        for set in der::list(element, SEQUENCE)? {
-            let attributes = der::list(set, SET)?.into_iter().map(attribute);
-            sets.push(attributes.collect::<Option<Vec<_>>>()?);
+    pub(crate) fn read(name: &X509Name<'_>) -> Option<Self> {
+        // x509-parser silently drops a damaged attribute, and those after it.
+        let sets = der::children(name.as_raw())?;
+        let is_valid = |set: &&[u8]| is_list_of(set, |tags| matches!(tags, [OID, _]));
+        if sets.len() != name.iter().count() || !sets.iter().all(is_valid) {
+            return None;
         }
-        Some(Self(sets))
-    }
 
-    /// The values of one kind, such as `OU`, in order.
-    pub(crate) fn all(&self, kind: &str) -> Vec<String> {
-        let found = self.0.iter().flatten().filter(|one| one.kind == kind);
-        found.map(|one| one.value.to_string()).collect()
-    }
-}
-
-impl fmt::Display for Name<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut read = Self::default();
         let mut separator = "";
-        for set in &self.0 {
-            for Attribute { kind, value } in set {
-                write!(f, "{separator}{kind}={value}")?;
+        for set in name.iter() {
+            for attribute in set.iter() {
+                let oid = attribute.attr_type();
+                let value = text(attribute.attr_value())?;
+                let kind =
+                    oid2abbrev(oid, oid_registry()).map_or_else(|_| oid.to_string(), str::to_owned);
+                read.text += &format!("{separator}{kind}={value}");
+                if *oid == OID_X509_COMMON_NAME {
+                    read.common_name = value;
+                } else if *oid == OID_X509_ORGANIZATIONAL_UNIT {
+                    read.units.push(value);
+                }
                 separator = " + ";
             }
             separator = ", ";
         }
-        Ok(())
+        Some(read)
     }
 }
 
-fn attribute(element: &[u8]) -> Option<Attribute<'_>> {
-    let [oid, value] = der::exactly(element)?;
-    let kind = match der::oid(oid)?.as_slice() {
-        [2, 5, 4, 3] => "CN".into(),
-        [2, 5, 4, 5] => "serialNumber".into(),
-        [2, 5, 4, 6] => "C".into(),
-        [2, 5, 4, 7] => "L".into(),
-        [2, 5, 4, 8] => "ST".into(),
-        [2, 5, 4, 9] => "streetAddress".into(),
-        [2, 5, 4, 10] => "O".into(),
-        [2, 5, 4, 11] => "OU".into(),
-        [2, 5, 4, 17] => "postalCode".into(),
-        [0, 9, 2342, 19_200_300, 100, 1, 25] => "DC".into(),
-        [1, 2, 840, 113_549, 1, 9, 1] => "Email".into(),
-        other => der::dotted(other).into(),
-    };
-    Some(Attribute {
-        kind,
-        value: text(value)?,
-    })
-}
-
-fn text(element: &[u8]) -> Option<Cow<'_, str>> {
-    const UTF8: u8 = 12;
-    const NUMERIC: u8 = 18;
-    const PRINTABLE: u8 = 19;
-    const TELETEX: u8 = 20;
-    const ASCII: u8 = 22;
-    const UCS2: u8 = 30;
-
-    let bytes = der::content(element)?;
-    let is_valid = match *element.first()? {
-        UTF8 => true,
-        NUMERIC => bytes.iter().all(|byte| b"0123456789 ".contains(byte)),
-        PRINTABLE => bytes
+/// `None` if Go does not know the type of the string, or the type does not allow its characters.
+fn text(value: &Any<'_>) -> Option<String> {
+    let bytes = value.data;
+    let is_valid = match value.tag() {
+        Tag::Utf8String => true,
+        Tag::Ia5String => bytes.is_ascii(),
+        Tag::NumericString => bytes.iter().all(|byte| b"0123456789 ".contains(byte)),
+        Tag::PrintableString => bytes
             .iter()
             .all(|byte| byte.is_ascii_alphanumeric() || b" &'()*+,-./:=?".contains(byte)),
-        TELETEX => return Some(bytes.iter().copied().map(char::from).collect()),
-        ASCII => bytes.is_ascii(),
-        UCS2 => return bytes.chunks(2).map(wide_character).collect(),
+        Tag::TeletexString => return Some(bytes.iter().copied().map(char::from).collect()),
+        Tag::BmpString => return bytes.chunks(2).map(wide_character).collect(),
         _ => false,
     };
-    is_valid.then_some(str::from_utf8(bytes).ok()?.into())
+    is_valid.then_some(str::from_utf8(bytes).ok()?.to_owned())
 }
 
 fn wide_character(pair: &[u8]) -> Option<char> {

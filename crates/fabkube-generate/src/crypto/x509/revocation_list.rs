@@ -1,13 +1,16 @@
 //! Reads a revocation list (CRL) as Fabric does, with Go's `x509.ParseCRL`.
 
+use super::canonical::{FIELD_TAGS, is_canonical, unsigned};
 use super::certificate::signature::{Signature, Signed};
 use super::certificate::{Certificate, extensions};
-use super::der::{self, GENERALIZED_TIME, INTEGER, SEQUENCE, UTC_TIME};
+use super::der::{self, INTEGER, SEQUENCE};
 use super::name::Name;
 use fabric_proto::pem;
+use x509_parser::asn1_rs::FromDer;
+use x509_parser::oid_registry::OID_X509_EXT_AUTHORITY_KEY_IDENTIFIER;
+use x509_parser::revocation_list::CertificateRevocationList;
 
 const EXTENSIONS: u8 = 0xa0;
-const AUTHORITY_KEY_ID: [u64; 4] = [2, 5, 29, 35];
 
 /// One revocation list.
 pub(crate) struct List {
@@ -38,33 +41,29 @@ impl List {
     }
 
     fn from_der(bytes: &[u8]) -> Option<Self> {
-        let [body, ..] = der::exactly::<3>(bytes)?;
-        let parts = der::list(body, SEQUENCE)?;
-        let mut parts = parts.as_slice();
-        if let Some(version) = der::optional(&mut parts, INTEGER) {
-            der::small(version, INTEGER)?;
+        if !is_canonical(bytes, FIELD_TAGS) {
+            return None;
         }
-        let (&[algorithm, issuer, this_update], mut rest) = parts.split_first_chunk::<3>()?;
-        let next_update = der::optional(&mut rest, UTC_TIME)
-            .or_else(|| der::optional(&mut rest, GENERALIZED_TIME));
-        for date in next_update.into_iter().chain([this_update]) {
-            der::time(date)?;
+        let (_, list) = CertificateRevocationList::from_der(bytes).ok()?;
+        let body = &list.tbs_cert_list;
+        if !has_valid_tags(body.as_ref()) {
+            return None;
         }
-        let entries = der::optional(&mut rest, SEQUENCE).map_or(Some(Vec::new()), der::children)?;
-        let all = match rest {
-            [] => Vec::new(),
-            [field] => extensions::list(der::value(field, EXTENSIONS)?)?,
-            _ => return None,
-        };
-        let authority_key_id = match all.iter().find(|one| one.oid == AUTHORITY_KEY_ID) {
-            Some(extension) => extensions::authority_key_id(extension.value)?.to_vec(),
+
+        let all = body.extensions_map().ok()?;
+        let authority_key_id = match all.get(&OID_X509_EXT_AUTHORITY_KEY_IDENTIFIER) {
+            Some(extension) if !extensions::is_valid(extension) => return None,
+            Some(extension) => extensions::key_id(extension).unwrap_or_default(),
             None => Vec::new(),
         };
+        let serials = list
+            .iter_revoked_certificates()
+            .map(|entry| unsigned(entry.raw_serial()).map(<[u8]>::to_vec));
         Some(Self {
-            issuer: Name::parse(issuer)?.to_string(),
+            issuer: Name::read(list.issuer())?.text,
             authority_key_id,
-            serials: entries.into_iter().map(serial).collect::<Option<_>>()?,
-            signature: Signature::parse(bytes, algorithm)?,
+            serials: serials.collect::<Option<_>>()?,
+            signature: Signature::parse(bytes)?,
         })
     }
 
@@ -77,13 +76,26 @@ impl List {
     }
 }
 
-/// The serial number in a valid entry.
-fn serial(entry: &[u8]) -> Option<Vec<u8>> {
-    let parts = der::list(entry, SEQUENCE)?;
-    let (&[serial, date], rest) = parts.split_first_chunk::<2>()?;
-    der::time(date)?;
-    for field in rest {
-        extensions::list(field)?;
+/// Checks the tags in the signed part of a list, where x509-parser ignores wrong ones.
+fn has_valid_tags(body: &[u8]) -> bool {
+    let fields = der::children(body).unwrap_or_default();
+    // The algorithm and the issuer are the sequences before the entries.
+    let entries = fields.iter().filter(|field| field[0] == SEQUENCE).nth(2);
+    let entries = entries.and_then(|list| der::children(list));
+    let is_valid = match fields[..] {
+        [[INTEGER | SEQUENCE, ..], .., last @ [EXTENSIONS, ..]] => {
+            der::content(last).is_some_and(extensions::is_list)
+        }
+        _ => fields.iter().all(|field| !FIELD_TAGS.contains(&field[0])),
+    };
+    is_valid && entries.into_iter().flatten().all(is_valid_entry)
+}
+
+/// An entry has a serial number, a date, and perhaps extensions.
+fn is_valid_entry(entry: &[u8]) -> bool {
+    match der::children(entry).unwrap_or_default()[..] {
+        [[INTEGER, ..], _] => true,
+        [[INTEGER, ..], _, list @ [SEQUENCE, ..]] => extensions::is_list(list),
+        _ => false,
     }
-    Some(der::unsigned(serial, INTEGER)?.to_vec())
 }

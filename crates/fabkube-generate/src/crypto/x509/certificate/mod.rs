@@ -55,6 +55,8 @@ pub struct Fields {
     pub authority_key_id: Option<Vec<u8>>,
     /// The subject as text: `C=US, ST=California, CN=peer0.org1.example.com`.
     pub subject_text: String,
+    /// The issuer, in the same form.
+    pub(crate) issuer_text: String,
     /// The OUs of the subject, in order.
     pub units: Vec<String>,
     pub key_kind: KeyKind,

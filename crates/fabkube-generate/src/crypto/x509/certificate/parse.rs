@@ -1,113 +1,128 @@
-//! Reads the DER of a certificate. It refuses all that Go's `crypto/x509/parser.go` refuses, and
-//! also the extra data that Go skips. `agreement.rs` compares the two.
+//! Reads the DER of a certificate with x509-parser, and refuses what Go would refuse or read
+//! differently. `agreement.rs` compares the two.
 
 use super::signature::Signature;
 use super::{Fields, Issuance, KeyKind, extensions, fingerprint};
-use crate::crypto::x509::der::{self, INTEGER, SEQUENCE};
+use crate::crypto::x509::canonical::{FIELD_TAGS, is_algorithm, is_canonical, unsigned};
+use crate::crypto::x509::der::{self, INTEGER};
 use crate::crypto::x509::name::Name;
 use std::collections::BTreeMap;
+use x509_parser::asn1_rs::{Any, FromDer, Tag};
+use x509_parser::certificate::X509Certificate;
+use x509_parser::public_key::RSAPublicKey;
+use x509_parser::x509::SubjectPublicKeyInfo;
 
 const VERSION: u8 = 0xa0;
-const UNIQUE_IDS: [u8; 2] = [0x81, 0x82];
 const EXTENSIONS: u8 = 0xa3;
-const NULL: &[u8] = &[5, 0];
 
 /// The content of a certificate, whose text is `pem`.
 pub(super) fn fields(bytes: &[u8], pem: &[u8]) -> Result<Fields, String> {
     const DAMAGED: &str = "its X.509 structure is damaged";
 
-    let [body, ..] = der::exactly::<3>(bytes).ok_or(DAMAGED)?;
-    let parts = der::list(body, SEQUENCE).ok_or(DAMAGED)?;
-    let mut parts = parts.as_slice();
-    let version = der::optional(&mut parts, VERSION).and_then(der::content);
-    let (&[serial, algorithm, issuer, validity, subject, key], mut rest) =
-        parts.split_first_chunk::<6>().ok_or(DAMAGED)?;
-    for tag in UNIQUE_IDS {
-        der::optional(&mut rest, tag);
-    }
-    // Go ignores extensions before version 3, which is written as 2.
-    let extensions = match (version, rest) {
-        (None | Some([INTEGER, 1, 0..=2]), []) => Vec::new(),
-        (Some([INTEGER, 1, 2]), [field]) => der::value(field, EXTENSIONS)
-            .and_then(extensions::list)
-            .ok_or("it has a damaged or duplicate extension")?,
-        _ => return Err(DAMAGED.to_owned()),
-    };
-
-    let name = Name::parse(subject).ok_or("its subject is invalid")?;
-    Name::parse(issuer).ok_or("its issuer is invalid")?;
-    let [start, end] = der::exactly(validity).ok_or(DAMAGED)?;
-    let (key_kind, public_key) = public_key(key)
+    let certificate = certificate(bytes).ok_or(DAMAGED)?;
+    let subject = Name::read(certificate.subject()).ok_or("its subject is invalid")?;
+    let issuer = Name::read(certificate.issuer()).ok_or("its issuer is invalid")?;
+    let serial = unsigned(certificate.raw_serial()).ok_or("its serial number is negative")?;
+    let key = certificate.public_key();
+    let key_kind = key_kind(key)
         .ok_or("its public key is invalid, or of a type that Fabric does not support")?;
+    let signature = Signature::parse(bytes).ok_or(DAMAGED)?;
+    if certificate.extensions_map().is_err() {
+        return Err("it has a duplicate extension".to_owned());
+    }
+
     let mut fields = Fields {
         pem: pem.to_vec(),
         der: bytes.to_vec(),
-        key_fingerprint: fingerprint(key),
-        // Go takes the last one.
-        common_name: name.all("CN").pop().unwrap_or_default(),
-        not_before: der::time(start).ok_or("its start date is invalid")?,
-        not_after: der::time(end).ok_or("its expiry date is invalid")?,
+        key_fingerprint: fingerprint(key.raw),
+        common_name: subject.common_name,
+        not_before: certificate.validity().not_before.to_datetime(),
+        not_after: certificate.validity().not_after.to_datetime(),
         dns_names: Vec::new(),
         ip_addresses: Vec::new(),
-        subject: subject.to_vec(),
-        issuer: issuer.to_vec(),
-        is_ca: false,
+        subject: certificate.subject().as_raw().to_vec(),
+        issuer: certificate.issuer().as_raw().to_vec(),
+        is_ca: certificate.is_ca(),
         subject_key_id: None,
         authority_key_id: None,
-        subject_text: name.to_string(),
-        units: name.all("OU"),
+        subject_text: subject.text,
+        issuer_text: issuer.text,
+        units: subject.units,
         key_kind,
         attributes: BTreeMap::new(),
         extended_usage: None,
         signs_certificates: true,
         is_renewal: false,
-        serial: der::unsigned(serial, INTEGER)
-            .ok_or("its serial number is negative or invalid")?
-            .to_vec(),
-        public_key: public_key.to_vec(),
-        issuance: Issuance::Signed(Signature::parse(bytes, algorithm).ok_or(DAMAGED)?),
+        serial: serial.to_vec(),
+        public_key: key.subject_public_key.data.to_vec(),
+        issuance: Issuance::Signed(signature),
     };
-    for extension in extensions {
-        extension.apply(&mut fields).ok_or_else(|| {
-            let oid = der::dotted(&extension.oid);
-            format!("its extension {oid} is invalid or not supported")
-        })?;
+    for extension in certificate.extensions() {
+        if !extensions::is_valid(extension) || extensions::apply(extension, &mut fields).is_none() {
+            let oid = &extension.oid;
+            return Err(format!("its extension {oid} is invalid or not supported"));
+        }
     }
     Ok(fields)
 }
 
-/// The type and the bits of a SubjectPublicKeyInfo. Only one encoding of each key is accepted, so
-/// a key has only one fingerprint.
-fn public_key(element: &[u8]) -> Option<(KeyKind, &[u8])> {
-    let [algorithm, bits] = der::exactly(element)?;
-    let (oid, parameters) = der::algorithm(algorithm)?;
-    let bits = der::whole_bytes(bits)?;
-    let kind = match oid.as_slice() {
-        [1, 2, 840, 10045, 2, 1] => KeyKind::Ecdsa(curve(parameters?, bits)?.to_owned()),
-        [1, 2, 840, 113_549, 1, 1, 1] => {
-            let [modulus, exponent] = der::exactly(bits)?;
-            let size = der::unsigned(modulus, INTEGER)?.len() * 8;
-            let is_valid =
-                parameters == Some(NULL) && size > 0 && der::small(exponent, INTEGER)? > 0;
-            is_valid.then_some(KeyKind::Rsa(size))?
-        }
-        [1, 3, 101, 112] => {
-            (parameters.is_none() && bits.len() == 32).then_some(KeyKind::Ed25519)?
-        }
-        // This is DSA, which Go parses, but uses for nothing.
-        [1, 2, 840, 10040, 4, 1] => return None,
-        other => KeyKind::Other(der::dotted(other)),
+/// The certificate, if it is canonical and has the fields that its version allows.
+fn certificate(bytes: &[u8]) -> Option<X509Certificate<'_>> {
+    if !is_canonical(bytes, FIELD_TAGS) {
+        return None;
+    }
+    let (_, certificate) = X509Certificate::from_der(bytes).ok()?;
+    let fields = der::children(certificate.tbs_certificate.as_ref())?;
+    // Version 3 is written as 2. Go ignores the extensions of earlier versions.
+    let required = match fields.as_slice() {
+        [
+            [VERSION, 3, INTEGER, 1, 2],
+            rest @ ..,
+            last @ [EXTENSIONS, ..],
+        ] => extensions::is_list(der::content(last)?).then_some(rest)?,
+        [[VERSION, 3, INTEGER, 1, 0..=2], rest @ ..] | rest => rest,
     };
-    Some((kind, bits))
+    matches!(required, [[INTEGER, ..], _, _, _, _, _]).then_some(certificate)
+}
+
+/// The type of a valid key. Only one encoding of each key is accepted, so a key has only one
+/// fingerprint.
+fn key_kind(key: &SubjectPublicKeyInfo<'_>) -> Option<KeyKind> {
+    let [algorithm, _] = der::exactly(key.raw)?;
+    if !is_algorithm(algorithm) || key.subject_public_key.unused_bits != 0 {
+        return None;
+    }
+    let bits: &[u8] = &key.subject_public_key.data;
+    let parameters = key.algorithm.parameters.as_ref();
+    match key.algorithm.algorithm.to_id_string().as_str() {
+        "1.2.840.10045.2.1" => Some(KeyKind::Ecdsa(curve(parameters?, bits)?.to_owned())),
+        "1.2.840.113549.1.1.1" => rsa_size(parameters?, bits).map(KeyKind::Rsa),
+        "1.3.101.112" => (parameters.is_none() && bits.len() == 32).then_some(KeyKind::Ed25519),
+        // This is DSA, which Go parses, but uses for nothing.
+        "1.2.840.10040.4.1" => None,
+        other => Some(KeyKind::Other(other.to_owned())),
+    }
+}
+
+/// The size of a valid RSA key, in bits.
+fn rsa_size(parameters: &Any<'_>, bits: &[u8]) -> Option<usize> {
+    let (_, key) = RSAPublicKey::from_der(bits).ok()?;
+    let size = unsigned(key.modulus)?.len() * 8;
+    let exponent = u32::try_from(key.try_exponent().ok()?).ok()?;
+    let has_null = parameters.tag() == Tag::Null && parameters.data.is_empty();
+    let is_exact = is_canonical(bits, &[]) && der::tags(bits) == [INTEGER, INTEGER];
+    (has_null && is_exact && size > 0 && exponent > 0).then_some(size)
 }
 
 /// The name of a curve, if Go knows it, and the point is on it and is not compressed.
-fn curve(oid: &[u8], point: &[u8]) -> Option<&'static str> {
-    let (name, is_valid) = match der::oid(oid)?.as_slice() {
-        [1, 3, 132, 0, 33] => ("P-224", p224::PublicKey::from_sec1_bytes(point).is_ok()),
-        [1, 2, 840, 10045, 3, 1, 7] => ("P-256", p256::PublicKey::from_sec1_bytes(point).is_ok()),
-        [1, 3, 132, 0, 34] => ("P-384", p384::PublicKey::from_sec1_bytes(point).is_ok()),
-        [1, 3, 132, 0, 35] => ("P-521", p521::PublicKey::from_sec1_bytes(point).is_ok()),
+fn curve(parameters: &Any<'_>, point: &[u8]) -> Option<&'static str> {
+    parameters.header.assert_tag(Tag::Oid).ok()?;
+    let oid = parameters.as_oid().ok()?;
+    let (name, is_valid) = match oid.to_id_string().as_str() {
+        "1.3.132.0.33" => ("P-224", p224::PublicKey::from_sec1_bytes(point).is_ok()),
+        "1.2.840.10045.3.1.7" => ("P-256", p256::PublicKey::from_sec1_bytes(point).is_ok()),
+        "1.3.132.0.34" => ("P-384", p384::PublicKey::from_sec1_bytes(point).is_ok()),
+        "1.3.132.0.35" => ("P-521", p521::PublicKey::from_sec1_bytes(point).is_ok()),
         _ => return None,
     };
     (is_valid && point.starts_with(&[4])).then_some(name)

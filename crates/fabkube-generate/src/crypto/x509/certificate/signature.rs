@@ -1,7 +1,8 @@
 //! Verifies the signatures of certificates.
 
 use super::{Certificate, KeyKind};
-use crate::crypto::x509::der;
+use crate::crypto::x509::canonical::is_algorithm;
+use crate::crypto::x509::der::{self, BIT_STRING, SEQUENCE};
 use p256::ecdsa::signature::hazmat::PrehashVerifier;
 use ring::signature::{
     ECDSA_P256_SHA256_ASN1, ECDSA_P256_SHA384_ASN1, ECDSA_P384_SHA256_ASN1, ECDSA_P384_SHA384_ASN1,
@@ -11,6 +12,8 @@ use ring::signature::{
 };
 use sha2::{Digest, Sha512};
 use std::sync::OnceLock;
+use x509_parser::asn1_rs::FromDer;
+use x509_parser::x509::AlgorithmIdentifier;
 
 /// The result of a verification.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,18 +41,25 @@ const RSA: &str = "1.2.840.113549.1.1.";
 const ED25519_KEY: &str = "1.3.101.112";
 
 impl Signature {
-    /// The signature of a certificate or a revocation list, whose signed part names `algorithm`.
-    pub(crate) fn parse(whole: &[u8], algorithm: &[u8]) -> Option<Self> {
-        let [message, outer_algorithm, bits] = der::exactly(whole)?;
-        let (oid, parameters) = der::algorithm(algorithm)?;
-        let name = der::dotted(&oid);
-        if algorithm != outer_algorithm || (name == ED25519_KEY && parameters.is_some()) {
+    /// The signature of a certificate or a revocation list, whose DER is canonical.
+    pub(crate) fn parse(whole: &[u8]) -> Option<Self> {
+        let [message, algorithm, bits @ [BIT_STRING, ..]] = der::exactly::<3>(whole)? else {
+            return None;
+        };
+        // The signed part names the algorithm too, and Go requires the same bytes.
+        let mut fields = der::children(message)?.into_iter();
+        if fields.find(|field| field[0] == SEQUENCE)? != algorithm || !is_algorithm(algorithm) {
+            return None;
+        }
+        let (_, algorithm) = AlgorithmIdentifier::from_der(algorithm).ok()?;
+        let name = algorithm.algorithm.to_id_string();
+        if name == ED25519_KEY && algorithm.parameters.is_some() {
             return None;
         }
         Some(Self {
             message: message.to_vec(),
             algorithm: name,
-            bytes: der::whole_bytes(bits)?.to_vec(),
+            bytes: der::content(bits)?.strip_prefix(&[0])?.to_vec(),
             signer: OnceLock::new(),
         })
     }

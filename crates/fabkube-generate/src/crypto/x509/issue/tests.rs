@@ -35,7 +35,7 @@ fn signatures_are_low_s() {
     for _ in 0..20 {
         let made = leaf(&org, &issuer, Usage::Identity);
         let [_, _, bits] = der::exactly(&made.der).unwrap();
-        let signature = Signature::from_der(der::whole_bytes(bits).unwrap()).unwrap();
+        let signature = Signature::from_der(&der::content(bits).unwrap()[1..]).unwrap();
         assert!(signature.normalize_s().is_none());
         assert!(made.is_issued_by_one_of([&certificate]));
     }

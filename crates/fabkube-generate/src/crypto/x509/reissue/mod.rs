@@ -289,7 +289,7 @@ fn extensions<'d>(fields: &[&'d [u8]]) -> Option<Vec<&'d [u8]>> {
     let field = fields
         .iter()
         .find(|field| field.first() == Some(&EXTENSIONS))?;
-    der::list(der::value(field, EXTENSIONS)?, der::SEQUENCE)
+    der::children(der::content(field)?)
 }
 
 /// The content of an extension's object identifier.
