@@ -3,11 +3,10 @@
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use fabkube_generate::Manifest;
+use fabkube_generate::{Certificate, Manifest};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-use x509_parser::prelude::{GeneralName, Pem};
 
 /// All rendered objects.
 pub struct Cluster {
@@ -201,20 +200,8 @@ impl Cluster {
     }
 
     pub fn certificate_names(&self, set: &Value) -> BTreeSet<String> {
-        let pem = self.certificate(set);
-        let (pem, _) = Pem::read(std::io::Cursor::new(&pem)).unwrap();
-        let certificate = pem.parse_x509().unwrap();
-        let names = certificate.subject_alternative_name().unwrap().unwrap();
-        let text = |name: &GeneralName<'_>| match name {
-            GeneralName::DNSName(name) => (*name).to_owned(),
-            GeneralName::IPAddress(bytes) => bytes
-                .iter()
-                .map(u8::to_string)
-                .collect::<Vec<_>>()
-                .join("."),
-            other => panic!("{other}"),
-        };
-        names.value.general_names.iter().map(text).collect()
+        let certificate = Certificate::parse(&self.certificate(set)).unwrap();
+        certificate.sans().into_iter().collect()
     }
 }
 
