@@ -83,7 +83,7 @@ fn mutate_der(element: &[u8], random: &mut Random) -> Vec<u8> {
             start = end;
         }
     }
-    match random.below(12) {
+    match random.below(15) {
         0 => return Vec::new(),
         1 => return element.repeat(2),
         2 => {
@@ -95,6 +95,10 @@ fn mutate_der(element: &[u8], random: &mut Random) -> Vec<u8> {
         6 => return [element, [der::BOOLEAN, 1, 0xff].as_slice()].concat(),
         7 | 8 if !content.is_empty() => content[at] ^= 1_u8 << random.below(8),
         9 | 10 if !content.is_empty() => content[at] = *random.pick(BYTES),
+        // x509-parser ignores the class of most tags, and the length of some elements.
+        11 => tag ^= *random.pick(&[0x20, 0x40, 0x80, 0xa0]),
+        12 => return [der::tagged(tag, &[]), content].concat(),
+        13 => return der::tagged(*random.pick(TAGS), element),
         _ => content.insert(at, *random.pick(BYTES)),
     }
     der::tagged(tag, &content)
