@@ -224,7 +224,8 @@ fn check_says_when_git_has_gone_back_to_replaced_keys() {
 }
 
 #[test]
-fn old_sealed_keys_stay_unused_until_git_goes_back() {
+#[ignore = "needs git"]
+fn old_sealed_keys_stay_unused_until_git_goes_back_with_git() {
     let project = small();
     let git = |line: &str| {
         stdout_of(
