@@ -47,11 +47,8 @@ jobs:
     steps:
       - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
         with: {persist-credentials: false}
-      - name: Install GNU sed for the commands in the guides
-        run: |
-          brew install gnu-sed
-          echo "$(brew --prefix gnu-sed)/libexec/gnubin" >>"$GITHUB_PATH"
-      - run: cargo test --locked
+      - name: Test with only Rust and the programs of macOS
+        run: PATH="$(dirname "$(rustup which cargo)"):/usr/bin:/bin" cargo test --locked
 
   dependencies:
     runs-on: ubuntu-24.04

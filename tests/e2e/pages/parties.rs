@@ -24,8 +24,7 @@ fn long_join_and_found() {
         prepare(&mut project, company, number);
     }
 
-    let [host, guest, admit] = page.steps("Join a running channel");
-    project.follow([&host, &guest, &admit]);
+    project.follow(&page.section("Join a running channel"));
     project.sh("fabkube apply -C ../mill");
     transact(&mut project, &["harbor", "mill"]);
     project.sh("fabkube destroy; fabkube destroy -C ../mill");
