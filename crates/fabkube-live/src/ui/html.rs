@@ -47,6 +47,8 @@ impl Html {
     /// `root` begins the path of each link.
     pub(super) fn new(root: &str) -> Self {
         let mut environment = Environment::new();
+        // By default, the errors of debug builds contain the values of a page.
+        environment.set_debug(false);
         environment.add_global("root", Value::from_safe_string(root.to_owned()));
         environment.set_loader(|name| {
             let found = TEMPLATES.iter().find(|(known, _)| *known == name);

@@ -36,6 +36,8 @@ impl<'a> Engine<'a> {
             .build();
         environment.set_syntax(syntax.map_err(|e| Stop::Internal(e.to_string()))?);
         environment.set_undefined_behavior(UndefinedBehavior::Strict);
+        // This makes errors name the undefined variable. By default, only debug builds do that.
+        environment.set_debug(true);
         // `None` would write the output of macros as quoted text.
         environment.set_auto_escape_callback(|_| AutoEscape::Custom("yaml".into()));
         environment.set_formatter(write_value);
