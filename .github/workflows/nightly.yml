@@ -27,6 +27,17 @@ jobs:
         tests/e2e/pack store:1.0 '["/usr/local/bin/chaincode"]' "$RUNNER_TEMP/chaincode"
         cargo test --locked --test it -- --ignored --nocapture generated::
 
+  release-binary:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
+        with: {persist-credentials: false}
+      - run: cargo build --locked --profile dist
+      - run: cargo test --locked --test it
+        env:
+          FABKUBE_PROGRAM: ${{ github.workspace }}/target/dist/fabkube
+
   other-programs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90

@@ -67,11 +67,8 @@ clusters: [{{name: \
 users: [{{name: u, user: {user}}}]"
     );
     project.write("kubeconfig", &config);
-    let mut command = Command::new(env!("CARGO_BIN_EXE_fabkube"));
-    command
-        .current_dir(project.path())
-        .env_clear()
-        .env("KUBECONFIG", "missing:kubeconfig");
+    let mut command = project.command();
+    command.env_clear().env("KUBECONFIG", "missing:kubeconfig");
     command
 }
 

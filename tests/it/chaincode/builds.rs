@@ -1,7 +1,6 @@
 //! Chaincodes that fabkube builds from source. Scripts stand in for Docker and kind.
 
 use crate::support::{Project, without_lines, write_program};
-use std::process::Command;
 
 fn project() -> Project {
     let project = Project::sample_with_stores();
@@ -36,9 +35,9 @@ clusters: \
          [{{name: c, cluster: {{server: 'http://127.0.0.1:1'}}}}]"
     );
     project.write("kubeconfig", &config);
-    let ran = Command::new(crate::support::program())
+    let ran = project
+        .command()
         .args(["chaincode", "build"])
-        .current_dir(project.path())
         .envs([("KUBECONFIG", "kubeconfig"), ("PATH", "bin")])
         .output()
         .unwrap();

@@ -2,11 +2,10 @@
 //! report the user sees. `tests/diagnostics/README.md` documents the format; `just bless` updates
 //! the reports.
 
-use crate::support::{Project, Ran, blessing, files, program, read, root, unlines};
+use crate::support::{Project, Ran, blessing, files, read, root, unlines};
 use fabkube_model::Code;
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 /// Codes that no case file can trigger, with the reason.
 const ELSEWHERE: &[(Code, &str)] = &[
@@ -173,11 +172,11 @@ fn disagreement(text: &str) -> Option<String> {
             continue;
         }
         // `plan` reports the problems of the files before it looks for a cluster.
-        let output = Command::new(program())
+        let output = project
+            .command()
             .arg(command)
             .env("KUBECONFIG", "nowhere")
             .env_remove("KUBERNETES_SERVICE_HOST")
-            .current_dir(project.path())
             .output();
         let ran = Ran::new(output.unwrap());
         let report = ran.stdout + &ran.stderr;

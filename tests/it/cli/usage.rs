@@ -5,7 +5,7 @@ use crate::support::{Project, Ran, read, root};
 use fabkube_model::Code;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 type Tree = std::collections::BTreeMap<PathBuf, Vec<u8>>;
 
@@ -89,9 +89,9 @@ fn closed_pipe_is_not_an_error() {
         &["show", "-o", "json"],
         &["check"],
     ] {
-        let mut child = Command::new(env!("CARGO_BIN_EXE_fabkube"))
+        let mut child = project
+            .command()
             .args(args)
-            .current_dir(project.path())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
             .spawn()

@@ -345,7 +345,7 @@ pub(super) fn run_unprivileged(project: &Project, args: &[&str]) -> Ran {
     // `nobody` may have no access to the build folder.
     let program = folder.path().join("fabkube");
     let mut copy = Command::new("cp");
-    copy.arg(env!("CARGO_BIN_EXE_fabkube")).arg(&program);
+    copy.arg(crate::support::program()).arg(&program);
     assert!(copy.status().unwrap().success());
     let mut chown = Command::new("chown");
     chown.args(["-hR", &format!("{NOBODY}:{NOBODY}")]);

@@ -31,10 +31,9 @@ fn project_of(orgs: usize) -> Project {
 }
 
 fn command(project: &Project, args: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_fabkube"));
+    let mut command = project.command();
     command
         .args(args)
-        .current_dir(project.path())
         .stdin(Stdio::null())
         .stdout(Stdio::null());
     command

@@ -244,12 +244,16 @@ impl Project {
 
     /// Runs fabkube in a subfolder.
     pub fn run_in(&self, dir: &str, args: &[&str]) -> Ran {
-        let output = Command::new(program())
-            .args(args)
-            .current_dir(self.path().join(dir))
-            .output()
-            .unwrap();
-        Ran::new(output)
+        let mut command = self.command();
+        command.args(args).current_dir(self.join(dir));
+        Ran::new(command.output().unwrap())
+    }
+
+    /// fabkube in this folder, for a test that needs more control over the process.
+    pub fn command(&self) -> Command {
+        let mut command = Command::new(program());
+        command.current_dir(self.path());
+        command
     }
 
     /// Every file and link with its ctime, which programs cannot reset.

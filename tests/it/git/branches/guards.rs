@@ -1,10 +1,9 @@
 //! Files that git ignores or tracks by mistake, also on machines where git does not answer.
 
 use super::{CHECK, ORG, clone, commit, git, repository};
-use crate::support::{Project, Ran, program, words};
+use crate::support::{Project, Ran, words};
 use fabkube_model::fs::{Dir, NamedPath};
 use fabkube_model::sources::{Filter, Folder};
-use std::process::Command;
 
 const REVIEW: &str = "render --output-dir manifests --secrets redact";
 const REAL: &str = "render --output-dir manifests";
@@ -14,8 +13,8 @@ const OTHER_OWNER: (&str, &str) = ("GIT_TEST_ASSUME_DIFFERENT_OWNER", "1");
 const OTHER_INDEX: (&str, &str) = ("GIT_INDEX_FILE", "/nowhere");
 
 fn run_with(project: &Project, variable: (&str, &str), line: &str) -> Ran {
-    let mut command = Command::new(program());
-    command.args(words(line)).current_dir(project.path());
+    let mut command = project.command();
+    command.args(words(line));
     command.envs([variable, ("GIT_CONFIG_GLOBAL", "/dev/null")]);
     Ran::new(command.output().unwrap())
 }
