@@ -35,13 +35,15 @@ mod template_args;
 mod templates;
 mod terminal;
 
+use anyhow::Context;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use fabkube_model::values::DEFAULTS;
-use fabkube_model::{Problem, Problems, Stop, fs, schema};
+use fabkube_model::{Problem, Problems, Stop, clock, fs, schema};
 use project_args::ProjectArgs;
 use report::Reporter;
 use std::io;
 use std::process::ExitCode;
+use time::OffsetDateTime;
 use tracing_subscriber::filter::LevelFilter;
 
 /// Run a Hyperledger Fabric network on Kubernetes from its crypto-config.yaml and configtx.yaml
@@ -289,6 +291,9 @@ pub fn main() -> ExitCode {
         command,
     } = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     project.messages.apply();
+    if let Err(error) = set_test_time() {
+        return ExitCode::from(exit_code(error, &project.reporter));
+    }
     if !matches!(command, Command::Init(_)) {
         project.find_project();
     }
@@ -341,6 +346,16 @@ pub fn main() -> ExitCode {
         Command::Version => print(format!("fabkube {}\n", env!("CARGO_PKG_VERSION"))),
     };
     ExitCode::from(ended.map_or_else(|error| exit_code(error, &project.reporter), |()| 0))
+}
+
+/// Lets tests set the clock, also that of the release's binary. As with a wrong clock, `apply`
+/// refuses to run if this time differs from the cluster's.
+fn set_test_time() -> anyhow::Result<()> {
+    if let Ok(text) = std::env::var("FABKUBE_TEST_TIME") {
+        let seconds: u32 = text.parse().context("invalid `FABKUBE_TEST_TIME`")?;
+        clock::set(OffsetDateTime::from_unix_timestamp(seconds.into())?);
+    }
+    Ok(())
 }
 
 /// Prints an error, unless it has been reported.

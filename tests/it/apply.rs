@@ -68,7 +68,10 @@ users: [{{name: u, user: {user}}}]"
     );
     project.write("kubeconfig", &config);
     let mut command = project.command();
-    command.env_clear().env("KUBECONFIG", "missing:kubeconfig");
+    command
+        .env_clear()
+        .envs(project.clock())
+        .env("KUBECONFIG", "missing:kubeconfig");
     command
 }
 

@@ -2,19 +2,19 @@
 
 use crate::ledger::{Recorded, ledger};
 use crate::support::forgery::{Forgery, field, peer, put};
-use crate::support::{Project, root};
+use crate::support::{Project, root, set_clock};
 use fabkube_generate::{Graph, Lane, NodeBox, OrgBox};
 use fabkube_live::observed::Definition;
 use fabkube_live::{
     Cause, CertificateRow, ChaincodeStatus, ChannelStatus, Finding, Health, HistoryEntry,
     LedgerStatus, Monitor, NodeStatus, PlanText, Quorum, Severity, Site, Status, UiServer,
 };
-use fabkube_model::Role;
+use fabkube_model::{Role, clock};
 use serde_json::json;
 use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
-use time::{Duration, OffsetDateTime};
+use time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -61,6 +61,7 @@ impl Invented {
                 outside: None,
                 name,
             });
+        set_clock();
         let certificates = self
             .nodes()
             .into_iter()
@@ -70,7 +71,7 @@ impl Invented {
                 org: node.msp_id,
                 role: "peer",
                 is_tls: n % 2 == 1,
-                expires: OffsetDateTime::now_utc() + Duration::days(n * n * 20 - 10),
+                expires: clock::now() + Duration::days(n * n * 20 - 10),
                 is_revoked: n == 4,
             });
         Site {

@@ -4,6 +4,7 @@
 //! Each module uses only those above it. The crate exists only for fabkube, and has no stable API.
 
 mod memo;
+pub mod clock;
 pub mod guard;
 mod conflict;
 pub mod fs;

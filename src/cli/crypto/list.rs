@@ -6,7 +6,7 @@ use crate::cli::{print, report};
 use clap::ValueEnum;
 use fabkube_generate::{Certificate, CertificateEntry, pipeline};
 use fabkube_model::fs::slashed;
-use fabkube_model::{Period, Stop};
+use fabkube_model::{Period, Stop, clock};
 use serde_json::{Value, json};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
@@ -38,7 +38,7 @@ impl Args {
         let project = args.project(None);
         let result = pipeline::certificates(&project, &mut problems);
         let entries = args.reporter.reported(&mut problems, result)?;
-        let now = OffsetDateTime::now_utc();
+        let now = clock::now();
         let present: Vec<Line<'_>> = entries
             .iter()
             .filter_map(|entry| Line::of(entry, now))

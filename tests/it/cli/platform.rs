@@ -2,12 +2,13 @@
 
 use crate::apply::{command_in, run_in, server_with_headers};
 use crate::support::{Project, copy_tree, root};
+use fabkube_model::clock;
+use time::Duration;
 use time::format_description::well_known::Rfc2822;
-use time::{Duration, OffsetDateTime};
 
 /// The address of an API server without objects, whose clock is behind by so many minutes.
 fn empty_cluster(minutes: i64) -> String {
-    let date = OffsetDateTime::now_utc() - Duration::minutes(minutes);
+    let date = clock::now() - Duration::minutes(minutes);
     let header = format!(
         "Date: {}\r\n",
         date.format(&Rfc2822).unwrap().replace("+0000", "GMT")

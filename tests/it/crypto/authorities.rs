@@ -117,7 +117,7 @@ fn assert_valid(project: &Project, chain: &str) {
 #[ignore = "needs openssl"]
 fn company_ca_uses_the_chain_in_its_folder_with_openssl() {
     for key in [P384, P256, RSA, ED25519] {
-        let project = Project::empty();
+        let project = Project::empty().with_real_clock();
         project.write("crypto-config.yaml", COMPANY_ORG);
         for (ca, certificate) in [
             ("ca", "company-ca.pem"),
@@ -168,7 +168,7 @@ fn company_ca_uses_the_chain_in_its_folder_with_openssl() {
 #[test]
 #[ignore = "needs openssl"]
 fn company_ca_supports_a_hand_built_msp_with_openssl() {
-    let project = Project::empty();
+    let project = Project::empty().with_real_clock();
     project.write("crypto-config.yaml", COMPANY_ORG);
     for (ca, tls) in [("ca", ""), ("tlsca", "tls")] {
         let company = project.join(format!("company-{ca}"));
@@ -207,7 +207,7 @@ fn company_ca_supports_a_hand_built_msp_with_openssl() {
 #[test]
 #[ignore = "needs openssl"]
 fn ca_without_its_root_is_rejected_before_writing_with_openssl() {
-    let project = Project::empty();
+    let project = Project::empty().with_real_clock();
     project.write("crypto-config.yaml", COMPANY_ORG);
     let company = project.join("company");
     company_ca_below(&company, P256, P256);
@@ -231,7 +231,7 @@ fn ca_without_its_root_is_rejected_before_writing_with_openssl() {
 #[test]
 #[ignore = "needs openssl"]
 fn fabric_3_supports_ed25519_with_openssl() {
-    let project = Project::empty();
+    let project = Project::empty().with_real_clock();
     let org = |more: &str| {
         let algorithm = "PublicKeyAlgorithm: ed25519";
         let template = format!("{{Count: 1, {algorithm}}}");

@@ -354,6 +354,7 @@ pub(super) fn run_unprivileged(project: &Project, args: &[&str]) -> Ran {
 
     let mut command = Command::new(program);
     command.args(args).current_dir(project.path());
+    command.envs(project.clock());
     Ran::new(command.uid(NOBODY).gid(NOBODY).output().unwrap())
 }
 

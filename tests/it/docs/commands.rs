@@ -202,6 +202,9 @@ fn offline_terminal(project: &Project) -> Terminal {
     terminal
         .run("export KUBECONFIG=none KUBERNETES_SERVICE_PORT=")
         .unwrap();
+    if let Some((variable, time)) = project.clock() {
+        terminal.run(&format!("export {variable}={time}")).unwrap();
+    }
     let fixtures = root().join("tests/fixtures");
     terminal
         .run(&format!("export FIXTURES='{}'", fixtures.display()))

@@ -20,6 +20,7 @@ fn shell(project: &Project, script: &str) -> Command {
         .current_dir(project.path());
     command
         .env_clear()
+        .envs(project.clock())
         .env("PATH", path)
         .env("HOME", project.path());
     command

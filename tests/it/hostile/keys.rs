@@ -302,7 +302,8 @@ fn opened_keys(project: &Project, command: &str) -> Vec<String> {
         .args(words("-f -y -e trace=/^open -o"))
         .arg(log.join("log"))
         .arg(program())
-        .args(words(command));
+        .args(words(command))
+        .envs(project.clock());
     let ran = Ran::new(strace.current_dir(project.path()).output().unwrap());
     let log = log.read("log");
     assert!(

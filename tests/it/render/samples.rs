@@ -1,6 +1,6 @@
 //! Golden tests: every sample is rendered with `--frozen`, using test-only keys from a fixture.
 
-use crate::support::{Project, blessing, compare_with_file, files, root};
+use crate::support::{Project, Ran, blessing, compare_with_file, files, root};
 use std::path::Path;
 
 #[test]
@@ -116,6 +116,20 @@ fn renders_as(project: &Project, golden: &str) {
             "golden files that are no longer rendered: {left:?}"
         );
     }
+}
+
+/// Without this, the tests would use the machine's clock unnoticed until their certificates expire.
+#[test]
+fn tests_can_set_the_time() {
+    let project = Project::sample_with_stores();
+    let render_at = |time: &str| {
+        let mut render = project.command();
+        render.arg("render").env("FABKUBE_TEST_TIME", time);
+        Ran::new(render.output().unwrap()).stderr
+    };
+    assert_contains!(render_at("0"), "is not valid before 2026-11-20");
+    assert_contains!(render_at("4000000000"), "expired on 2036-11-17");
+    assert_contains!(render_at("today"), "invalid `FABKUBE_TEST_TIME`");
 }
 
 #[test]

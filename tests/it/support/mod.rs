@@ -5,11 +5,13 @@ pub mod cluster;
 pub mod forgery;
 pub mod objects;
 
+use fabkube_model::clock;
 use std::collections::BTreeMap;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::OnceLock;
+use time::OffsetDateTime;
 
 /// Asserts that a text contains a part, and prints the text if it does not.
 macro_rules! assert_contains {
@@ -60,9 +62,24 @@ pub fn program() -> &'static Path {
     })
 }
 
+/// The time of all tests, at which the committed certificates are valid: 2026-12-30 00:00 UTC.
+const TIME: i64 = 1_798_588_800;
+
+/// Sets the clock for the tests that call the libraries, and returns the time for the program.
+/// Fabric's programs check certificates by the machine's clock, so a run with them keeps that.
+pub fn set_clock() -> Option<i64> {
+    if std::env::var_os("FABKUBE_FABRIC_BIN").is_some() {
+        return None;
+    }
+    clock::set(OffsetDateTime::from_unix_timestamp(TIME).unwrap());
+    Some(TIME)
+}
+
 /// A temporary project folder, deleted when the test ends.
 pub struct Project {
     dir: tempfile::TempDir,
+    /// `None` for the machine's clock.
+    time: Option<i64>,
 }
 
 impl Project {
@@ -127,7 +144,19 @@ impl Project {
         let in_memory = tempfile::tempdir_in("/dev/shm");
         Self {
             dir: in_memory.or_else(|_| tempfile::tempdir()).unwrap(),
+            time: set_clock(),
         }
+    }
+
+    /// For a test in which another program issues or checks certificates.
+    pub fn with_real_clock(mut self) -> Self {
+        self.time = None;
+        self
+    }
+
+    /// The environment variable that gives fabkube the time of this project.
+    pub fn clock(&self) -> Option<(&'static str, String)> {
+        Some(("FABKUBE_TEST_TIME", self.time?.to_string()))
     }
 
     pub fn path(&self) -> &Path {
@@ -252,7 +281,7 @@ impl Project {
     /// fabkube in this folder, for a test that needs more control over the process.
     pub fn command(&self) -> Command {
         let mut command = Command::new(program());
-        command.current_dir(self.path());
+        command.current_dir(self.path()).envs(self.clock());
         command
     }
 

@@ -1,7 +1,7 @@
 //! Compares this machine's clock with that of the API server.
 
 use super::Cluster;
-use fabkube_model::{Code, Problem, count};
+use fabkube_model::{Code, Problem, clock, count};
 use http::header::DATE;
 use kube::client::Body;
 use time::format_description::well_known::Rfc2822;
@@ -22,13 +22,13 @@ impl Cluster {
             OffsetDateTime::parse(answer.headers().get(DATE)?.to_str().ok()?, &Rfc2822).ok()
         };
         if let Ok(Some(date)) = tokio::time::timeout(DEADLINE, date).await {
-            self.clock_lead = OffsetDateTime::now_utc() - date;
+            self.clock_lead = clock::now() - date;
         }
     }
 
     /// The time in the cluster, up to a second early.
     pub fn now(&self) -> OffsetDateTime {
-        OffsetDateTime::now_utc() - self.clock_lead
+        clock::now() - self.clock_lead
     }
 
     /// The error, if the clocks differ too much.

@@ -7,13 +7,14 @@ use fabkube_generate::pipeline::{self, Build, Generated, add_checksums};
 use fabkube_generate::{Credentials, RetiredKeys, SecretsMode, Templates, Wallet};
 use fabkube_model::fs::Mode;
 use fabkube_model::lock::{Lock, Replacements};
-use fabkube_model::{Code, CreatedBy, Network, Org, Problem, Problems, Project, Stop, Store};
+use fabkube_model::{
+    Code, CreatedBy, Network, Org, Problem, Problems, Project, Stop, Store, clock,
+};
 use fabric_proto::Signer;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
-use time::OffsetDateTime;
 
 /// Who applies the manifests.
 #[derive(Clone, Copy, Debug)]
@@ -273,7 +274,7 @@ fn further_admins(
                 .filter_map(|user| wallet.users.get(&user.common_name))
                 .filter(|admin| !wallet.revocations.has(&admin.certificate))
         })
-        .filter(|admin| admin.certificate.not_after > OffsetDateTime::now_utc())
+        .filter(|admin| admin.certificate.not_after > clock::now())
         .cloned()
         .collect()
 }

@@ -12,9 +12,9 @@ use crate::reconcile::observed::Object;
 use crate::reconcile::progress::{Attempt, Consent, Ending, Progress};
 use crate::reconcile::status::{Commands, Finding, Status};
 use crate::reconcile::{Observed, Plan, plan, retry};
+use fabkube_model::clock;
 use std::rc::Rc;
 use std::time::Duration;
-use time::OffsetDateTime;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::debug;
 
@@ -160,7 +160,7 @@ impl<O: Driver> Run<'_, O> {
             }
 
             progress.note_lags(desired, &observed, self.now());
-            let status = Status::new(desired, &observed, self.commands, OffsetDateTime::now_utc());
+            let status = Status::new(desired, &observed, self.commands, clock::now());
             for fault in progress.note_pods(desired, status.problems, self.now()) {
                 (self.report)(Event::Fault(&fault));
             }

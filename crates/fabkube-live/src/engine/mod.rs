@@ -42,14 +42,13 @@ use crate::reconcile::action::Step;
 use crate::reconcile::record::Record;
 use fabkube_generate::desired::{Desired, Key, Node, Org, Payload, Security};
 use fabkube_generate::{Credentials, SigningIdentity, Wallet, Wanted};
-use fabkube_model::{Listener, Role, addresses, first};
+use fabkube_model::{Listener, Role, addresses, clock, first};
 use fabric_client::{Blocks, Endpoint, Error, Orderer, Peer, Position, Result, Tls};
 use fabric_proto::configtx::Config;
 use futures_util::future::LocalBoxFuture;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::sync::Arc;
-use time::OffsetDateTime;
 
 /// A network, and all that is needed to reach its nodes.
 pub struct Live {
@@ -264,7 +263,7 @@ impl Live {
         let name = &org.admin;
         match wallet.users.get(name) {
             None => Err(format!("the private key of `{name}` was not found")),
-            Some(admin) if admin.certificate.not_after < OffsetDateTime::now_utc() => {
+            Some(admin) if admin.certificate.not_after < clock::now() => {
                 Err(format!("the certificate of `{name}` has expired"))
             }
             Some(admin) => Ok(admin),

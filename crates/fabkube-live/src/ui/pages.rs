@@ -8,7 +8,7 @@ use crate::ledger::{
     parse_height,
 };
 use fabkube_generate::{Outline, endorsement_rule, signature_rule};
-use fabkube_model::Silent;
+use fabkube_model::{Silent, clock};
 use fabric_proto::Height;
 use futures_util::future::join_all;
 use http::{StatusCode, Uri};
@@ -250,7 +250,7 @@ impl<S: Source> Pages<'_, S> {
     fn certificates(&self) -> Page {
         let mut all: Vec<_> = self.site.certificates.iter().collect();
         all.sort_by_key(|row| (!row.is_revoked, row.expires.date()));
-        let now = OffsetDateTime::now_utc();
+        let now = clock::now();
         let rows = all.into_iter().map(|certificate| {
             let mut row = json!(certificate);
             let left = certificate.expires - now;

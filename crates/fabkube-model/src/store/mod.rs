@@ -6,6 +6,7 @@ mod staged;
 #[cfg(test)]
 mod tests;
 
+use crate::clock;
 use crate::diag::{Code, Place, Problem, Progress, Stop};
 use crate::fs::{
     self, Dir, DirLock, Existing, KeyDir, Mode, NamedPath, NewFile, Reason, SecretBytes, Staging,
@@ -15,7 +16,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::time::{Duration, Instant};
-use time::{Date, OffsetDateTime};
+use time::Date;
 
 /// What [`Store::add_all`] did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -152,7 +153,7 @@ impl Store {
 
     /// The first of today's [`dated`] names that is not in use at the top of the store.
     pub fn free_folder(&self, stem: &str) -> Result<PathBuf, fs::Error> {
-        let today = OffsetDateTime::now_utc().date();
+        let today = clock::now().date();
         let mut number = 1;
         loop {
             let folder = PathBuf::from(dated(stem, today, number));

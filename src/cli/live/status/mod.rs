@@ -15,11 +15,10 @@ use crate::cli::{duration, print};
 use anyhow::anyhow;
 use fabkube_generate::desired::Desired;
 use fabkube_live::{Commands, Health, Live, Status, cluster, deploy};
-use fabkube_model::Stop;
 use fabkube_model::watch::Watch;
+use fabkube_model::{Stop, clock};
 use serde::Serialize;
 use std::time::Duration;
-use time::OffsetDateTime;
 use tokio::time::{Instant, sleep, timeout_at};
 
 /// The pause between two observations.
@@ -108,14 +107,14 @@ impl Args {
 
 pub(super) async fn current(live: &Live, commands: &Commands) -> Result<Status, cluster::Error> {
     let observed = live.examine().await?;
-    let now = OffsetDateTime::now_utc();
+    let now = clock::now();
     Ok(Status::new(&live.desired, &observed, commands, now))
 }
 
 impl Monitor {
     async fn status(&self) -> Result<Status, cluster::Error> {
         let observed = self.live.examine().await?;
-        let now = OffsetDateTime::now_utc();
+        let now = clock::now();
         let mut status = Status::new(&self.live.desired, &observed, &self.commands, now);
         if let Some(rendered) = &self.rendered {
             status.require_files(rendered, &observed, &self.commands);

@@ -18,11 +18,9 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use time::OffsetDateTime;
 
-const BASIC_CONSTRAINTS: &[u64] = &[2, 5, 29, 19];
+pub(crate) use fabkube_model::clock::now;
 
-pub(crate) fn now() -> OffsetDateTime {
-    OffsetDateTime::now_utc()
-}
+const BASIC_CONSTRAINTS: &[u64] = &[2, 5, 29, 19];
 
 /// The start date of a certificate that is issued at `now`: the nearest minute, minus five minutes
 /// for clocks that are behind.
