@@ -1,8 +1,9 @@
 //! The key store under concurrent and killed runs.
 
-use crate::support::{Project, files, stdout_of, unlines, words};
+use crate::support::{Project, program, stdout_of, unlines, words};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Read};
+use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
@@ -49,16 +50,32 @@ fn kills() -> u32 {
     std::env::var("FABKUBE_KILLS").map_or(9, |kills| kills.parse().unwrap())
 }
 
-/// Starts a run, waits until `begun` is true, and kills it after the delay. Returns whether it was
-/// still running.
-fn kill(mut command: Command, begun: impl Fn() -> bool, after: Duration) -> bool {
+/// Starts a run, waits until `begun` is true, and kills it after the delay, unless it has ended.
+fn kill(mut command: Command, begun: impl Fn() -> bool, after: Duration) {
     let mut child = command.stderr(Stdio::null()).spawn().unwrap();
     while !begun() && child.try_wait().unwrap().is_none() {
         std::thread::sleep(Duration::from_micros(200));
     }
     std::thread::sleep(after);
     let _ = child.kill();
-    !child.wait().unwrap().success()
+    child.wait().unwrap();
+}
+
+/// Runs fabkube until it writes a file with more than 4 kB, for which the system kills it. Unlike
+/// [`kill`], this never comes too late, however busy the machine is.
+fn kill_at_large_file(project: &Project, line: &str) {
+    const SIGXFSZ: i32 = 25;
+    // A block has 512 or 1024 bytes, depending on the shell.
+    let script = r#"ulimit -c 0; ulimit -f 4; exec "$@""#;
+    let output = Command::new("sh")
+        .args(["-c", script, "sh"])
+        .arg(program())
+        .args(words(line))
+        .current_dir(project.path())
+        .envs(project.clock())
+        .output()
+        .unwrap();
+    assert_eq!(output.status.signal(), Some(SIGXFSZ), "{output:?}");
 }
 
 /// Asserts that every certificate generated with a key has that key, and that the store has no
@@ -99,52 +116,46 @@ fn is_complete(project: &Project) {
 
 #[test]
 fn a_killed_run_is_completed_by_the_next() {
-    let whole = project();
+    let project = project();
+    // The orderers get large certificates, which are written after the keys of their CAs.
+    let names: Vec<_> = (0..300).map(|i| format!("name{i}.example.com")).collect();
+    let template = format!("{{Count: 3, SANS: [{}]}}", names.join(", "));
+    project.replace("crypto-config.yaml", "{Count: 3}", &template);
+    let paths =
+        |project: &Project| -> Vec<PathBuf> { project.tree("crypto-config").into_keys().collect() };
+    let whole = Project::copy_of(project.path());
     let begun = Instant::now();
     stdout_of(&mut generate(&whole));
     let takes = begun.elapsed();
-    let project = project();
-    let kills = kills();
-    let mut killed = 0;
-    let mut half_done = 0;
-    let keys = project.join("crypto-config");
-    let has_org = || {
-        let orgs = std::fs::read_dir(keys.join("peerOrganizations"));
-        orgs.is_ok_and(|mut orgs| orgs.next().is_some())
+
+    let assert_next_run_completes = |project: &Project| {
+        project.ok("crypto generate");
+        is_complete(project);
+        assert_eq!(paths(project), paths(&whole));
     };
-    for part in 0..=kills {
-        // Kill the first run as soon as keys appear, and the others after increasing delays.
-        killed += u32::from(kill(
-            generate(&project),
-            || part > 0 || has_org(),
-            takes * part / (kills + 1),
-        ));
-        let tree = files(&keys);
-        is_sound(&tree);
-        half_done += u32::from(!tree.is_empty() && !project.join("fabkube.lock").exists());
-        if part % 3 == 0 {
-            for name in ["crypto-config", "fabkube.lock"]
-                .into_iter()
-                .filter(|name| project.join(name).exists())
-            {
-                project.remove(name);
+
+    let half_done = Project::copy_of(project.path());
+    kill_at_large_file(&half_done, "crypto generate");
+    let orderers = half_done.join("crypto-config/ordererOrganizations/example.com");
+    assert!(orderers.join("ca/priv_sk").exists());
+    assert!(!orderers.join("orderers/orderer2.example.com").exists());
+    is_sound(&half_done.tree("crypto-config"));
+    assert_next_run_completes(&half_done);
+
+    // These runs are killed at other points, wherever their delays end.
+    let kills = kills();
+    for part in 1..=kills {
+        if part % 3 == 1 {
+            for name in ["crypto-config", "fabkube.lock"] {
+                if project.join(name).exists() {
+                    project.remove(name);
+                }
             }
         }
+        kill(generate(&project), || true, takes * part / (kills + 1));
+        is_sound(&project.tree("crypto-config"));
     }
-    eprintln!(
-        "{killed} of {} runs were killed, {half_done} times with only some keys generated",
-        kills + 1
-    );
-    assert!(half_done > 0, "no run was killed while generating keys");
-    project.ok("crypto generate");
-    is_complete(&project);
-    let paths = |project: &Project| {
-        project
-            .tree("crypto-config")
-            .into_keys()
-            .collect::<Vec<_>>()
-    };
-    assert_eq!(paths(&project), paths(&whole));
+    assert_next_run_completes(&project);
 }
 
 /// The current certificates by path, without backups. `admincerts` folders may gain entries.
@@ -213,13 +224,13 @@ fn a_killed_renewal_loses_nothing_and_can_be_resumed() {
     let project = project_of(5);
     project.ok("crypto generate");
     // Renew for new SANs, an admin listed in `admincerts`, and a CA that is copied to many files.
-    let renew = |namespace: u32| {
-        let line = format!(
+    let line = |namespace: u32| {
+        format!(
             "crypto renew --missing-sans --drop-names --namespace n{namespace} \
              --node Admin@org1.example.com --ca tlsca.org2.example.com"
-        );
-        command(&project, &words(&line))
+        )
     };
+    let renew = |namespace| command(&project, &words(&line(namespace)));
     // Copies of the CA are replaced first, once all backups are written.
     let first = project.join(
         "crypto-config/peerOrganizations/org2.example.com/msp/tlscacerts/tlsca.org2.example.\
@@ -243,30 +254,28 @@ fn a_killed_renewal_loses_nothing_and_can_be_resumed() {
         .filter(|(path, bytes)| certificates(&after)[*path] != **bytes)
         .count();
     let kills = kills();
-    let mut killed = 0;
-    let mut half_done = 0;
+
+    // Empty lines make a later copy of the CA a large file.
+    let later = "crypto-config/peerOrganizations/org2.example.com/peers/peer4.org2.example.com";
+    project.append(&format!("{later}/tls/ca.crt"), &"\n".repeat(5000));
+    let before = project.tree("crypto-config");
+    kill_at_large_file(&project, &line(kills + 1));
+    let changed = assert_nothing_lost(&before, &project.tree("crypto-config"));
+    assert!(0 < changed && changed < all, "{changed} of {all}");
+
+    // These runs are killed at other points, wherever their delays end.
     for part in 1..=kills {
         let before = project.tree("crypto-config");
         let copy = first();
-        killed += u32::from(match part % 2 {
-            0 => kill(renew(part), || true, takes * part / (kills + 1)),
-            _ => kill(
-                renew(part),
-                || first() != copy,
-                replacing * (part - 1) / (kills + 1),
-            ),
-        });
-        let changed = assert_nothing_lost(&before, &project.tree("crypto-config"));
-        half_done += u32::from(changed > 0 && changed < all);
+        if part % 2 == 0 {
+            kill(renew(part), || true, takes * part / (kills + 1));
+        } else {
+            let delay = replacing * (part - 1) / (kills + 1);
+            kill(renew(part), || first() != copy, delay);
+        }
+        assert_nothing_lost(&before, &project.tree("crypto-config"));
     }
-    eprintln!(
-        "{killed} of {kills} runs were killed, {half_done} times with some of the certificates \
-         replaced"
-    );
-    assert!(
-        half_done > 0,
-        "no run was killed while replacing certificates"
-    );
+
     stdout_of(&mut renew(kills));
     let namespace = format!("n{kills}");
     let verified = project.ok(&format!("crypto verify --namespace {namespace}"));
