@@ -19,27 +19,46 @@ impl Random {
     }
 }
 
-/// Makes one edit, and returns its name. `round` is a number that grows.
-fn edit(files: &mut Files, random: &mut Random, round: u32) -> &'static str {
-    let kind = random.pick([
-        "timeout",
-        "size",
-        "ACL",
-        "endorsement",
-        "writers",
-        "anchor",
-        "version",
-        "version",
-        "image",
-        "policy",
-        "collection",
-        "org",
-        "long timeout",
-        "old version",
-        "readers",
-        "capability",
-        "locked ACL",
-    ]);
+/// The edits that docs/changes.md promises the pipe to make.
+const EVERYDAY: [&str; 11] = [
+    "timeout",
+    "size",
+    "ACL",
+    "endorsement",
+    "writers",
+    "anchor",
+    "version",
+    "image",
+    "policy",
+    "collection",
+    "new org",
+];
+
+/// The edits that the pipe may refuse.
+const RISKY: [&str; 6] = [
+    "long timeout",
+    "locked ACL",
+    "old version",
+    "changed collection",
+    "removed org",
+    "capability",
+];
+
+/// Chooses up to three edits. The first sequences have only everyday edits, so that each of these
+/// is demanded with any seed.
+fn choose(random: &mut Random, round: u32) -> Vec<&'static str> {
+    if let Some(edits) = EVERYDAY.chunks(2).nth(round as usize - 1) {
+        return edits.to_vec();
+    }
+    let edits = (0..=random.below(3)).map(|_| match random.below(3) {
+        0 => random.pick(RISKY),
+        _ => random.pick(EVERYDAY),
+    });
+    edits.collect()
+}
+
+/// Makes one edit. `round` is a number that grows.
+fn edit(files: &mut Files, kind: &str, random: &mut Random, round: u32) {
     match kind {
         "timeout" => files.timeout = format!("{}ms", 100 + random.below(100)),
         "long timeout" => files.timeout = "40s".into(),
@@ -47,22 +66,28 @@ fn edit(files: &mut Files, random: &mut Random, round: u32) -> &'static str {
         "ACL" if files.acls != json!({}) => files.acls = json!({}),
         "ACL" => files.acls = json!({"qscc/GetBlockByHash": "/Channel/Application/Admins"}),
         "locked ACL" => files.acls = json!({"peer/Propose": "/Channel/Orderer/Admins"}),
-        "endorsement" => files.endorsement = random.pick(["ANY", "ALL", "MAJORITY"]),
-        "writers" => files.writers = random.pick(["client", "member"]),
+        "endorsement" if files.endorsement != "MAJORITY" => files.endorsement = "MAJORITY",
+        "endorsement" => files.endorsement = random.pick(["ANY", "ALL"]),
+        "writers" if files.writers == "client" => files.writers = "member",
+        "writers" => files.writers = "client",
         "anchor" => files.anchor = 1 - files.anchor,
         "version" => files.chaincode["version"] = format!("1.{round}").into(),
         "old version" => files.chaincode["version"] = random.pick(["1.0", "blue"]).into(),
-        "image" => files.chaincode["image"] = random.pick(["assets:1.0", "assets:2.0"]).into(),
+        "image" if files.chaincode["image"] == "assets:1.0" => {
+            files.chaincode["image"] = "assets:2.0".into();
+        }
+        "image" => files.chaincode["image"] = "assets:1.0".into(),
         "policy" => files.set_policy(random.pick(["OR('Org1MSP.peer')", "OR('Org1MSP.member')"])),
-        "readers" if files.chaincode["collections"] != json!([]) => {
+        "changed collection" if files.chaincode["collections"] != json!([]) => {
             files.chaincode["collections"][0]["maxPeerCount"] = round.into();
         }
-        "collection" | "readers" => files.add_collection(),
-        "org" if files.orgs.len() == 1 => _ = files.orgs.insert(round + 1, 1),
-        "org" => _ = files.orgs.pop_last(),
-        _ => files.capability = "V2_5",
+        "collection" | "changed collection" => files.add_collection(),
+        // More orgs would only make the test slower.
+        "new org" if files.orgs.len() == 1 => _ = files.orgs.insert(round + 1, 1),
+        "removed org" if files.orgs.len() > 1 => _ = files.orgs.pop_last(),
+        "capability" => files.capability = "V2_5",
+        _ => {}
     }
-    kind
 }
 
 /// The configuration and the definition, without what differs between any two networks.
@@ -96,9 +121,10 @@ fn long_pipe_agrees_with_apply() {
 
     for round in 1..=30 {
         let before = piped.files.clone();
-        let edits: Vec<_> = (0..=random.below(3))
-            .map(|_| edit(&mut piped.files, &mut random, round))
-            .collect();
+        let edits = choose(&mut random, round);
+        for kind in &edits {
+            edit(&mut piped.files, kind, &mut random, round);
+        }
         eprintln!("sequence {round}: {edits:?}");
         applied.files = piped.files.clone();
         let (pipe, apply) = std::thread::scope(|scope| {
@@ -109,6 +135,8 @@ fn long_pipe_agrees_with_apply() {
         if pipe.is_ok() {
             apply.expect("the pipe has done what `apply` refuses");
         } else {
+            let is_risky = edits.iter().any(|kind| RISKY.contains(kind));
+            assert!(is_risky, "the pipe refuses {edits:?}: {pipe:?}");
             assert_eq!(state(&piped), last, "a red pipe has changed the network");
             let is_harmful =
                 piped.files.timeout == "40s" || piped.files.acls.get("peer/Propose").is_some();
