@@ -87,13 +87,10 @@ fn generator_says_how_to_get_other_commands() {
 
 /// Renders a project and compares each file with its golden file.
 fn renders_as(project: &Project, golden: &str) {
-    // Each Job repeats the scripts, so only the samples for the two kinds of channels have one.
-    let has_jobs = ["samples", "kafka"].contains(&golden);
-    project.ok(&format!(
-        "render --frozen --output-dir out --set jobs.enabled={has_jobs}"
-    ));
+    project.ok("render --frozen --output-dir out");
     // It only lists the other files.
     project.remove("out/kustomization.yaml");
+    let shows_scripts = golden == "samples";
     let golden = root().join("tests/golden").join(golden);
     if blessing() && golden.exists() {
         std::fs::remove_dir_all(&golden).unwrap();
@@ -103,7 +100,13 @@ fn renders_as(project: &Project, golden: &str) {
     // These would hide themselves and the golden Secrets from git.
     actual.retain(|path, _| !path.ends_with(".gitignore"));
     for (path, bytes) in &actual {
-        compare_with_file(&golden.join(path), std::str::from_utf8(bytes).unwrap());
+        let mut text = std::str::from_utf8(bytes).unwrap();
+        let name = path.to_str().unwrap();
+        // All samples have the same scripts, as the checksum in each Job shows.
+        if !shows_scripts && name.ends_with("-job-scripts.configmap.yaml") {
+            text = &text[..=text.find("\ndata:\n").unwrap()];
+        }
+        compare_with_file(&golden.join(path), text);
     }
     if !blessing() {
         let left: Vec<&Path> = expected
