@@ -1,0 +1,268 @@
+---
+# Source: job/job.yaml.j2
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: compass-job-7d7b30c4cc
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: compass
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: compass
+    fabkube/job: compass
+  annotations:
+    argocd.argoproj.io/sync-options: Force=true,ServerSideApply=false
+    kustomize.toolkit.fluxcd.io/force: enabled
+spec:
+  backoffLimit: 6
+  podFailurePolicy:
+    rules:
+      - action: Ignore
+        onPodConditions:
+          - type: DisruptionTarget
+            status: "True"
+      - action: FailJob
+        onExitCodes:
+          operator: In
+          values:
+            - 1
+            - 2
+            - 3
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: flow
+        app.kubernetes.io/instance: compass
+        app.kubernetes.io/managed-by: fabkube
+        app.kubernetes.io/name: fabric-flow
+        app.kubernetes.io/part-of: compass
+        fabkube/job: compass
+      annotations:
+        linkerd.io/inject: disabled
+        sidecar.istio.io/inject: "false"
+    spec:
+      restartPolicy: Never
+      serviceAccountName: compass-job
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 7051
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 7051
+        runAsNonRoot: true
+        runAsUser: 7051
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: main
+          image: docker.io/hyperledger/fabric-tools:2.5.16
+          imagePullPolicy: IfNotPresent
+          command:
+            - bash
+            - -c
+            - |
+              mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
+              [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
+              PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
+            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+          env:
+            - name: NAMESPACE
+              value: fabric
+            - name: NETWORK
+              value: compass
+            - name: JOB
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.labels['job-name']
+            - name: CHECKSUM
+              value: "7b7032baf1376aaa0448e5bf67575b4b813b447c09c5ca0d95aded1e72dc592d"
+          resources:
+            requests:
+              cpu: 50m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - name: tmp
+              mountPath: /tmp
+            - name: msp-1
+              mountPath: /etc/fabkube/north-msp/msp
+            - name: tls-1
+              mountPath: /etc/fabkube/north-msp/tls
+            - name: msp-2
+              mountPath: /etc/fabkube/east-msp/msp
+            - name: tls-2
+              mountPath: /etc/fabkube/east-msp/tls
+            - name: msp-3
+              mountPath: /etc/fabkube/south-msp/msp
+            - name: tls-3
+              mountPath: /etc/fabkube/south-msp/tls
+            - name: msp-4
+              mountPath: /etc/fabkube/west-msp/msp
+            - name: tls-4
+              mountPath: /etc/fabkube/west-msp/tls
+            - name: msp-5
+              mountPath: /etc/fabkube/red-msp/msp
+            - name: tls-5
+              mountPath: /etc/fabkube/red-msp/tls
+            - name: msp-6
+              mountPath: /etc/fabkube/blue-msp/msp
+            - name: tls-6
+              mountPath: /etc/fabkube/blue-msp/tls
+            - name: scripts
+              mountPath: /scripts
+            - name: files
+              mountPath: /files
+            - name: certificates
+              mountPath: /certificates
+      volumes:
+        - name: tmp
+          emptyDir: {}
+        - name: msp-1
+          secret:
+            secretName: north-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.north.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.north.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@north.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-1
+          secret:
+            secretName: north-admin-tls
+            defaultMode: 288
+        - name: msp-2
+          secret:
+            secretName: east-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.east.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.east.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@east.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-2
+          secret:
+            secretName: east-admin-tls
+            defaultMode: 288
+        - name: msp-3
+          secret:
+            secretName: south-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.south.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.south.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@south.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-3
+          secret:
+            secretName: south-admin-tls
+            defaultMode: 288
+        - name: msp-4
+          secret:
+            secretName: west-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.west.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.west.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@west.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-4
+          secret:
+            secretName: west-admin-tls
+            defaultMode: 288
+        - name: msp-5
+          secret:
+            secretName: red-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.red.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.red.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@red.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-5
+          secret:
+            secretName: red-admin-tls
+            defaultMode: 288
+        - name: msp-6
+          secret:
+            secretName: blue-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.blue.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.blue.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@blue.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-6
+          secret:
+            secretName: blue-admin-tls
+            defaultMode: 288
+        - name: scripts
+          configMap:
+            name: compass-job-scripts
+        - name: files
+          projected:
+            sources:
+              - {configMap: {name: compass-job-channel-mychannel}}
+              - {configMap: {name: compass-job-document-0}}
+              - {configMap: {name: compass-job-network}}
+        - name: certificates
+          projected:
+            sources:
+              - {secret: {name: blue-peer0-msp, items: [{key: cert.pem, path: blue-peer0-msp}]}}
+              - {secret: {name: blue-peer0-tls, items: [{key: tls.crt, path: blue-peer0-tls}]}}
+              - {secret: {name: east-orderer-msp, items: [{key: cert.pem, path: east-orderer-msp}]}}
+              - {secret: {name: east-orderer-tls, items: [{key: tls.crt, path: east-orderer-tls}]}}
+              - {secret: {name: north-orderer-msp, items: [{key: cert.pem, path: north-orderer-msp}]}}
+              - {secret: {name: north-orderer-tls, items: [{key: tls.crt, path: north-orderer-tls}]}}
+              - {secret: {name: red-peer0-msp, items: [{key: cert.pem, path: red-peer0-msp}]}}
+              - {secret: {name: red-peer0-tls, items: [{key: tls.crt, path: red-peer0-tls}]}}
+              - {secret: {name: red-peer1-msp, items: [{key: cert.pem, path: red-peer1-msp}]}}
+              - {secret: {name: red-peer1-tls, items: [{key: tls.crt, path: red-peer1-tls}]}}
+              - {secret: {name: south-orderer-msp, items: [{key: cert.pem, path: south-orderer-msp}]}}
+              - {secret: {name: south-orderer-tls, items: [{key: tls.crt, path: south-orderer-tls}]}}
+              - {secret: {name: west-orderer-msp, items: [{key: cert.pem, path: west-orderer-msp}]}}
+              - {secret: {name: west-orderer-tls, items: [{key: tls.crt, path: west-orderer-tls}]}}

@@ -1,0 +1,21 @@
+---
+# Source: agent/serviceaccount.yaml.j2
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: compass-job
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: compass
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: compass
+    fabkube/job: compass
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-727484f2628476efde36
+automountServiceAccountToken: false

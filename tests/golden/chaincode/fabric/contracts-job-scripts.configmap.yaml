@@ -1,0 +1,16 @@
+---
+# Source: job/configmap.yaml.j2
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: contracts-job-scripts
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: contracts
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: contracts
+    fabkube/job: contracts
+  annotations:
+    kustomize.toolkit.fluxcd.io/substitute: disabled

@@ -1,0 +1,198 @@
+---
+# Source: job/job.yaml.j2
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: contracts-job-fd89eb4adc
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: contracts
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: contracts
+    fabkube/job: contracts
+  annotations:
+    argocd.argoproj.io/sync-options: Force=true,ServerSideApply=false
+    kustomize.toolkit.fluxcd.io/force: enabled
+spec:
+  backoffLimit: 6
+  podFailurePolicy:
+    rules:
+      - action: Ignore
+        onPodConditions:
+          - type: DisruptionTarget
+            status: "True"
+      - action: FailJob
+        onExitCodes:
+          operator: In
+          values:
+            - 1
+            - 2
+            - 3
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: flow
+        app.kubernetes.io/instance: contracts
+        app.kubernetes.io/managed-by: fabkube
+        app.kubernetes.io/name: fabric-flow
+        app.kubernetes.io/part-of: contracts
+        fabkube/job: contracts
+      annotations:
+        linkerd.io/inject: disabled
+        sidecar.istio.io/inject: "false"
+    spec:
+      restartPolicy: Never
+      serviceAccountName: contracts-job
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 7051
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 7051
+        runAsNonRoot: true
+        runAsUser: 7051
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: main
+          image: docker.io/hyperledger/fabric-tools:2.5.16
+          imagePullPolicy: IfNotPresent
+          command:
+            - bash
+            - -c
+            - |
+              mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
+              [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
+              PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
+            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+          env:
+            - name: NAMESPACE
+              value: fabric
+            - name: NETWORK
+              value: contracts
+            - name: JOB
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.labels['job-name']
+            - name: CHECKSUM
+              value: "a970f073de360236407dd8138889e73800bb68989565d92dee199e5e459b531d"
+          resources:
+            requests:
+              cpu: 50m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - name: tmp
+              mountPath: /tmp
+            - name: msp-1
+              mountPath: /etc/fabkube/orderer-msp/msp
+            - name: tls-1
+              mountPath: /etc/fabkube/orderer-msp/tls
+            - name: msp-2
+              mountPath: /etc/fabkube/org1-msp/msp
+            - name: tls-2
+              mountPath: /etc/fabkube/org1-msp/tls
+            - name: msp-3
+              mountPath: /etc/fabkube/org2-msp/msp
+            - name: tls-3
+              mountPath: /etc/fabkube/org2-msp/tls
+            - name: scripts
+              mountPath: /scripts
+            - name: files
+              mountPath: /files
+            - name: certificates
+              mountPath: /certificates
+      volumes:
+        - name: tmp
+          emptyDir: {}
+        - name: msp-1
+          secret:
+            secretName: orderer-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-1
+          secret:
+            secretName: orderer-admin-tls
+            defaultMode: 288
+        - name: msp-2
+          secret:
+            secretName: org1-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.org1.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.org1.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@org1.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-2
+          secret:
+            secretName: org1-admin-tls
+            defaultMode: 288
+        - name: msp-3
+          secret:
+            secretName: org2-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.org2.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.org2.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@org2.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-3
+          secret:
+            secretName: org2-admin-tls
+            defaultMode: 288
+        - name: scripts
+          configMap:
+            name: contracts-job-scripts
+        - name: files
+          projected:
+            sources:
+              - {configMap: {name: contracts-job-channel-mychannel}}
+              - {configMap: {name: contracts-job-document-0}}
+              - {configMap: {name: contracts-job-network}}
+              - {configMap: {name: org1-cc-assets-1-0-package}}
+              - {configMap: {name: org1-cc-assets-1-1-package}}
+              - {configMap: {name: org2-cc-assets-1-0-package}}
+              - {configMap: {name: org2-cc-assets-1-1-package}}
+              - {configMap: {name: org2-cc-audit-1-0-package}}
+        - name: certificates
+          projected:
+            sources:
+              - {secret: {name: orderer-orderer0-msp, items: [{key: cert.pem, path: orderer-orderer0-msp}]}}
+              - {secret: {name: orderer-orderer0-tls, items: [{key: tls.crt, path: orderer-orderer0-tls}]}}
+              - {secret: {name: org1-peer0-msp, items: [{key: cert.pem, path: org1-peer0-msp}]}}
+              - {secret: {name: org1-peer0-tls, items: [{key: tls.crt, path: org1-peer0-tls}]}}
+              - {secret: {name: org1-peer1-msp, items: [{key: cert.pem, path: org1-peer1-msp}]}}
+              - {secret: {name: org1-peer1-tls, items: [{key: tls.crt, path: org1-peer1-tls}]}}
+              - {secret: {name: org2-peer0-msp, items: [{key: cert.pem, path: org2-peer0-msp}]}}
+              - {secret: {name: org2-peer0-tls, items: [{key: tls.crt, path: org2-peer0-tls}]}}

@@ -1,0 +1,120 @@
+---
+# Source: agent/role.yaml.j2
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: workshop-job
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: workshop
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: workshop
+    fabkube/job: workshop
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-0666046d6fd231306e28
+rules:
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+    verbs:
+      - list
+  - apiGroups:
+      - apps
+    resources:
+      - statefulsets
+    verbs:
+      - list
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    verbs:
+      - create
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    resourceNames:
+      - fabkube
+    verbs:
+      - get
+      - update
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - persistentvolumeclaims
+    verbs:
+      - list
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - workshop-record-6c1a493db1
+      - workshop-job
+      - workshop-restore
+    verbs:
+      - get
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - workshop-record-6c1a493db1-digests
+    verbs:
+      - get
+      - create
+      - patch
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+    resourceNames:
+      - orderer-orderer0-0
+      - org1-peer0-0
+      - org2-peer0-0
+      - org3-peer0-0
+    verbs:
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - persistentvolumeclaims
+    resourceNames:
+      - data-orderer-orderer0-0
+      - data-org1-peer0-0
+      - data-org2-peer0-0
+      - data-org3-peer0-0
+    verbs:
+      - patch
+  - apiGroups:
+      - batch
+    resources:
+      - jobs
+    verbs:
+      - list
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - workshop-operator-files-0
+    verbs:
+      - delete
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    resourceNames:
+      - workshop-operator
+    verbs:
+      - delete

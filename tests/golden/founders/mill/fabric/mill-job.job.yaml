@@ -1,0 +1,168 @@
+---
+# Source: job/job.yaml.j2
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: mill-job-410a9c5176
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: mill
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: mill
+    fabkube/job: mill
+  annotations:
+    argocd.argoproj.io/sync-options: Force=true,ServerSideApply=false
+    kustomize.toolkit.fluxcd.io/force: enabled
+spec:
+  backoffLimit: 6
+  podFailurePolicy:
+    rules:
+      - action: Ignore
+        onPodConditions:
+          - type: DisruptionTarget
+            status: "True"
+      - action: FailJob
+        onExitCodes:
+          operator: In
+          values:
+            - 1
+            - 2
+            - 3
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: flow
+        app.kubernetes.io/instance: mill
+        app.kubernetes.io/managed-by: fabkube
+        app.kubernetes.io/name: fabric-flow
+        app.kubernetes.io/part-of: mill
+        fabkube/job: mill
+      annotations:
+        linkerd.io/inject: disabled
+        sidecar.istio.io/inject: "false"
+    spec:
+      restartPolicy: Never
+      serviceAccountName: mill-job
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 7051
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 7051
+        runAsNonRoot: true
+        runAsUser: 7051
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: main
+          image: docker.io/hyperledger/fabric-tools:2.5.16
+          imagePullPolicy: IfNotPresent
+          command:
+            - bash
+            - -c
+            - |
+              mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
+              [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
+              PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
+            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+          env:
+            - name: NAMESPACE
+              value: fabric
+            - name: NETWORK
+              value: mill
+            - name: JOB
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.labels['job-name']
+            - name: CHECKSUM
+              value: "2fc2a93a8d9fabc5c8bad12e938cfee5c0fb0ac08de0548f68d93e6d5f05e02b"
+          resources:
+            requests:
+              cpu: 50m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - name: tmp
+              mountPath: /tmp
+            - name: msp-1
+              mountPath: /etc/fabkube/millorderer-msp/msp
+            - name: tls-1
+              mountPath: /etc/fabkube/millorderer-msp/tls
+            - name: msp-2
+              mountPath: /etc/fabkube/mill-msp/msp
+            - name: tls-2
+              mountPath: /etc/fabkube/mill-msp/tls
+            - name: scripts
+              mountPath: /scripts
+            - name: files
+              mountPath: /files
+            - name: certificates
+              mountPath: /certificates
+      volumes:
+        - name: tmp
+          emptyDir: {}
+        - name: msp-1
+          secret:
+            secretName: millorderer-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.orderers.mill.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.orderers.mill.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@orderers.mill.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-1
+          secret:
+            secretName: millorderer-admin-tls
+            defaultMode: 288
+        - name: msp-2
+          secret:
+            secretName: mill-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.mill.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.mill.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@mill.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-2
+          secret:
+            secretName: mill-admin-tls
+            defaultMode: 288
+        - name: scripts
+          configMap:
+            name: mill-job-scripts
+        - name: files
+          projected:
+            sources:
+              - {configMap: {name: mill-job-channel-trade}}
+              - {configMap: {name: mill-job-document-0}}
+              - {configMap: {name: mill-job-network}}
+        - name: certificates
+          projected:
+            sources:
+              - {secret: {name: mill-peer0-msp, items: [{key: cert.pem, path: mill-peer0-msp}]}}
+              - {secret: {name: mill-peer0-tls, items: [{key: tls.crt, path: mill-peer0-tls}]}}
+              - {secret: {name: mill-peer1-msp, items: [{key: cert.pem, path: mill-peer1-msp}]}}
+              - {secret: {name: mill-peer1-tls, items: [{key: tls.crt, path: mill-peer1-tls}]}}
+              - {secret: {name: millorderer-orderer-msp, items: [{key: cert.pem, path: millorderer-orderer-msp}]}}
+              - {secret: {name: millorderer-orderer-tls, items: [{key: tls.crt, path: millorderer-orderer-tls}]}}

@@ -1,0 +1,168 @@
+---
+# Source: job/job.yaml.j2
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: quay-job-c749f3078f
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: quay
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: quay
+    fabkube/job: quay
+  annotations:
+    argocd.argoproj.io/sync-options: Force=true,ServerSideApply=false
+    kustomize.toolkit.fluxcd.io/force: enabled
+spec:
+  backoffLimit: 6
+  podFailurePolicy:
+    rules:
+      - action: Ignore
+        onPodConditions:
+          - type: DisruptionTarget
+            status: "True"
+      - action: FailJob
+        onExitCodes:
+          operator: In
+          values:
+            - 1
+            - 2
+            - 3
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: flow
+        app.kubernetes.io/instance: quay
+        app.kubernetes.io/managed-by: fabkube
+        app.kubernetes.io/name: fabric-flow
+        app.kubernetes.io/part-of: quay
+        fabkube/job: quay
+      annotations:
+        linkerd.io/inject: disabled
+        sidecar.istio.io/inject: "false"
+    spec:
+      restartPolicy: Never
+      serviceAccountName: quay-job
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 7051
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 7051
+        runAsNonRoot: true
+        runAsUser: 7051
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: main
+          image: docker.io/hyperledger/fabric-tools:2.5.16
+          imagePullPolicy: IfNotPresent
+          command:
+            - bash
+            - -c
+            - |
+              mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
+              [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
+              PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
+            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+          env:
+            - name: NAMESPACE
+              value: fabric
+            - name: NETWORK
+              value: quay
+            - name: JOB
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.labels['job-name']
+            - name: CHECKSUM
+              value: "3381dc69e97e38a292a31831ecbe7bf8a472fda906da8ab77ee3ee76e946dc15"
+          resources:
+            requests:
+              cpu: 50m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - name: tmp
+              mountPath: /tmp
+            - name: msp-1
+              mountPath: /etc/fabkube/quayorderer-msp/msp
+            - name: tls-1
+              mountPath: /etc/fabkube/quayorderer-msp/tls
+            - name: msp-2
+              mountPath: /etc/fabkube/quay-msp/msp
+            - name: tls-2
+              mountPath: /etc/fabkube/quay-msp/tls
+            - name: scripts
+              mountPath: /scripts
+            - name: files
+              mountPath: /files
+            - name: certificates
+              mountPath: /certificates
+      volumes:
+        - name: tmp
+          emptyDir: {}
+        - name: msp-1
+          secret:
+            secretName: quayorderer-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.orderers.quay.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.orderers.quay.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@orderers.quay.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-1
+          secret:
+            secretName: quayorderer-admin-tls
+            defaultMode: 288
+        - name: msp-2
+          secret:
+            secretName: quay-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.quay.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.quay.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@quay.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-2
+          secret:
+            secretName: quay-admin-tls
+            defaultMode: 288
+        - name: scripts
+          configMap:
+            name: quay-job-scripts
+        - name: files
+          projected:
+            sources:
+              - {configMap: {name: quay-job-channel-trade}}
+              - {configMap: {name: quay-job-document-0}}
+              - {configMap: {name: quay-job-network}}
+        - name: certificates
+          projected:
+            sources:
+              - {secret: {name: quay-peer0-msp, items: [{key: cert.pem, path: quay-peer0-msp}]}}
+              - {secret: {name: quay-peer0-tls, items: [{key: tls.crt, path: quay-peer0-tls}]}}
+              - {secret: {name: quay-peer1-msp, items: [{key: cert.pem, path: quay-peer1-msp}]}}
+              - {secret: {name: quay-peer1-tls, items: [{key: tls.crt, path: quay-peer1-tls}]}}
+              - {secret: {name: quayorderer-orderer-msp, items: [{key: cert.pem, path: quayorderer-orderer-msp}]}}
+              - {secret: {name: quayorderer-orderer-tls, items: [{key: tls.crt, path: quayorderer-orderer-tls}]}}

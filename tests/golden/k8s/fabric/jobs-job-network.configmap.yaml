@@ -1,0 +1,47 @@
+---
+# Source: job/configmap.yaml.j2
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: jobs-job-network
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: jobs
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: jobs
+    fabkube/job: jobs
+data:
+  orderer.fabric.pem: |
+    -----BEGIN CERTIFICATE-----
+    MIICQzCCAemgAwIBAgIQWNNtQcozEqnjppIgm4vcDjAKBggqhkjOPQQDAjBsMQsw
+    CQYDVQQGEwJVUzETMBEGA1UECBMKQ2FsaWZvcm5pYTEWMBQGA1UEBxMNU2FuIEZy
+    YW5jaXNjbzEUMBIGA1UEChMLZXhhbXBsZS5jb20xGjAYBgNVBAMTEXRsc2NhLmV4
+    YW1wbGUuY29tMB4XDTI2MTIxNzIwMDcwMFoXDTM2MTIxNDIwMDcwMFowbDELMAkG
+    A1UEBhMCVVMxEzARBgNVBAgTCkNhbGlmb3JuaWExFjAUBgNVBAcTDVNhbiBGcmFu
+    Y2lzY28xFDASBgNVBAoTC2V4YW1wbGUuY29tMRowGAYDVQQDExF0bHNjYS5leGFt
+    cGxlLmNvbTBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IABENIYf+MLEgq/SSu7qEp
+    V3D3jEYGNtBHBiPMifMrj/ZgdLBB5tX2Qlbh5389qsjYBpGjnSkmCAnEJZY0AKFd
+    CB2jbTBrMA4GA1UdDwEB/wQEAwIBpjAdBgNVHSUEFjAUBggrBgEFBQcDAgYIKwYB
+    BQUHAwEwKQYDVR0OBCIEIG+pi+wcWnZjAnjkwESTK/Qsfk6mf8nzQ1n50MDRZTHd
+    MA8GA1UdEwEB/wQFMAMBAf8wCgYIKoZIzj0EAwIDSAAwRQIhAIG5qWl21sOdZx+F
+    oc0mmZt8vyJWDmSTztXTkv5fmZMRAiA8CbkXFZgz/64kFyQp0J3dN7gb2EaefCY1
+    I+QzOnyPUw==
+    -----END CERTIFICATE-----
+  org1.fabric.pem: |
+    -----BEGIN CERTIFICATE-----
+    MIICVzCCAf2gAwIBAgIQVXp8roOQ4WY8roDga41IPTAKBggqhkjOPQQDAjB2MQsw
+    CQYDVQQGEwJVUzETMBEGA1UECBMKQ2FsaWZvcm5pYTEWMBQGA1UEBxMNU2FuIEZy
+    YW5jaXNjbzEZMBcGA1UEChMQb3JnMS5leGFtcGxlLmNvbTEfMB0GA1UEAxMWdGxz
+    Y2Eub3JnMS5leGFtcGxlLmNvbTAeFw0yNjEyMTcyMDA3MDBaFw0zNjEyMTQyMDA3
+    MDBaMHYxCzAJBgNVBAYTAlVTMRMwEQYDVQQIEwpDYWxpZm9ybmlhMRYwFAYDVQQH
+    Ew1TYW4gRnJhbmNpc2NvMRkwFwYDVQQKExBvcmcxLmV4YW1wbGUuY29tMR8wHQYD
+    VQQDExZ0bHNjYS5vcmcxLmV4YW1wbGUuY29tMFkwEwYHKoZIzj0CAQYIKoZIzj0D
+    AQcDQgAEW4UYpdK3PkkicpX0u+Ct0IHSClgsduYHVHAwIV1TNq/sHU332YX20SqL
+    pFEOF02FtBJRvSkRLUmntPmPteqk+6NtMGswDgYDVR0PAQH/BAQDAgGmMB0GA1Ud
+    JQQWMBQGCCsGAQUFBwMCBggrBgEFBQcDATApBgNVHQ4EIgQgomsTorsuqU1V41oE
+    AFkwftFdp7T9KxzoIq68OWBK23kwDwYDVR0TAQH/BAUwAwEB/zAKBggqhkjOPQQD
+    AgNIADBFAiEAnobcVNQ3cqRbOFCbEXp0U2dWzCJL1sikFHCk0xU5HRMCIBuvux9j
+    x679U87l3Ea9x7bj26ZPy7dhEVQs1dZFkJdv
+    -----END CERTIFICATE-----

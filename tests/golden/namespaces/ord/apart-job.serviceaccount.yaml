@@ -1,0 +1,21 @@
+---
+# Source: agent/serviceaccount.yaml.j2
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: apart-job
+  namespace: ord
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: apart
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: apart
+    fabkube/job: apart
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-54ad525af6e0c78ab09a
+automountServiceAccountToken: false

@@ -1,0 +1,47 @@
+---
+# Source: job/configmap.yaml.j2
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: apart-job-network
+  namespace: org1
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: apart
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: apart
+    fabkube/job: apart
+data:
+  orderer.ord.pem: |
+    -----BEGIN CERTIFICATE-----
+    MIICQjCCAemgAwIBAgIQbq8Pd2QYt5LMnrmSNBwzuzAKBggqhkjOPQQDAjBsMQsw
+    CQYDVQQGEwJVUzETMBEGA1UECBMKQ2FsaWZvcm5pYTEWMBQGA1UEBxMNU2FuIEZy
+    YW5jaXNjbzEUMBIGA1UEChMLZXhhbXBsZS5jb20xGjAYBgNVBAMTEXRsc2NhLmV4
+    YW1wbGUuY29tMB4XDTI2MTEyMDE2NDgwMFoXDTM2MTExNzE2NDgwMFowbDELMAkG
+    A1UEBhMCVVMxEzARBgNVBAgTCkNhbGlmb3JuaWExFjAUBgNVBAcTDVNhbiBGcmFu
+    Y2lzY28xFDASBgNVBAoTC2V4YW1wbGUuY29tMRowGAYDVQQDExF0bHNjYS5leGFt
+    cGxlLmNvbTBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IABIYZIrSeIIo4UizD0iQ1
+    9J0fubTIWEbngO+EVhL5ecV5kkwbxG4JBNiF3yWnNP6o8R4Ymb3hbNc49yuafxS2
+    WxmjbTBrMA4GA1UdDwEB/wQEAwIBpjAdBgNVHSUEFjAUBggrBgEFBQcDAgYIKwYB
+    BQUHAwEwKQYDVR0OBCIEIDV+m7DHct4iUkTBExE/QzJz0IqaYtS1miTO8vzJpb2A
+    MA8GA1UdEwEB/wQFMAMBAf8wCgYIKoZIzj0EAwIDRwAwRAIgaOwojPUxRQ+RaD66
+    D+TocSU/wP6gJU3+nviGHLlVnswCIC3qz8Yzh16FWpZBAB8vkMKzCxiMBLeoJfnB
+    jMwA4kvO
+    -----END CERTIFICATE-----
+  org1.org1.pem: |
+    -----BEGIN CERTIFICATE-----
+    MIICVzCCAf2gAwIBAgIQUmIIwRohhOZdR5E2t/Z5WjAKBggqhkjOPQQDAjB2MQsw
+    CQYDVQQGEwJVUzETMBEGA1UECBMKQ2FsaWZvcm5pYTEWMBQGA1UEBxMNU2FuIEZy
+    YW5jaXNjbzEZMBcGA1UEChMQb3JnMS5leGFtcGxlLmNvbTEfMB0GA1UEAxMWdGxz
+    Y2Eub3JnMS5leGFtcGxlLmNvbTAeFw0yNjExMjAxNjQ4MDBaFw0zNjExMTcxNjQ4
+    MDBaMHYxCzAJBgNVBAYTAlVTMRMwEQYDVQQIEwpDYWxpZm9ybmlhMRYwFAYDVQQH
+    Ew1TYW4gRnJhbmNpc2NvMRkwFwYDVQQKExBvcmcxLmV4YW1wbGUuY29tMR8wHQYD
+    VQQDExZ0bHNjYS5vcmcxLmV4YW1wbGUuY29tMFkwEwYHKoZIzj0CAQYIKoZIzj0D
+    AQcDQgAE1HYFlOjKVNHUxWKoh30yyIeJ5I2aBusnho95ixGuPeZGbshrKohgUOf2
+    AnGGjQQ9r1Fal85kmxC3KugZxMCht6NtMGswDgYDVR0PAQH/BAQDAgGmMB0GA1Ud
+    JQQWMBQGCCsGAQUFBwMCBggrBgEFBQcDATApBgNVHQ4EIgQgEdgPnCPTCHEO2xXC
+    a5DIECUxRXeTtlI0GWLl8Axx8WgwDwYDVR0TAQH/BAUwAwEB/zAKBggqhkjOPQQD
+    AgNIADBFAiEAuODkpRfxWuXCCD0pUhbz1pc5XD55VwzZobEzau++88cCIEsinQ8Y
+    Vs80cpgolVnTj6h479N4+28fT8ytJpG9qpWE
+    -----END CERTIFICATE-----

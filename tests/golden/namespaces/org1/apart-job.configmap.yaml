@@ -1,0 +1,16 @@
+---
+# Source: job/configmap.yaml.j2
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: apart-job
+  namespace: org1
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: apart
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: apart
+    fabkube/job: apart
+data:
+  current: apart-job-dba677ce8d

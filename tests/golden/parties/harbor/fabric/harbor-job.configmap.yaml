@@ -1,0 +1,16 @@
+---
+# Source: job/configmap.yaml.j2
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: harbor-job
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: harbor
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: harbor
+    fabkube/job: harbor
+data:
+  current: harbor-job-3da4beecb5

@@ -1,0 +1,172 @@
+---
+# Source: job/job.yaml.j2
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: harbor-job-3da4beecb5
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: harbor
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: harbor
+    fabkube/job: harbor
+  annotations:
+    argocd.argoproj.io/sync-options: Force=true,ServerSideApply=false
+    kustomize.toolkit.fluxcd.io/force: enabled
+spec:
+  backoffLimit: 6
+  podFailurePolicy:
+    rules:
+      - action: Ignore
+        onPodConditions:
+          - type: DisruptionTarget
+            status: "True"
+      - action: FailJob
+        onExitCodes:
+          operator: In
+          values:
+            - 1
+            - 2
+            - 3
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: flow
+        app.kubernetes.io/instance: harbor
+        app.kubernetes.io/managed-by: fabkube
+        app.kubernetes.io/name: fabric-flow
+        app.kubernetes.io/part-of: harbor
+        fabkube/job: harbor
+      annotations:
+        linkerd.io/inject: disabled
+        sidecar.istio.io/inject: "false"
+    spec:
+      restartPolicy: Never
+      serviceAccountName: harbor-job
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 7051
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 7051
+        runAsNonRoot: true
+        runAsUser: 7051
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: main
+          image: docker.io/hyperledger/fabric-tools:2.5.16
+          imagePullPolicy: IfNotPresent
+          command:
+            - bash
+            - -c
+            - |
+              mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
+              [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
+              PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
+            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+          env:
+            - name: NAMESPACE
+              value: fabric
+            - name: NETWORK
+              value: harbor
+            - name: JOB
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.labels['job-name']
+            - name: CHECKSUM
+              value: "8daf45c938818b3e75fa7d00320b92a0d97a11238672b7176c4a95bf81d0eb13"
+          resources:
+            requests:
+              cpu: 50m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - name: tmp
+              mountPath: /tmp
+            - name: msp-1
+              mountPath: /etc/fabkube/harbororderer-msp/msp
+            - name: tls-1
+              mountPath: /etc/fabkube/harbororderer-msp/tls
+            - name: msp-2
+              mountPath: /etc/fabkube/harbor-msp/msp
+            - name: tls-2
+              mountPath: /etc/fabkube/harbor-msp/tls
+            - name: scripts
+              mountPath: /scripts
+            - name: files
+              mountPath: /files
+            - name: certificates
+              mountPath: /certificates
+      volumes:
+        - name: tmp
+          emptyDir: {}
+        - name: msp-1
+          secret:
+            secretName: harbororderer-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.orderers.harbor.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.orderers.harbor.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@orderers.harbor.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-1
+          secret:
+            secretName: harbororderer-admin-tls
+            defaultMode: 288
+        - name: msp-2
+          secret:
+            secretName: harbor-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.harbor.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.harbor.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@harbor.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-2
+          secret:
+            secretName: harbor-admin-tls
+            defaultMode: 288
+        - name: scripts
+          configMap:
+            name: harbor-job-scripts
+        - name: files
+          projected:
+            sources:
+              - {configMap: {name: harbor-job-channel-trade}}
+              - {configMap: {name: harbor-job-document-0}}
+              - {configMap: {name: harbor-job-network}}
+        - name: certificates
+          projected:
+            sources:
+              - {secret: {name: harbor-peer0-msp, items: [{key: cert.pem, path: harbor-peer0-msp}]}}
+              - {secret: {name: harbor-peer0-tls, items: [{key: tls.crt, path: harbor-peer0-tls}]}}
+              - {secret: {name: harbor-peer1-msp, items: [{key: cert.pem, path: harbor-peer1-msp}]}}
+              - {secret: {name: harbor-peer1-tls, items: [{key: tls.crt, path: harbor-peer1-tls}]}}
+              - {secret: {name: harbororderer-orderer0-msp, items: [{key: cert.pem, path: harbororderer-orderer0-msp}]}}
+              - {secret: {name: harbororderer-orderer0-tls, items: [{key: tls.crt, path: harbororderer-orderer0-tls}]}}
+              - {secret: {name: harbororderer-orderer1-msp, items: [{key: cert.pem, path: harbororderer-orderer1-msp}]}}
+              - {secret: {name: harbororderer-orderer1-tls, items: [{key: tls.crt, path: harbororderer-orderer1-tls}]}}
+              - {secret: {name: harbororderer-orderer2-msp, items: [{key: cert.pem, path: harbororderer-orderer2-msp}]}}
+              - {secret: {name: harbororderer-orderer2-tls, items: [{key: tls.crt, path: harbororderer-orderer2-tls}]}}

@@ -1,0 +1,16 @@
+---
+# Source: job/configmap.yaml.j2
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: trade-job-scripts
+  namespace: ord
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: trade
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: trade
+    fabkube/job: trade
+  annotations:
+    kustomize.toolkit.fluxcd.io/substitute: disabled

@@ -1,0 +1,14 @@
+---
+# Source: job/configmap.yaml.j2
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: solo-job-channel-system
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: solo
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: solo
+    fabkube/job: solo
