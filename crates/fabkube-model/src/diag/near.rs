@@ -1,5 +1,8 @@
 //! Finds the known name that is most similar to a misspelt one.
 
+/// A longer text is not a misspelt name.
+const LONGEST_NAME: usize = 200;
+
 /// The known name that is most similar to a word, if any is similar enough.
 pub fn near<'k>(word: &str, known: &[&'k str]) -> Option<&'k str> {
     let lower = word.to_lowercase();
@@ -17,35 +20,16 @@ pub fn near<'k>(word: &str, known: &[&'k str]) -> Option<&'k str> {
 pub fn is_almost(name: &str, right: &str) -> bool {
     let name = name.to_lowercase();
     let bare = |text: &str| text.replace(['-', '_'], "");
-    let is_swapped = (1..name.len()).any(|index| {
-        let mut bytes = name.clone().into_bytes();
-        bytes.swap(index - 1, index);
-        bytes == right.as_bytes()
-    });
-    is_swapped || bare(&name) == bare(right) || distance(&name, right) == 1
+    bare(&name) == bare(right) || distance(&name, right) == 1
 }
 
-/// The Levenshtein distance.
+/// The number of typos between two texts. Two swapped letters count as one.
 pub(crate) fn distance(a: &str, b: &str) -> usize {
-    let b: Vec<char> = b.chars().collect();
-    if a.len() > 200 {
+    // The time is quadratic, and both texts can come from a file.
+    if a.len() > LONGEST_NAME {
         return usize::MAX;
     }
-    let mut row: Vec<usize> = (0..=b.len()).collect();
-    for (i, x) in a.chars().enumerate() {
-        let mut last = i;
-        let mut left = i + 1;
-        for (y, cell) in b.iter().zip(row.iter_mut().skip(1)) {
-            let cost = (last + usize::from(x != *y)).min(left + 1).min(*cell + 1);
-            last = *cell;
-            *cell = cost;
-            left = cost;
-        }
-        if let Some(first) = row.first_mut() {
-            *first = i + 1;
-        }
-    }
-    row.last().copied().unwrap_or_default()
+    strsim::osa_distance(a, b)
 }
 
 #[cfg(test)]
@@ -54,11 +38,12 @@ mod tests {
 
     #[test]
     fn the_nearest_known_name_is_found() {
-        let known = ["PeerOrgs", "OrdererOrgs", "x"];
+        let known = ["PeerOrgs", "OrdererOrgs", "image", "x"];
         let table = [
             ("PeerOrg", Some("PeerOrgs")),
             ("peerorgs", Some("PeerOrgs")),
             ("OrderOrgs", Some("OrdererOrgs")),
+            ("imgae", Some("image")),
             ("Foo", None),
             ("", None),
             ("X", Some("x")),
@@ -67,13 +52,5 @@ mod tests {
         for (word, wanted) in table {
             assert_eq!(near(word, &known), wanted, "{word}");
         }
-        assert_eq!(
-            (
-                distance("kitten", "sitting"),
-                distance("", "ab"),
-                distance("ab", "")
-            ),
-            (3, 2, 2)
-        );
     }
 }
