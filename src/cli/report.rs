@@ -142,9 +142,16 @@ pub(super) fn in_color(problem: &Problem) -> Text {
     };
     let mut text = Text::default();
     let head = format!("{}[{}]", problem.severity, problem.code);
-    text.paint(color.on_default().bold(), &head);
+    let style = color.on_default().bold();
+    text.paint(style, &head);
     text.push(": ").push(one_line(&problem.message));
     for (index, place) in problem.places.iter().enumerate() {
+        if index == 0
+            && let Some(line) = &problem.excerpt
+        {
+            text.push("\n").push(Text::excerpt(place, line, style));
+            continue;
+        }
         match index {
             0 => text.push("\n  ").paint(AnsiColor::Blue.on_default(), "-->"),
             _ => text.push("\n  and"),

@@ -6,14 +6,21 @@
     reason = "all output goes through this module"
 )]
 
+use annotate_snippets::renderer::DEFAULT_TERM_WIDTH;
+use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use anstream::adapter::strip_str;
-use anstyle::Style;
+use anstyle::{AnsiColor, Style};
 use console::Term;
-use fabkube_model::guard;
+use fabkube_model::{Place, guard};
 use std::fmt::{self, Write as _};
 use std::io::{self, IsTerminal, StdoutLock, Write};
+use std::ops::Range;
 
-/// Text that is safe to print. Its only escape sequences are those of [`Text::paint`].
+/// The columns of a shown line that its number and the text around its mark need.
+const AROUND_MARK: usize = 30;
+
+/// Text that is safe to print. Its only escape sequences are those of [`Text::paint`] and
+/// [`Text::excerpt`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Text(String);
 
@@ -28,6 +35,33 @@ impl Text {
     pub(super) fn paint(&mut self, style: Style, text: &str) -> &mut Self {
         let _ = write!(self.0, "{style}{}{style:#}", Text::from(text).0);
         self
+    }
+
+    /// A place with its line, in which the columns are marked as rustc marks them.
+    pub(super) fn excerpt(place: &Place, line: &str, style: Style) -> Self {
+        let width = error_width().or_else(width).unwrap_or(DEFAULT_TERM_WIDTH);
+        let mark = marked_columns(place, line);
+
+        // Escapes are longer than their characters, so they move the mark.
+        let mut chars = line.chars();
+        let [before, marked, after] = [mark.start, mark.len(), usize::MAX]
+            .map(|count| Self::from(chars.by_ref().take(count).collect::<String>()).0);
+
+        // The renderer cuts a line to the width, but not its mark. Apart from a tab, no character
+        // takes more columns than bytes.
+        let marked = marked.replace('\t', "    ");
+        let most = width.saturating_sub(AROUND_MARK);
+        let length = (most..marked.len()).find(|&index| marked.is_char_boundary(index));
+        let bytes = before.len()..before.len() + length.unwrap_or(marked.len());
+        let snippet = Snippet::source([before, marked, after].concat())
+            .path(one_line(place.name()))
+            .line_start(place.line().unwrap_or(1) as usize)
+            .annotation(AnnotationKind::Primary.span(bytes));
+        let renderer = Renderer::styled()
+            .term_width(width.max(AROUND_MARK))
+            .line_num(AnsiColor::Blue.on_default())
+            .error(style);
+        Self(renderer.render(&[Group::with_level(Level::ERROR).element(snippet)]))
     }
 
     /// With each occurrence of a text replaced.
@@ -54,6 +88,17 @@ impl Text {
             wrap(line, if is_code { usize::MAX } else { width })
         });
         Self(lines.collect::<Vec<_>>().join("\n"))
+    }
+}
+
+/// The columns of a place that are in its line; if there are none, all but the indentation.
+fn marked_columns(place: &Place, line: &str) -> Range<usize> {
+    let length = line.trim_end().chars().count();
+    let Range { start, end } = place.columns();
+    if start < end.min(length) {
+        start..end.min(length)
+    } else {
+        length - line.trim().chars().count()..length
     }
 }
 
@@ -180,6 +225,23 @@ mod tests {
             Text::from("  help: run `fabkube apply --yes` once more\n```\na b c d e f g h i j k");
         let expected = "  help: run\n        `fabkube apply --yes`\n        once more\n```\na b c d e f g h i j k";
         assert_eq!(text.wrapped(Some(20)).0, expected);
+    }
+
+    #[test]
+    fn any_columns_of_any_line_can_be_marked() {
+        let short = "\t日\u{202e}e\u{301}\u{200d}🎉\u{1b}\u{9b}\u{a0}\r ";
+        let long = [short, "日", "\t", "\u{1b}日日", "\u{301}"].map(|text| text.repeat(250) + "a");
+        for line in long.iter().map(String::as_str).chain(["", " ", short]) {
+            for start in (0..14).chain([199, 200, 250, 251, usize::MAX]) {
+                for length in [0, 1, 5, usize::MAX] {
+                    let place = Place::new("a\n\u{1b}".as_ref(), u32::MAX)
+                        .with_columns(start..start.saturating_add(length));
+                    let text = Text::excerpt(&place, line, Style::new()).to_string();
+                    assert_eq!(text, guard::printable(&text));
+                    assert_eq!(text.lines().count(), 4, "{text}");
+                }
+            }
+        }
     }
 
     #[test]

@@ -34,7 +34,7 @@ fn quiet_prints_only_warnings() {
     let heads = ran
         .stderr
         .lines()
-        .filter(|line| !line.starts_with(' ') && !line.is_empty());
+        .filter(|line| !line.starts_with(' ') && !line.is_empty() && !line.contains(" | "));
     assert_eq!(heads.collect::<Vec<_>>().len(), 2, "{}", ran.stderr);
 }
 

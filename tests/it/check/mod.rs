@@ -1,6 +1,7 @@
 //! `fabkube check`, and the problems that all commands report.
 
 mod diagnostics;
+mod excerpts;
 mod formats;
 mod no_effect;
 mod quiet;

@@ -31,7 +31,7 @@ fn refused(project: &Project, command: &str, code: &str) -> String {
         .expect(&printed);
     let problem = problem.split("\n\n").next().unwrap();
     assert!(
-        problem.contains("\n  --> ") && problem.contains("\n  help: "),
+        problem.contains(" --> ") && problem.contains("\n  help: "),
         "{printed}"
     );
     assert!(project.state() == before, "`{command}` has changed files");

@@ -37,6 +37,8 @@ pub struct Template {
     pub name: String,
     pub text: String,
     pub origin: Origin,
+    /// Whether it was read through a link. Problems do not show the lines of such a file.
+    pub is_linked: bool,
 }
 
 impl Template {
@@ -92,7 +94,13 @@ impl Templates {
                 let name = file.path().to_string_lossy().replace('\\', "/");
                 let text = file.contents_utf8().unwrap_or_default().to_owned();
                 let origin = Origin::BuiltIn(name.clone());
-                files.insert(name.clone(), Template { name, text, origin });
+                let template = Template {
+                    name: name.clone(),
+                    text,
+                    origin,
+                    is_linked: false,
+                };
+                files.insert(name, template);
             }
         }
         Self { files }
@@ -164,6 +172,7 @@ impl Templates {
                 name: name.clone(),
                 text,
                 origin: Origin::User(path.clone()),
+                is_linked: opened.is_linked(&below),
             };
             if template.scope().is_none() && !template.is_partial() {
                 if folder == Folder::Shared && !template.text.contains("apiVersion:") {

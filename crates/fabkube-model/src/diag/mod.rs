@@ -3,6 +3,7 @@
 
 mod alike;
 mod codes;
+mod excerpt;
 mod near;
 mod numbers;
 mod place;
@@ -15,6 +16,7 @@ pub use near::{is_almost, near};
 pub use numbers::{count, first, minute, more, names_or, timestamp};
 pub use place::Place;
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::Path;
 
@@ -54,6 +56,8 @@ pub struct Problem {
     pub message: String,
     /// What to do about it.
     pub help: Option<String>,
+    /// The line of the first place, if it may be shown. It is not escaped.
+    pub excerpt: Option<String>,
 }
 
 impl Problem {
@@ -65,6 +69,7 @@ impl Problem {
             places: Vec::new(),
             message: message.into(),
             help: None,
+            excerpt: None,
         }
     }
 
@@ -133,6 +138,8 @@ pub struct WarningPolicy {
 pub struct Problems {
     list: Vec<Problem>,
     policy: WarningPolicy,
+    /// The texts of the files whose lines may be shown, by name.
+    sources: BTreeMap<String, String>,
 }
 
 impl Problems {
@@ -143,9 +150,16 @@ impl Problems {
     /// No problems yet; the policy applies to all that are added.
     pub fn with_policy(policy: WarningPolicy) -> Self {
         Self {
-            list: Vec::new(),
             policy,
+            ..Self::default()
         }
+    }
+
+    /// Lets the problems that are added from now on show their line of this file. See
+    /// [`Problem::with_excerpt`] for the files that are allowed.
+    pub(crate) fn show_lines_of(&mut self, file: &Path, text: &str) {
+        let name = Place::file(file).name().to_owned();
+        self.sources.insert(name, text.to_owned());
     }
 
     /// Adds a problem, unless it is already there: the same one can be found twice, for example
@@ -159,6 +173,11 @@ impl Problems {
         }
         if problem.severity == Severity::Warning && self.policy.is_strict {
             problem.severity = Severity::Error;
+        }
+        if let Some(place) = problem.places.first()
+            && let Some(text) = self.sources.get(place.name())
+        {
+            problem = problem.with_excerpt(text);
         }
         if !self.list.contains(&problem) {
             self.list.push(problem);

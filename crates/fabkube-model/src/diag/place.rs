@@ -1,16 +1,22 @@
 //! A place in a user's file.
 
+use std::cmp::Ordering;
 use std::fmt;
+use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
 /// A file and, if known, a line in it. It is cheap to clone, because every value keeps its own.
 /// Values that do not come from a file have an empty place.
-#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+///
+/// Places on the same line are equal, so that a mistake that a line repeats is reported once.
+#[derive(Clone, Default)]
 pub struct Place {
     file: Arc<str>,
     /// Counted from 1; 0 if there is no line (a whole file, a command-line option).
     line: u32,
+    /// See [`Place::columns`]; empty if they are unknown.
+    columns: Range<usize>,
 }
 
 impl Place {
@@ -19,6 +25,7 @@ impl Place {
         Self {
             file: file.display().to_string().into(),
             line,
+            columns: 0..0,
         }
     }
 
@@ -32,6 +39,7 @@ impl Place {
         Self {
             file: text.into(),
             line: 0,
+            columns: 0..0,
         }
     }
 
@@ -40,7 +48,13 @@ impl Place {
         Self {
             file: self.file.clone(),
             line,
+            columns: 0..0,
         }
+    }
+
+    /// A part of the same line.
+    pub fn with_columns(self, columns: Range<usize>) -> Self {
+        Self { columns, ..self }
     }
 
     /// The file as the user named it.
@@ -51,6 +65,32 @@ impl Place {
     /// The line, counted from 1, if it is known.
     pub fn line(&self) -> Option<u32> {
         (self.line > 0).then_some(self.line)
+    }
+
+    /// The characters of the line that are meant, counted from 0. The range can reach beyond the
+    /// line, and is empty if the whole line is meant.
+    pub fn columns(&self) -> Range<usize> {
+        self.columns.clone()
+    }
+}
+
+impl PartialEq for Place {
+    fn eq(&self, other: &Self) -> bool {
+        self.cmp(other).is_eq()
+    }
+}
+
+impl Eq for Place {}
+
+impl PartialOrd for Place {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for Place {
+    fn cmp(&self, other: &Self) -> Ordering {
+        (&self.file, self.line).cmp(&(&other.file, other.line))
     }
 }
 

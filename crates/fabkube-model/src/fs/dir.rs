@@ -189,6 +189,11 @@ impl Dir {
         false
     }
 
+    /// Whether a file is a link, or is reached through one.
+    pub fn is_linked(&self, below: &Path) -> bool {
+        self.writable(below).is_err()
+    }
+
     /// The text of a link; `None` for anything else.
     pub fn link_text(&self, below: &Path) -> Option<PathBuf> {
         self.root().ok()?.read_link_contents(below).ok()

@@ -100,6 +100,18 @@ pub fn is_shared(path: &NamedPath) -> Result<bool> {
     Ok(located.is_shared || located.link.is_some())
 }
 
+/// The real path of a file; `None` if the file is a link, or if a link of a repository or a project
+/// is on the way.
+pub(crate) fn real_unless_linked(path: &NamedPath) -> Option<PathBuf> {
+    let located = path.locate().ok()?;
+    (located.link.is_none() && !path.is_symlink()).then_some(located.real)
+}
+
+/// Whether a path leads to the file with this real path.
+pub(crate) fn leads_to(path: &NamedPath, real: &Path) -> bool {
+    path.locate().is_ok_and(|located| located.real == real)
+}
+
 /// Writes a new file, atomically. Fails if it exists.
 pub fn write_new(path: &NamedPath, bytes: &[u8], mode: Mode) -> Result<()> {
     Dir::named(&path.folder())?.write_new(file_name(path)?, bytes, mode)

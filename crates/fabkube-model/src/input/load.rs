@@ -115,7 +115,7 @@ fn load_crypto_config(
             ));
             continue;
         };
-        let Some(tree) = parse(file, bytes, problems) else {
+        let Some(tree) = parse_shown(project, file, bytes, problems) else {
             continue;
         };
         let into_structs = match dialect {
@@ -153,7 +153,8 @@ fn load_configtx_tree(
 ) -> Result<Option<ConfigtxTree>, Stop> {
     for file in project.configtx_files() {
         if let Some(bytes) = fs::named::read(&project.named(&file))? {
-            return Ok(parse(&file, bytes, problems).map(|tree| ConfigtxTree { tree, file }));
+            return Ok(parse_shown(project, &file, bytes, problems)
+                .map(|tree| ConfigtxTree { tree, file }));
         }
     }
     if project.configtx.is_some() {
@@ -163,8 +164,8 @@ fn load_configtx_tree(
     let Some(file) = find::configtx(project, problems) else {
         return Ok(None);
     };
-    let tree =
-        fs::named::read(&project.named(&file))?.and_then(|bytes| parse(&file, bytes, problems));
+    let tree = fs::named::read(&project.named(&file))?
+        .and_then(|bytes| parse_shown(project, &file, bytes, problems));
     Ok(tree.map(|tree| ConfigtxTree { tree, file }))
 }
 
@@ -187,7 +188,7 @@ fn load_network(
     }
     let exists = found.is_some() || has_value(&values.below) || has_value(&values.above);
     let mut tree = values.below;
-    if let Some(found) = found.and_then(|bytes| parse(&file, bytes, problems)) {
+    if let Some(found) = found.and_then(|bytes| parse_shown(project, &file, bytes, problems)) {
         let mut found = found.merged(Dialect::V2, problems);
         pivt::take_out(&mut found, problems);
         pivt::warn_of_difference(&tree, &found, problems);
@@ -318,6 +319,32 @@ fn assigned(
         }
     }
     Ok(assignments)
+}
+
+/// Like [`parse`], for the files whose lines a problem shows.
+fn parse_shown(
+    project: &Project,
+    file: &Path,
+    bytes: Vec<u8>,
+    problems: &mut Problems,
+) -> Option<Node> {
+    if can_be_shown(project, file)
+        && let Ok(text) = str::from_utf8(&bytes)
+    {
+        problems.show_lines_of(file, text);
+    }
+    parse(file, bytes, problems)
+}
+
+/// A pull request can link to any file, and a file that also serves as values may hold passwords.
+fn can_be_shown(project: &Project, file: &Path) -> bool {
+    let Some(real) = fs::named::real_unless_linked(&project.named(file)) else {
+        return false;
+    };
+    let usual = project.values_files();
+    let mut values_files = usual.iter().chain(&project.values);
+    !fs::is_key_file(&real)
+        && !values_files.any(|values| fs::named::leads_to(&project.named(values), &real))
 }
 
 /// The tree of a file's bytes; `None` if they are invalid, which is reported.

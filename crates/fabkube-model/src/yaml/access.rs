@@ -4,7 +4,7 @@
 use super::de::De;
 use super::node::Node;
 use super::read::{Failure, Path};
-use serde::de::value::{StrDeserializer, U32Deserializer, UnitDeserializer};
+use serde::de::value::{StrDeserializer, U32Deserializer, UnitDeserializer, UsizeDeserializer};
 use serde::de::{DeserializeSeed, MapAccess, SeqAccess};
 
 type Result<T> = std::result::Result<T, Failure>;
@@ -89,7 +89,7 @@ impl<'de> MapAccess<'de> for Fields<'_> {
     }
 }
 
-/// What a `Spanned` asks for: file, line, value.
+/// What a `Spanned` asks for: file, line, start and end of the columns, value.
 pub(super) struct Placed<'n> {
     pub next: u8,
     pub place: De<'n>,
@@ -104,6 +104,8 @@ impl<'de> SeqAccess<'de> for Placed<'_> {
         match self.next {
             1 => seed.deserialize(StrDeserializer::new(node.place.name())),
             2 => seed.deserialize(U32Deserializer::new(node.place.line().unwrap_or_default())),
+            3 => seed.deserialize(UsizeDeserializer::new(node.place.columns().start)),
+            4 => seed.deserialize(UsizeDeserializer::new(node.place.columns().end)),
             _ => seed.deserialize(self.place).map_err(|e| e.at(node, path)),
         }
         .map(Some)

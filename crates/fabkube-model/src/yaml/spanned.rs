@@ -77,11 +77,12 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Spanned<T> {
                 T::deserialize(deserializer).map(Spanned::nowhere)
             }
 
-            /// [`super::read`] provides file, line and value.
+            /// [`super::read`] provides the parts of the place, and then the value.
             fn visit_seq<A: SeqAccess<'de>>(self, seq: A) -> Result<Spanned<T>, A::Error> {
-                let (file, line, value) =
-                    <(String, u32, T)>::deserialize(SeqAccessDeserializer::new(seq))?;
-                Ok(Spanned::new(value, Place::option(&file).with_line(line)))
+                let (file, line, start, end, value) =
+                    <(String, u32, usize, usize, T)>::deserialize(SeqAccessDeserializer::new(seq))?;
+                let place = Place::option(&file).with_line(line);
+                Ok(Spanned::new(value, place.with_columns(start..end)))
             }
         }
 

@@ -14,6 +14,7 @@ use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Value;
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, UndefinedBehavior};
 use sha2::{Digest, Sha256};
+use std::ops::Range;
 
 /// Renders the templates of scopes.
 pub(super) struct Engine<'a> {
@@ -207,8 +208,9 @@ fn report(error: &Error, template: &Template, templates: &Templates) -> Problem 
         ),
         _ => format!("the template `{}` failed: {reason}", failed.name),
     };
-    Problem::new(Code::TemplateFailed, what)
-        .at(&place(failed, line))
+    let columns = columns(error, &failed.text).unwrap_or_default();
+    let problem = Problem::new(Code::TemplateFailed, what)
+        .at(&place(failed, line).with_columns(columns))
         .help(match error.kind() {
             ErrorKind::SyntaxError => {
                 "correct this line; each block needs its end, such as `{% endif %}` or `{% endfor \
@@ -220,5 +222,18 @@ fn report(error: &Error, template: &Template, templates: &Templates) -> Problem 
                  where your template calls the macro; otherwise, check its spelling"
             }
             _ => "`fabkube show -o yaml` prints all variables for templates",
-        })
+        });
+    if failed.is_linked {
+        problem
+    } else {
+        problem.with_excerpt(&failed.text)
+    }
+}
+
+/// Converts the bytes of a template that an error is about into the columns of their first line.
+fn columns(error: &Error, text: &str) -> Option<Range<usize>> {
+    let bytes = error.range()?;
+    let before = text.get(..bytes.start)?.rsplit('\n').next()?;
+    let start = before.trim_start_matches('\u{feff}').chars().count();
+    Some(start..start + text.get(bytes)?.chars().count())
 }

@@ -9,6 +9,7 @@ use crate::conflict::Conflict;
 use crate::diag::{Code, Place, Problem, Problems};
 use saphyr_parser::{Event, Parser, ScalarStyle, ScanError, Span, Tag};
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::path::Path;
 
 /// The most values in a file with expanded aliases, against files that grow exponentially (go-yaml
@@ -118,7 +119,8 @@ impl<'a> Builder<'a> {
             };
             let place = self
                 .file
-                .with_line(u32::try_from(span.start.line()).unwrap_or(u32::MAX));
+                .with_line(u32::try_from(span.start.line()).unwrap_or(u32::MAX))
+                .with_columns(columns(span));
             if let (Some(node), Event::DocumentStart(_)) = (&root, &event) {
                 // Nothing is lost if the file just ends with `---`.
                 let next = parser.next_event();
@@ -152,7 +154,7 @@ impl<'a> Builder<'a> {
                     self.begin(Content::Mapping(Vec::new()), anchor, &place)?
                 }
                 Event::SequenceEnd | Event::MappingEnd => match self.open.pop() {
-                    Some(open) => self.add(open.built, open.anchor)?,
+                    Some(open) => self.end(open, &place)?,
                     None => None,
                 },
                 _ => None,
@@ -197,6 +199,19 @@ impl<'a> Builder<'a> {
         });
         self.bounds(0, place)?;
         Ok(None)
+    }
+
+    /// Completes a collection. Its place reaches to its bracket, or to the end of its first line.
+    fn end(&mut self, mut open: Open, bracket: &Place) -> Result<Option<Node>> {
+        let place = open.built.node.place;
+        let start = place.columns().start;
+        let end = if place.line() == bracket.line() {
+            bracket.columns().end
+        } else {
+            usize::MAX
+        };
+        open.built.node.place = place.with_columns(start..end);
+        self.add(open.built, open.anchor)
     }
 
     /// Adds a complete value to the current collection, or returns it if it is the whole document.
@@ -249,10 +264,16 @@ impl<'a> Builder<'a> {
             return Ok(());
         };
         let line = self.text[..before].matches('\n').count() + 1;
+        let column = self.text[..before]
+            .chars()
+            .rev()
+            .take_while(|c| *c != '\n')
+            .count();
+        let place = self.place(line).with_columns(column..column + 1);
         let message = format!("control character U+{:04X} in this line", u32::from(c));
         Err(Box::new(
             Problem::new(Code::InvalidYaml, message)
-                .at(&self.place(line))
+                .at(&place)
                 .help("remove it"),
         ))
     }
@@ -267,9 +288,14 @@ impl<'a> Builder<'a> {
                 .find(|(_, text)| text.trim_start_matches(' ').starts_with('\t'))
                 .map_or(line, |(number, _)| number);
         }
-        let place = self.place(line);
+        let mut place = self.place(line);
+        let column = error.marker().col();
+        if place.line() == u32::try_from(error.marker().line()).ok() {
+            place = place.with_columns(column..column + 1);
+        }
         if error.info().contains("unknown anchor") {
-            let name = self.alias_at(error.marker().line(), error.marker().col());
+            let name = self.alias_at(error.marker().line(), column);
+            let place = place.with_columns(column..column + 1 + name.chars().count());
             let message = format!("unknown anchor: `*{name}` needs `&{name}` above it");
             let help = self.anchor_help(&name, line);
             return Problem::new(Code::InvalidAlias, message)
@@ -330,6 +356,15 @@ impl<'a> Builder<'a> {
         let rest = line.chars().skip(column).skip_while(|c| *c == '*');
         rest.take_while(|c| !c.is_whitespace() && !matches!(c, ',' | '[' | ']' | '{' | '}'))
             .collect()
+    }
+}
+
+/// The columns of an event in its first line.
+fn columns(span: Span) -> Range<usize> {
+    if span.start.line() == span.end.line() {
+        span.start.col()..span.end.col()
+    } else {
+        span.start.col()..usize::MAX
     }
 }
 
