@@ -3,6 +3,7 @@
 use super::live;
 use super::project_args::ProjectArgs;
 use fabkube_generate::{Recipient, pipeline};
+use fabkube_model::advice;
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
@@ -25,7 +26,7 @@ impl Command {
             Self::Trust { key } => {
                 let project = &args.project(None);
                 args.reported(|problems| pipeline::trust_backup_key(project, key, problems))?;
-                args.reporter.next(&["commit `backup.pub`".to_owned()]);
+                args.reporter.next(&[advice!("commit `backup.pub`")]);
                 Ok(())
             }
         }

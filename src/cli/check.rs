@@ -3,7 +3,6 @@
 use super::formats::{self, Format};
 use super::print;
 use super::project_args::ProjectArgs;
-use super::report::Reporter;
 use super::template_args::TemplateArgs;
 use fabkube_generate::Manifest;
 use fabkube_generate::pipeline::{self, RenderedObjects};
@@ -23,7 +22,7 @@ impl Args {
         let mut problems = project.problems();
         let result = self.check_each(project, &mut problems);
         let result = problems.absorb(result);
-        print(formats::text(self.output, &problems)?)?;
+        print(formats::text(self.output, &problems, &project.reporter)?)?;
         let summary = result?;
         if self.output == Format::Text && problems.is_empty() {
             print(summary)?;
@@ -53,7 +52,7 @@ impl Args {
                 Err(stop) => ended = Err(stop),
             }
             match &project.environment {
-                Some(name) => add(&mut found, &own, name),
+                Some(name) => add(&mut found, &own, name, args),
                 None => problems.append(own),
             }
         }
@@ -83,10 +82,10 @@ struct Found {
 }
 
 /// A mistake in a shared file is reported once.
-fn add(found: &mut Vec<Found>, problems: &Problems, environment: &str) {
-    let reporter = Reporter::new(Some(environment));
+fn add(found: &mut Vec<Found>, problems: &Problems, environment: &str, args: &ProjectArgs) {
+    let selection = args.selection(Some(environment));
     for mut problem in problems.iter().cloned() {
-        problem.help = problem.help.map(|help| reporter.complete(help).to_string());
+        problem.help = problem.help.map(|help| help.text(&selection).into());
         match found.iter_mut().find(|known| known.problem == problem) {
             Some(known) => known.environments.push(environment.to_owned()),
             None => found.push(Found {

@@ -5,6 +5,7 @@ use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use clap::Subcommand;
 use fabkube_generate::{Manifest, output, pipeline};
+use fabkube_model::advice;
 use fabkube_model::agent::Flow;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -65,7 +66,7 @@ impl Command {
             .set_context(network.kube_context.as_deref());
         output::stream(&objects, &mut super::terminal::raw_stdout())?;
         let logs: Vec<_> = objects.iter().filter_map(log).collect();
-        project.reporter.next(&[format!(
+        project.reporter.next(&[advice!(
             "after `kubectl apply`, follow the log: {}",
             logs.join(", ")
         )]);

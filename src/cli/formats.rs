@@ -1,5 +1,6 @@
 //! Output formats, and problems for other programs: JSON and GitHub's workflow commands.
 
+use super::report::{self, Reporter};
 use super::terminal::Text;
 use clap::ValueEnum;
 use fabkube_model::{Place, Problem, Problems, Severity};
@@ -22,37 +23,49 @@ pub(super) enum TextOrJson {
 }
 
 /// All problems in a format.
-pub(super) fn text(format: Format, problems: &Problems) -> serde_json::Result<Text> {
+pub(super) fn text(
+    format: Format,
+    problems: &Problems,
+    reporter: &Reporter,
+) -> serde_json::Result<Text> {
     let value = match format {
-        Format::Text => return Ok(super::report::text(problems).wrapped(super::terminal::width())),
-        Format::Github => return Ok(problems.iter().map(annotation).collect::<String>().into()),
-        Format::Json => json!({ "problems": problems.iter().map(object).collect::<Vec<_>>() }),
+        Format::Text => {
+            return Ok(report::text(problems, reporter).wrapped(super::terminal::width()));
+        }
+        Format::Github => {
+            let lines = problems.iter().map(|problem| annotation(problem, reporter));
+            return Ok(lines.collect::<String>().into());
+        }
+        Format::Json => {
+            let objects = problems.iter().map(|problem| object(problem, reporter));
+            json!({ "problems": objects.collect::<Vec<_>>() })
+        }
     };
     Ok((serde_json::to_string_pretty(&value)? + "\n").into())
 }
 
-fn object(problem: &Problem) -> Value {
+fn object(problem: &Problem, reporter: &Reporter) -> Value {
     let place = |place: &Place| json!({ "file": place.name(), "line": place.line() });
     json!({
         "code": problem.code.to_string(),
         "severity": problem.severity.to_string(),
         "message": problem.message,
-        "help": problem.help,
+        "help": problem.help.as_ref().map(|help| reporter.write(help)),
         "places": problem.places.iter().map(place).collect::<Vec<_>>(),
     })
 }
 
 /// Message and remedy as one text.
-fn whole(problem: &Problem) -> String {
+fn whole(problem: &Problem, reporter: &Reporter) -> String {
     match &problem.help {
-        Some(help) => format!("{}\nhelp: {help}", problem.message),
+        Some(help) => format!("{}\nhelp: {}", problem.message, reporter.write(help)),
         None => problem.message.clone(),
     }
 }
 
 /// `::error file=configtx.yaml,line=3,title=FK0103::message`, as GitHub's "Workflow commands" page
 /// describes it.
-fn annotation(problem: &Problem) -> String {
+fn annotation(problem: &Problem, reporter: &Reporter) -> String {
     let escaped = |text: &str| text.replace('%', "%25").replace('\n', "%0A");
     let mut properties = format!("title={}", problem.code);
     if let Some(place) = problem.places.first() {
@@ -69,5 +82,8 @@ fn annotation(problem: &Problem) -> String {
         Severity::Warning => "warning",
         Severity::Note => "notice",
     };
-    format!("::{command} {properties}::{}\n", escaped(&whole(problem)))
+    format!(
+        "::{command} {properties}::{}\n",
+        escaped(&whole(problem, reporter))
+    )
 }

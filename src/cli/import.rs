@@ -5,7 +5,7 @@ use super::project_args::ProjectArgs;
 use super::{given_file, print, report};
 use fabkube_generate::PartyFile;
 use fabkube_generate::pipeline::{self, Imported};
-use fabkube_model::{Problems, Stop};
+use fabkube_model::{Problems, Stop, advice, command};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -34,16 +34,14 @@ impl Args {
         import.messages.iter().for_each(report::line);
         report::made(Path::new(""), &generated);
         print(import.for_configtx())?;
-        let mut next = vec![
+        let mut next = vec![advice!(
             "add the printed entries to configtx.yaml, unless it has them already (`fabkube \
              explain parties`)"
-                .to_owned(),
-        ];
+        )];
         if import.has_redirections() {
-            next.push(format!(
-                "before a channel uses these nodes, run `fabkube apply{}`, so that their names \
-                 resolve",
-                project.same_flags()
+            next.push(advice!(
+                "before a channel uses these nodes, run {}, so that their names resolve",
+                command::apply()
             ));
         }
         project.reporter.next(&next);

@@ -1,14 +1,16 @@
 //! `fabkube init`: the files of a new network.
 
-use super::project_args::{ProjectArgs, dir_option};
-use super::report;
+use super::project_args::{ProjectArgs, select_dir};
+use super::report::{self, Reporter};
 use clap::ValueEnum;
+use fabkube_model::advice::Advice;
 use fabkube_model::choices::DatabaseKind;
+use fabkube_model::command::Selection;
 use fabkube_model::fs::{self, Dir, Mode, NamedPath};
 use fabkube_model::scaffold::sample::{self, Sample};
 use fabkube_model::scaffold::{self, Chaincode, Channel, Choices, Consensus, NewFile, Origin};
 use fabkube_model::sources::misplaced;
-use fabkube_model::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::{Code, Place, Problem, Problems, Stop, advice, command};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -112,20 +114,22 @@ fn listed(text: &str) -> Vec<String> {
     names
 }
 
-fn steps_to_deploy(choices: &Choices, again: &str) -> Vec<String> {
+fn steps_to_deploy(choices: &Choices) -> Vec<Advice> {
     let mut steps = Vec::new();
     if let Some(chaincode) = &choices.chaincode
         && matches!(chaincode.origin, Origin::Folder(_))
     {
-        steps.push(format!(
-            "build the chaincode: `fabkube chaincode build{again}`"
+        steps.push(advice!(
+            "build the chaincode: {}",
+            command::on_cluster("chaincode build")
         ));
     }
-    steps.push(format!(
-        "deploy the network: `fabkube render{again} | kubectl apply -f -`"
-    ));
+    steps.push(advice!("deploy the network: {}", command::pipe("render")));
     if cfg!(feature = "live") {
-        steps.push(format!("wait for it: `fabkube status --wait{again}`"));
+        steps.push(advice!(
+            "wait for it: {}",
+            command::on_cluster("status --wait")
+        ));
     }
     steps
 }
@@ -137,7 +141,9 @@ impl Args {
             "`init` writes the files that all environments share: remove `-e`, and then read \
              `fabkube explain environments`"
         );
-        let unsaved = project.file_flags();
+        let unsaved = project
+            .with_file_options(Selection::default())
+            .project_options();
         anyhow::ensure!(
             unsaved.is_empty(),
             "`init` cannot save `{}`: remove this, and then edit the files that `init` writes; \
@@ -154,20 +160,22 @@ impl Args {
         for file in &files {
             report::line(format!("wrote {}", file.display()));
         }
-        let again = dir_option(&dir);
+        // The other options are saved in the new files.
+        let reporter = Reporter::new(select_dir(&dir));
         if self.join {
-            project.reporter.next(&[
-                "expose your peers in values.yaml (`fabkube explain exposure`)".to_owned(),
-                format!(
-                    "send the output of `fabkube export{again}` to a member of the channel, and \
-                     use their configtx.yaml once they have added you (`fabkube explain parties`)"
+            reporter.next(&[
+                advice!("expose your peers in values.yaml (`fabkube explain exposure`)"),
+                advice!(
+                    "send the output of {} to a member of the channel, and use their \
+                     configtx.yaml once they have added you (`fabkube explain parties`)",
+                    command::fabkube("export")
                 ),
             ]);
         } else {
-            project.reporter.next(&steps_to_deploy(&choices, &again));
+            reporter.next(&steps_to_deploy(&choices));
         }
         if let Some(sample) = choices.sample {
-            project.reporter.line(format!(
+            report::line(format!(
                 "then, in the project folder:\n  \
                  create an asset: `fabkube chaincode invoke {} Create car1 Ada`\n  \
                  see it in your browser: `fabkube ui`\n  \

@@ -1,6 +1,6 @@
 //! `-v` and `FABKUBE_LOG`: each request, decision and wait on stderr, with its time.
 
-use super::report::{self, Reporter};
+use super::report;
 use super::terminal::one_line;
 use std::io;
 use tracing::Level;
@@ -8,7 +8,7 @@ use tracing_subscriber::filter::{FilterExt, LevelFilter, Targets};
 use tracing_subscriber::layer::{Layer, SubscriberExt};
 
 /// Starts logging at this level, unless `FABKUBE_LOG` selects something else.
-pub(super) fn start(level: LevelFilter, reporter: Reporter) {
+pub(super) fn start(level: LevelFilter) {
     let mut wanted = Targets::new().with_default(level);
     if let Some(text) = std::env::var("FABKUBE_LOG")
         .ok()
@@ -27,18 +27,18 @@ pub(super) fn start(level: LevelFilter, reporter: Reporter) {
         Targets::new().with_targets([("fabkube", Level::TRACE), ("fabric_client", Level::TRACE)]);
 
     let lines = tracing_subscriber::fmt::layer()
-        .with_writer(move || Line(reporter.clone()))
+        .with_writer(|| Line)
         .with_filter(own.and(wanted));
     let _ = tracing::subscriber::set_global_default(tracing_subscriber::registry().with(lines));
 }
 
 /// Gets each event in one piece, and prints it as one line.
-struct Line(Reporter);
+struct Line;
 
 impl io::Write for Line {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let event = String::from_utf8_lossy(bytes);
-        self.0.error(one_line(event.trim_end()));
+        report::error(one_line(event.trim_end()));
         Ok(bytes.len())
     }
 

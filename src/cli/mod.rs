@@ -38,9 +38,9 @@ mod terminal;
 use anyhow::Context;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use fabkube_model::values::DEFAULTS;
-use fabkube_model::{Problem, Problems, Stop, clock, fs, schema};
+use fabkube_model::{Problem, Problems, Stop, advice, clock, fs, schema};
 use project_args::ProjectArgs;
-use report::Reporter;
+use report::{Advised, Reporter};
 use std::io;
 use std::process::ExitCode;
 use time::OffsetDateTime;
@@ -248,18 +248,6 @@ enum Command {
 }
 
 impl Command {
-    /// Whether a message must suggest it with `-e`. Other companies sign our proposals and export
-    /// single channels, in their own projects.
-    fn needs_environment(&self) -> bool {
-        match self {
-            #[cfg(feature = "live")]
-            Self::Apply(args) => args.plan_args.proposal.is_empty(),
-            Self::Export(args) => args.channel.is_none(),
-            Self::Check(_) => true,
-            _ => self.is_about_one_network(),
-        }
-    }
-
     fn is_about_one_network(&self) -> bool {
         !matches!(
             self,
@@ -307,7 +295,7 @@ pub fn main() -> ExitCode {
         Command::Agent(_) => LevelFilter::INFO,
         _ => LevelFilter::WARN,
     };
-    log::start(level, project.reporter.clone());
+    log::start(level);
     let ended = match command {
         Command::Init(args) => args.run(&project),
         Command::Apply(args) => args.run(&project),
@@ -375,8 +363,11 @@ fn exit_code(error: anyhow::Error, reporter: &Reporter) -> u8 {
         1
     } else if let Some(Exit(code)) = error.downcast_ref() {
         *code
+    } else if let Some(Advised(advice)) = error.downcast_ref() {
+        reporter.error(advice!("error: {}", *advice));
+        2
     } else {
-        reporter.error(format!("error: {error:#}"));
+        report::error(format!("error: {error:#}"));
         2
     }
 }

@@ -2,6 +2,7 @@
 
 use super::message_args::MessageArgs;
 use super::report::Reporter;
+use fabkube_model::command::Selection;
 use fabkube_model::fs::NamedPath;
 use fabkube_model::yaml::SetKind;
 use fabkube_model::{
@@ -58,38 +59,13 @@ pub(super) struct ProjectArgs {
     pub reporter: Reporter,
 }
 
-/// An option with its value for a shell, after a space.
-pub(super) fn option(name: &str, value: &str) -> String {
-    format!(" {name} {}", quoted(value))
-}
-
-/// `-C` for a project in another folder than the current one.
-pub(super) fn dir_option(dir: &Path) -> String {
-    let dir = (dir != Path::new(".")).then(|| dir.to_owned());
-    paths("-C", dir.as_slice())
-}
-
-/// A text as one word of a shell.
-pub(super) fn quoted(text: &str) -> String {
-    if text
-        .chars()
-        .all(|c| c.is_ascii_alphanumeric() || "-_./=,:@".contains(c))
-    {
-        text.to_owned()
+/// Selects a project by its folder. The current folder needs no option.
+pub(super) fn select_dir(dir: &Path) -> Selection {
+    if dir == Path::new(".") {
+        Selection::default()
     } else {
-        format!("'{}'", text.replace('\'', r"'\''"))
+        Selection::default().with("-C", &[dir])
     }
-}
-
-fn paths(name: &str, paths: &[PathBuf]) -> String {
-    paths
-        .iter()
-        .map(|path| option(name, &path.to_string_lossy()))
-        .collect()
-}
-
-fn texts(name: &str, texts: &[String]) -> String {
-    texts.iter().map(|text| option(name, text)).collect()
 }
 
 impl ProjectArgs {
@@ -134,12 +110,13 @@ impl ProjectArgs {
             self.dir = Some(project.dir);
             self.environment = self.environment.take().or(project.environment);
         }
+        self.reporter = Reporter::new(self.selection(self.environment.as_deref()));
     }
 
     /// Checks `-e`, or selects the only environment.
     pub(super) fn select_environment(&mut self) -> Result<(), Stop> {
         self.environment = environments::select_one(self.dir(), self.environment.as_deref())?;
-        self.reporter = Reporter::new(self.environment.as_deref());
+        self.reporter = Reporter::new(self.selection(self.environment.as_deref()));
         Ok(())
     }
 
@@ -155,32 +132,27 @@ impl ProjectArgs {
             .collect())
     }
 
-    /// The options with which another command works on the same network.
-    pub(super) fn same_flags(&self) -> String {
-        let options = [
-            dir_option(self.dir()),
-            texts("-e", self.environment.as_slice()),
-            texts("-n", self.namespace.as_slice()),
-            texts("--fabric-version", self.fabric_version.as_slice()),
-            self.file_flags(),
-        ];
-        options.concat()
+    /// The options with which another command works on the same project, in this environment.
+    pub(super) fn selection(&self, environment: Option<&str>) -> Selection {
+        let selection = select_dir(self.dir())
+            .with("-e", environment.as_slice())
+            .with("-n", self.namespace.as_slice())
+            .with("--fabric-version", self.fabric_version.as_slice());
+        self.with_file_options(selection)
     }
 
-    /// Those of them that replace or override the project's files and folders.
-    pub(super) fn file_flags(&self) -> String {
-        let options = [
-            paths("--crypto-config", &self.crypto_config),
-            paths("--configtx", self.configtx.as_slice()),
-            paths("--network", self.network.as_slice()),
-            paths("--values", &self.values),
-            texts("--set", &self.set),
-            texts("--set-string", &self.set_string),
-            texts("--set-file", &self.set_file),
-            paths("--crypto-dir", self.crypto_dir.as_slice()),
-            paths("--artifacts-dir", self.artifacts_dir.as_slice()),
-        ];
-        options.concat()
+    /// Adds the options that replace or override the project's files and folders.
+    pub(super) fn with_file_options(&self, selection: Selection) -> Selection {
+        selection
+            .with("--crypto-config", &self.crypto_config)
+            .with("--configtx", self.configtx.as_slice())
+            .with("--network", self.network.as_slice())
+            .with("--values", &self.values)
+            .with("--set", &self.set)
+            .with("--set-string", &self.set_string)
+            .with("--set-file", &self.set_file)
+            .with("--crypto-dir", self.crypto_dir.as_slice())
+            .with("--artifacts-dir", self.artifacts_dir.as_slice())
     }
 
     /// See [`Project::named`].

@@ -8,9 +8,12 @@ use super::{print, report, terminal};
 use clap::ValueEnum;
 use fabkube_generate::pipeline::{self, Generated, Mode, Options, Saved, Stores};
 use fabkube_generate::{Manifest, PrivateKeys, SecretsMode, output};
+use fabkube_model::advice::Advice;
 use fabkube_model::fs::Dir;
 use fabkube_model::lock::LockPolicy;
-use fabkube_model::{Code, Network, Problem, Problems, Project, Severity, Stop, Workload};
+use fabkube_model::{
+    Code, Network, Problem, Problems, Project, Severity, Stop, Workload, advice, command,
+};
 use glob::Pattern;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -135,7 +138,7 @@ impl Args {
         rendered: &Rendered,
         dir: &Path,
         folder: &Dir,
-    ) -> anyhow::Result<Vec<String>> {
+    ) -> anyhow::Result<Vec<Advice>> {
         let written = output::write(&rendered.objects, folder, self.secrets.into())?;
         report::line(format!(
             "wrote {} manifests to `{}`",
@@ -145,19 +148,21 @@ impl Args {
         let mut next = rendered.next.clone();
         if written.has_changed {
             if project.has_overrides() && !self.frozen {
-                next.push(format!(
+                next.push(advice!(
                     "to keep the settings of this preview, move them to `{}`",
                     project.env_path("values.yaml").display()
                 ));
             }
             next.push(match self.secrets {
-                SecretsArg::Redact => "commit the folder for reviews".to_owned(),
-                SecretsArg::Only => format!("`kubectl apply -R -f {}`", dir.display()),
-                SecretsArg::Omit => format!(
-                    "`kubectl apply -k {}`, and apply the Secrets, which `--secrets only` prints",
-                    dir.display()
+                SecretsArg::Redact => advice!("commit the folder for reviews"),
+                SecretsArg::Only => {
+                    command::kubectl(format!("apply -R -f {}", dir.display())).into()
+                }
+                SecretsArg::Omit => advice!(
+                    "{}, and apply the Secrets, which `--secrets only` prints",
+                    command::kubectl(format!("apply -k {}", dir.display()))
                 ),
-                _ => format!("`kubectl apply -k {}`", dir.display()),
+                _ => command::kubectl(format!("apply -k {}", dir.display())).into(),
             });
         }
         Ok(next)
@@ -272,23 +277,23 @@ impl Args {
         let mut next: Vec<_> = network
             .shared_namespace_advice(&stores.old_lock)
             .into_iter()
+            .map(Advice::from)
             .collect();
         let saved = self.save(project, stores, problems)?;
         report_new_network(project, &saved, args);
-        let again = args.same_flags();
         // Guesses and advice are printed only by a render that changes the project.
         if saved.has_new_lock || !saved.additions.is_empty() {
             pipeline::warn_of_ignored(project, &network, &templates, problems)?;
-            next.extend(self.next_steps(project, &network, &saved, &again));
+            next.extend(self.next_steps(project, &network, &saved));
         } else {
             problems.retain(needs_action);
             next.clear();
         }
         problems.stop_on_errors()?;
         if self.is_for_pipe() && !network.agents.has_jobs && network.operators().is_empty() {
-            next.push(format!(
-                "the manifests have no Jobs, so channels, chaincodes and restarts need `fabkube \
-                 apply{again}`"
+            next.push(advice!(
+                "the manifests have no Jobs, so channels, chaincodes and restarts need {}",
+                command::apply()
             ));
         }
         // Pipelines have their own next steps.
@@ -312,17 +317,14 @@ impl Args {
         })
     }
 
-    fn next_steps(
-        &self,
-        project: &Project,
-        network: &Network,
-        saved: &Saved,
-        again: &str,
-    ) -> Vec<String> {
+    fn next_steps(&self, project: &Project, network: &Network, saved: &Saved) -> Vec<Advice> {
         let mut next = Vec::new();
         if network.kube_context.is_some() && self.show_only.is_empty() && self.output_dir.is_none()
         {
-            next.push("apply this to the project's cluster: `kubectl apply -f -`".to_owned());
+            next.push(advice!(
+                "apply this to the project's cluster: {}",
+                command::kubectl("apply -f -")
+            ));
         }
 
         if saved.has_new_lock {
@@ -331,11 +333,12 @@ impl Args {
             } else {
                 " and the new files; git ignores private keys (`fabkube explain sealing`)"
             };
-            next.push(format!("commit `{}`{files}", project.lock_file().display()));
+            next.push(advice!("commit `{}`{files}", project.lock_file().display()));
         }
         if self.secrets != SecretsArg::Redact && network.built_servers().next().is_some() {
-            next.push(format!(
-                "build the chaincodes' images, unless they are up to date: `fabkube chaincode build{again}`"
+            next.push(advice!(
+                "build the chaincodes' images, unless they are up to date: {}",
+                command::on_cluster("chaincode build")
             ));
         }
         if self.is_for_pipe() {
@@ -358,7 +361,7 @@ fn needs_action(problem: &Problem) -> bool {
         || matches!(problem.code, Code::OrphanedKeys | Code::LargeObject)
 }
 
-fn wait_for_operator(network: &Network) -> Option<String> {
+fn wait_for_operator(network: &Network) -> Option<Advice> {
     let operators = network.operators();
     let (first, others) = operators.split_first()?;
     let Workload {
@@ -369,9 +372,9 @@ fn wait_for_operator(network: &Network) -> Option<String> {
     } else {
         ", also in the other namespaces"
     };
-    Some(format!(
-        "after `kubectl apply`, wait for the network: `kubectl -n {namespace} rollout status \
-         deployment/{name}`{others}"
+    Some(advice!(
+        "after `kubectl apply`, wait for the network: {}{others}",
+        command::kubectl(format!("-n {namespace} rollout status deployment/{name}"))
     ))
 }
 
@@ -379,7 +382,7 @@ struct Rendered {
     objects: Vec<Manifest>,
     /// For `--secrets store`.
     entries: String,
-    next: Vec<String>,
+    next: Vec<Advice>,
 }
 
 fn matches(pattern: &Pattern, object: &Manifest) -> bool {

@@ -1,76 +1,52 @@
 //! Prints to stderr: problems, generated files and the next step.
 
-use super::Cli;
-use super::project_args::option;
 use super::terminal::{self, Text, one_line};
 use anstyle::AnsiColor;
-use clap::Parser;
 use fabkube_generate::pipeline::Additions;
-use fabkube_model::{Code, Problem, Problems, Project, Severity, Stop, count};
+use fabkube_model::advice::Advice;
+use fabkube_model::command::Selection;
+use fabkube_model::{Code, Problem, Problems, Project, Severity, Stop, advice, count};
+use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 
 /// `--quiet`: like the choice of colors, it holds for the whole process.
 static IS_QUIET: AtomicBool = AtomicBool::new(false);
 
 /// Prints messages that may suggest commands. Remedies come from all layers, and some delete data,
-/// so none of them may act on another environment or cluster.
+/// so none of them may act on another project or cluster.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reporter {
-    environment: Option<String>,
-    /// Clones share it, because the log starts before values.yaml has named the context.
-    kubectl_option: Arc<Mutex<String>>,
+    /// The context is added later, because values.yaml can name it.
+    selection: RefCell<Selection>,
 }
 
 impl Reporter {
-    /// A reporter for the environment of `-e`, and the current context.
-    pub(super) fn new(environment: Option<&str>) -> Self {
+    pub(super) fn new(selection: Selection) -> Self {
         Self {
-            environment: environment.map(str::to_owned),
-            ..Self::default()
+            selection: selection.into(),
         }
     }
 
-    /// Selects the context of kubectl's commands; `None` means the current one.
+    /// Selects the context of suggested commands; `None` means the current one.
     pub(super) fn set_context(&self, context: Option<&str>) {
-        if let Ok(mut known) = self.kubectl_option.lock() {
-            *known = context.map_or(String::new(), |name| option("--context", name));
-        }
+        self.selection.borrow_mut().context = context.map(str::to_owned);
     }
 
-    /// Adds `-e` and `--context` to the quoted commands that need them. They come first, because a
-    /// command can end with a pipe, or with the arguments of another program.
-    pub(super) fn complete(&self, text: impl Into<Text>) -> Text {
-        let mut text: Text = text.into();
-        for rest in text.to_string().split("`fabkube ").skip(1) {
-            if let Some(name) = &self.environment
-                && let Some((arguments, _)) = rest.split_once('`')
-                && lacks_environment(arguments)
-            {
-                let whole = format!("`fabkube -e {name} {arguments}`");
-                text = text.replace(&format!("`fabkube {arguments}`"), &whole);
-            }
-        }
-        if let Ok(option) = self.kubectl_option.lock() {
-            for start in ["`kubectl", "| kubectl"] {
-                let plain = format!("{start} ");
-                let whole = format!("{start}{option} ");
-                text = text.replace(&whole, &plain).replace(&plain, &whole);
-            }
-        }
-        text
+    /// The text of advice, with the user's options in its commands.
+    pub(super) fn write(&self, advice: &Advice) -> String {
+        advice.text(&self.selection.borrow())
     }
 
     /// Prints a line of progress or advice.
-    pub(super) fn line(&self, text: impl Into<Text>) {
-        line(self.complete(text));
+    pub(super) fn line(&self, advice: impl Into<Advice>) {
+        line(self.write(&advice.into()));
     }
 
     /// Prints a line in any case.
-    pub(super) fn error(&self, text: impl Into<Text>) {
-        error(self.complete(text));
+    pub(super) fn error(&self, advice: impl Into<Advice>) {
+        error(self.write(&advice.into()));
     }
 
     /// Prints all problems of a stage, and returns its result.
@@ -86,28 +62,25 @@ impl Reporter {
 
     /// Prints problems, if there are any.
     pub(super) fn problems(&self, problems: &Problems) {
-        let text = text(problems);
+        let text = text(problems, self);
         if !text.is_empty() {
-            self.error(text.trimmed());
+            error(text.trimmed());
         }
     }
 
     /// Prints the next steps.
-    pub(super) fn next(&self, steps: &[String]) {
+    pub(super) fn next(&self, steps: &[Advice]) {
         for step in steps {
-            self.line(format!("next: {step}"));
+            self.line(advice!("next: {}", *step));
         }
     }
 }
 
-fn lacks_environment(arguments: &str) -> bool {
-    let mut words = ["fabkube"].into_iter().chain(arguments.split(' '));
-    match Cli::try_parse_from(words.clone()) {
-        Ok(cli) => cli.project.environment.is_none() && cli.command.needs_environment(),
-        // The command has a pipe or a placeholder. A needless `-e` is safer than a missing one.
-        Err(_) => !words.any(|word| word == "-e"),
-    }
-}
+/// An error that suggests a command. The program prints it with a [`Reporter`], and exits with 2.
+#[derive(Debug, thiserror::Error)]
+#[error("{}", .0.without_options())]
+#[cfg_attr(not(feature = "live"), allow(dead_code))]
+pub(super) struct Advised(pub Advice);
 
 /// Prints only errors and warnings from now on.
 pub(super) fn silence() {
@@ -134,7 +107,7 @@ pub(super) fn error(text: impl Into<Text>) {
 
 /// A problem with its parts in color. Its message and places can quote anything, so each of them
 /// stays on its line.
-pub(super) fn in_color(problem: &Problem) -> Text {
+pub(super) fn in_color(problem: &Problem, reporter: &Reporter) -> Text {
     let color = match problem.severity {
         Severity::Error => AnsiColor::Red,
         Severity::Warning => AnsiColor::Yellow,
@@ -161,14 +134,15 @@ pub(super) fn in_color(problem: &Problem) -> Text {
     if let Some(help) = &problem.help {
         text.push("\n  ")
             .paint(AnsiColor::Green.on_default(), "help:");
-        text.push(" ").push(help.replace('\n', "\n        "));
+        text.push(" ")
+            .push(reporter.write(help).replace('\n', "\n        "));
     }
     text
 }
 
 /// All problems, the worst first, after ignored parts of files; and their number. Empty if there
 /// are none.
-pub(super) fn text(problems: &Problems) -> Text {
+pub(super) fn text(problems: &Problems, reporter: &Reporter) -> Text {
     let mut text = Text::default();
     let mut shown = vec![Severity::Error, Severity::Warning];
     if !is_quiet() {
@@ -179,7 +153,7 @@ pub(super) fn text(problems: &Problems) -> Text {
     sorted.sort_by_key(|problem| (problem.code != Code::SeveralDocuments, problem.severity));
     for problem in sorted {
         if shown.contains(&problem.severity) {
-            text.push(in_color(problem)).push("\n\n");
+            text.push(in_color(problem, reporter)).push("\n\n");
         }
     }
     let counts: Vec<String> = shown
@@ -231,26 +205,4 @@ pub(super) fn additions(project: &Project, additions: &Additions) {
     }
     made(Path::new(""), &additions.blocks);
     made(Path::new(""), &additions.ports);
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_commands_for_our_network_get_its_options() {
-        let reporter = Reporter::new(Some("a"));
-        reporter.clone().set_context(Some("b"));
-        for whole in [
-            "`fabkube -e a render | kubectl --context b apply -f -`, `fabkube -e a check`",
-            "`fabkube explain`, `fabkube explain CODE`, `fabkube templates list`, `fabkube init`",
-            "`fabkube -e a export`, `fabkube export --channel NAME`",
-            #[cfg(feature = "live")]
-            "`fabkube -e a apply`, `fabkube apply --proposal FILE`",
-        ] {
-            let plain = whole.replace(" -e a", "").replace(" --context b", "");
-            assert_eq!(reporter.complete(plain).to_string(), whole);
-            assert_eq!(reporter.complete(whole).to_string(), whole);
-        }
-    }
 }

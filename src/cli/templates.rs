@@ -1,12 +1,13 @@
 //! `fabkube templates`: the templates of the manifests.
 
-use super::project_args::{ProjectArgs, option};
+use super::print;
+use super::project_args::ProjectArgs;
+use super::report::{self, Reporter};
 use super::template_args::TemplateArgs;
-use super::{print, report};
 use clap::Subcommand;
 use fabkube_generate::{Origin, Template, Templates};
 use fabkube_model::fs::{self, Mode};
-use fabkube_model::{Code, Problem, Problems, Project, Stop};
+use fabkube_model::{Code, Problem, Problems, Project, Stop, advice, command};
 use glob::Pattern;
 use std::path::{Path, PathBuf};
 
@@ -40,7 +41,7 @@ impl Command {
         let mut problems = Problems::new();
         let result = match self {
             Self::List(args) => list(args, &project, &mut problems),
-            Self::Eject(args) => args.run(&project, &selected.same_flags(), &mut problems),
+            Self::Eject(args) => args.run(&project, &selected.reporter, &mut problems),
         };
         print(&selected.reporter.reported(&mut problems, result)?)
     }
@@ -66,7 +67,12 @@ fn list(args: &TemplateArgs, project: &Project, problems: &mut Problems) -> Resu
 }
 
 impl Eject {
-    fn run(&self, project: &Project, again: &str, problems: &mut Problems) -> Result<String, Stop> {
+    fn run(
+        &self,
+        project: &Project,
+        reporter: &Reporter,
+        problems: &mut Problems,
+    ) -> Result<String, Stop> {
         let dir = project.named(self.output_dir.as_deref().unwrap_or(&project.templates()));
         let templates = Templates::built_in();
         let mut chosen: Vec<&Template> = templates.iter().collect();
@@ -98,12 +104,13 @@ impl Eject {
             written.push(path.display().to_string());
         }
         report::made(Path::new(""), &written);
-        let mut again = again.to_owned();
+        let mut check = "check".to_owned();
         if dir != project.templates() {
-            again += &option("--templates", &dir.to_string_lossy());
+            check += &format!(" --templates {}", command::quoted(&dir.to_string_lossy()));
         }
-        report::line(format!(
-            "next: change them, then run `fabkube check{again}`"
+        reporter.line(advice!(
+            "next: change them, then run {}",
+            command::fabkube(check)
         ));
         Ok(String::new())
     }

@@ -64,11 +64,6 @@ impl Text {
         Self(renderer.render(&[Group::with_level(Level::ERROR).element(snippet)]))
     }
 
-    /// With each occurrence of a text replaced.
-    pub(super) fn replace(&self, old: &str, new: &str) -> Self {
-        Self(self.0.replace(&Self::from(old).0, &Self::from(new).0))
-    }
-
     /// Without line breaks at its end.
     pub(super) fn trimmed(&self) -> Self {
         Self(self.0.trim_end().to_owned())

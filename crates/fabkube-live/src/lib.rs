@@ -25,8 +25,8 @@ pub use reconcile::history::{Command as RunKind, Entry as HistoryEntry};
 pub use reconcile::observed;
 pub use reconcile::progress::{Consent, Ending};
 pub use reconcile::status::{
-    Cause, ChaincodeStatus, ChannelStatus, Commands, Finding, Health, LedgerStatus, NodeStatus,
-    Quorum, Severity, Status,
+    Cause, ChaincodeStatus, ChannelStatus, Finding, Health, LedgerStatus, NodeStatus, Quorum,
+    Severity, Status,
 };
 pub use reconcile::{Observed, Plan, older, plan};
 pub use ui::{CertificateRow, Monitor, PlanText, Server as UiServer, Site};

@@ -8,6 +8,8 @@ pub mod clock;
 pub mod guard;
 mod conflict;
 pub mod fs;
+pub mod command;
+pub mod advice;
 mod diag;
 pub mod yaml;
 mod store;

@@ -6,7 +6,7 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::pipeline::{self, Options, Saved};
-use fabkube_model::{Problems, Project, Stop};
+use fabkube_model::{Problems, Project, Stop, advice, command};
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
@@ -37,16 +37,17 @@ impl Genesis {
         let saved = project.reported(|problems| self.generate(&selected, problems))?;
         report::additions(&selected, &saved.additions);
         if saved.additions.blocks.is_empty() {
-            project.reporter.line(
-                "all channels have their genesis blocks already; if the network has never run, \
-                 `fabkube render --new-network` replaces them; for one channel of a running \
-                 network that no node has joined, `--replace` generates a new one",
-            );
+            project.reporter.line(advice!(
+                "all channels have their genesis blocks already; if the network has never run, {} \
+                 replaces them; for one channel of a running network that no node has joined, \
+                 `--replace` generates a new one",
+                command::fabkube("render --new-network")
+            ));
         } else if self.found {
-            let again = project.same_flags();
-            project.reporter.next(&[format!(
-                "send the output of `fabkube export{again}` to the other members, who must not \
-                 create this channel again"
+            project.reporter.next(&[advice!(
+                "send the output of {} to the other members, who must not create this channel \
+                 again",
+                command::fabkube("export")
             )]);
         }
         Ok(())

@@ -3,7 +3,7 @@
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use fabkube_generate::{DnsNames, Outside, pipeline};
-use fabkube_model::first;
+use fabkube_model::{advice, first};
 use std::collections::BTreeSet;
 
 #[derive(Debug, clap::Args)]
@@ -29,11 +29,10 @@ impl Coredns {
         }
         notes(&hosts);
         if !lines.is_empty() {
-            project.reporter.next(&[
+            project.reporter.next(&[advice!(
                 "add these lines to the `.:53` block of the CoreDNS Corefile (`fabkube explain \
                  exposure`)"
-                    .to_owned(),
-            ]);
+            )]);
         }
         Ok(())
     }

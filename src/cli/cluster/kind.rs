@@ -5,7 +5,7 @@ use crate::cli::{print, report};
 use clap::ValueEnum;
 use clap::builder::PossibleValue;
 use fabkube_generate::Proxy;
-use fabkube_model::{Code, Place, Problems, Stop};
+use fabkube_model::{Code, Place, Problems, Stop, advice};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Kind {
@@ -66,9 +66,9 @@ impl Kind {
                  its successor `--proxy-mode nftables` chooses random pods",
             );
         }
-        project.reporter.next(&[
-            "save the output to a file and run `kind create cluster --config FILE`".to_owned(),
-        ]);
+        project.reporter.next(&[advice!(
+            "save the output to a file and run `kind create cluster --config FILE`"
+        )]);
         Ok(())
     }
 

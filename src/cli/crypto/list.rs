@@ -6,7 +6,7 @@ use crate::cli::{print, report};
 use clap::ValueEnum;
 use fabkube_generate::{Certificate, CertificateEntry, pipeline};
 use fabkube_model::fs::slashed;
-use fabkube_model::{Period, Stop, clock};
+use fabkube_model::{Period, Stop, advice, clock, command};
 use serde_json::{Value, json};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
@@ -33,7 +33,6 @@ enum Format {
 
 impl Args {
     pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
-        let again = args.same_flags();
         let mut problems = args.problems();
         let project = args.project(None);
         let result = pipeline::certificates(&project, &mut problems);
@@ -65,9 +64,9 @@ impl Args {
         let ending = self.expiring.is_some() && !shown.is_empty();
         if ending && let Some(span) = self.expiring {
             report::line(format!("{} expire within {span}", shown.len()));
-            args.reporter.next(&[format!(
-                "renew the certificates of nodes and users, with the same keys: `fabkube crypto \
-                 renew --expiring {span}{again}`"
+            args.reporter.next(&[advice!(
+                "renew the certificates of nodes and users, with the same keys: {}",
+                command::fabkube(format!("crypto renew --expiring {span}"))
             )]);
         }
         // A missing certificate may have expired, too.

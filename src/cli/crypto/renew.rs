@@ -7,7 +7,7 @@ use crate::cli::report;
 use fabkube_generate::{
     Holder, NewAuthorities, NewAuthority, NewKeys, OldNames, RenewalChoice, Renewed, pipeline,
 };
-use fabkube_model::{Code, Period, Problem, count};
+use fabkube_model::{Code, Period, Problem, advice, command, count};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -116,16 +116,15 @@ fn report_renewed(all: &[Renewed], choice: &RenewalChoice<'_>, project: &Project
     let kept = first.kept.display();
     report::line(format!("the old certificates are kept, such as {kept}"));
 
-    let again = project.same_flags();
     // The Job updates neither the MSPs in channels nor the addresses of orderers.
     let changes_msp = |renewed: &Renewed| {
         renewed.admincerts > 0 || matches!(renewed.holder, Holder::Authority(_))
     };
     let needs_apply = choice.missing_roles || choice.missing_sans || all.iter().any(changes_msp);
     let mut next = if needs_apply {
-        format!("deploy them: `fabkube apply{again}`")
+        advice!("deploy them: {}", command::apply())
     } else {
-        format!("deploy them: `fabkube render{again} | kubectl apply -f -`")
+        advice!("deploy them: {}", command::pipe("render"))
     };
     if all
         .iter()
@@ -167,10 +166,9 @@ fn replace_authorities(
             "replaced `{name}`, and {keys} that it had certified"
         ));
     }
-    let again = project.same_flags();
-    project.reporter.next(&[format!(
-        "`fabkube apply{again}` moves the network to the new keys, and asks before it drops the \
-         old CA"
+    project.reporter.next(&[advice!(
+        "{} moves the network to the new keys, and asks before it drops the old CA",
+        command::apply()
     )]);
     Ok(())
 }

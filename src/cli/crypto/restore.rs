@@ -4,7 +4,7 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::pipeline::{self, Saved};
-use fabkube_model::{Project, first};
+use fabkube_model::{Project, advice, command, first};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -39,22 +39,21 @@ pub(in crate::cli) fn report_new_network(project: &Project, saved: &Saved, args:
     let Some(folder) = &saved.replaced else {
         return;
     };
-    let again = args.same_flags();
     let orgs = &saved.additions.replaced_cas;
     if !orgs.is_empty() {
         let orgs = first(5, orgs.iter());
         report::line(format!("generated new self-signed CAs for {orgs}"));
     }
     for channel in &saved.additions.kept_blocks {
-        args.reporter.line(format!(
+        args.reporter.line(advice!(
             "note: the genesis block of `{channel}` stays, because other companies share it; to \
-             give it up, run `fabkube crypto generate --new-network{again}`"
+             give it up, run {}",
+            command::fabkube("crypto generate --new-network")
         ));
     }
     report_folder(project, folder);
-    args.reporter.line(format!(
-        "note: to go back to the old network, run `fabkube crypto restore {}{again}`, and undo \
-         your edits",
-        folder.display()
+    args.reporter.line(advice!(
+        "note: to go back to the old network, run {}, and undo your edits",
+        command::fabkube(format!("crypto restore {}", folder.display()))
     ));
 }

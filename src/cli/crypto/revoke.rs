@@ -5,7 +5,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use crate::cli::terminal::one_line;
 use fabkube_generate::{Revoked, pipeline};
-use fabkube_model::count;
+use fabkube_model::{advice, command, count};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -40,9 +40,11 @@ pub(super) fn line(revoked: &Revoked) -> Option<String> {
 }
 
 pub(super) fn next(project: &ProjectArgs) {
-    let again = project.same_flags();
     project.reporter.next(&[
-        format!("the old keys work until you run `fabkube apply{again}`"),
-        format!("then run `fabkube backup create{again}`, because older backups still accept them"),
+        advice!("the old keys work until you run {}", command::apply()),
+        advice!(
+            "then run {}, because older backups still accept them",
+            command::on_cluster("backup create")
+        ),
     ]);
 }

@@ -5,7 +5,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::{report, terminal};
 use fabkube_generate::{Audience, Identities, Recipient, Sealed, Unsealed, pipeline};
 use fabkube_model::fs::{self, SecretBytes};
-use fabkube_model::{Code, Place, Problem, Stop, count};
+use fabkube_model::{Code, Place, Problem, Stop, advice, count};
 use std::path::PathBuf;
 
 /// The variable with the content of an identity file.
@@ -71,7 +71,7 @@ impl SealArgs {
             ));
         }
         if added + changed > 0 {
-            args.reporter.next(&[format!(
+            args.reporter.next(&[advice!(
                 "commit `{}`, `{}` and the genesis blocks",
                 dir.display(),
                 project.lock_file().display()

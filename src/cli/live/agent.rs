@@ -3,11 +3,12 @@
 use super::live_args::{Access, interrupted};
 use super::user::Terminal;
 use crate::cli::project_args::ProjectArgs;
+use crate::cli::report;
 use crate::cli::terminal::one_line;
 use crate::cli::{Exit, duration};
 use fabkube_generate::desired::Key;
 use fabkube_live::cluster::{self, Backoff, Cluster, EventKind};
-use fabkube_live::{Agent, Commands, Ending, Loaded, RunKind, deploy, older};
+use fabkube_live::{Agent, Ending, Loaded, RunKind, deploy, older};
 use fabkube_model::agent::PORT;
 use fabkube_model::backup::Store;
 use fabkube_model::{Code, names};
@@ -68,7 +69,7 @@ impl Args {
             }
             let loaded = self.load(&cluster).await?;
             if let Some(domain) = other_domain(&loaded.live.desired.cluster_domain) {
-                project.reporter.error(format!(
+                report::error(format!(
                     "stopped: the cluster has another DNS domain: set `clusterDomain: {domain}` in \
                      values.yaml. If the network has never run, delete all its ledgers with `fabkube \
                      destroy --delete-volumes`, and deploy `fabkube render --new-network`"
@@ -189,7 +190,7 @@ async fn run_job(loaded: Loaded, project: &ProjectArgs) -> anyhow::Result<()> {
                 .iter()
                 .any(|problem| problem.code == Code::OutdatedFiles) =>
         {
-            format!(": {}", older::remedy(&Commands::default()))
+            format!(": {}", older::remedy().without_options())
         }
         Ending::Refused(_) | Ending::Others(_) => ": run `fabkube apply`".to_owned(),
         _ => format!(
@@ -197,8 +198,8 @@ async fn run_job(loaded: Loaded, project: &ProjectArgs) -> anyhow::Result<()> {
         ),
     };
     let error = deploy::Error::Ended(ending.into(), timeout);
-    super::ending::explain(error, project, &Commands::default());
-    project.reporter.error(format!("stopped: {reason}{remedy}"));
+    super::ending::explain(error, project);
+    report::error(format!("stopped: {reason}{remedy}"));
     Err(Exit(1).into())
 }
 

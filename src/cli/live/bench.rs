@@ -5,6 +5,7 @@ use super::live_args::{interrupted, interruption};
 use crate::cli::formats::TextOrJson;
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
+use crate::cli::report::Reporter;
 use crate::cli::table::Table;
 use crate::cli::terminal::one_line;
 use crate::cli::{duration, print, report};
@@ -101,7 +102,7 @@ impl Args {
                 interruption("interrupted: pending calls may still be committed")
             })??;
             match self.output {
-                TextOrJson::Text => print(project.reporter.complete(text(&report, load.kind)))?,
+                TextOrJson::Text => print(text(&report, load.kind, &project.reporter))?,
                 TextOrJson::Json => print(serde_json::to_string_pretty(&report)? + "\n")?,
             }
             if report.valid == 0 {
@@ -144,7 +145,7 @@ async fn stop_on_request(bench: &Bench<'_>, bar: &Bar) {
     interrupted().await;
 }
 
-fn text(report: &BenchReport, kind: BenchKind) -> String {
+fn text(report: &BenchReport, kind: BenchKind, reporter: &Reporter) -> String {
     let what = match kind {
         BenchKind::Transaction => "valid transaction",
         BenchKind::Query => "answer",
@@ -177,7 +178,7 @@ fn text(report: &BenchReport, kind: BenchKind) -> String {
         Some(limit) => format!(
             "limit: {}\n  help: {}\n",
             limit.message,
-            one_line(&limit.help)
+            one_line(&reporter.write(&limit.help))
         ),
         None if report.total.is_none() => String::new(),
         None => "limit: unknown, because a peer has restarted or its metrics cannot be read\n"

@@ -1,14 +1,15 @@
 //! `fabkube chaincode invoke` and `query`.
 
 use super::failure;
-use crate::cli::live::live_args::{self, CallerArgs};
+use crate::cli::live::live_args::CallerArgs;
 use crate::cli::project_args::ProjectArgs;
+use crate::cli::report::Advised;
 use crate::cli::terminal::{self, one_line};
 use crate::cli::{duration, report};
-use anyhow::{anyhow, bail};
+use anyhow::bail;
 use fabkube_live::ledger::Failure;
 use fabkube_live::{Caller, Outcome, Reply};
-use fabkube_model::{Code, Problem, Problems, Stop, count, names_or};
+use fabkube_model::{Code, Problem, Problems, Stop, advice, command, count, names_or};
 use fabric_client::{Commit, Error, Invocation};
 use fabric_proto::ValidationCode;
 use std::fmt;
@@ -102,17 +103,17 @@ impl Call {
                 commit,
             } = caller.invoke(invocation, self.timeout, note).await?;
             let id = &transaction.id;
-            let commands = live_args::commands(project, &caller.live.cluster);
             let lookup =
-                commands.on_cluster(&format!("ledger tx {id} --channel {}", caller.channel));
+                command::on_cluster(format!("ledger tx {id} --channel {}", caller.channel));
             let Commit { block, code } = commit.map_err(|failure| {
-                anyhow!(
+                Advised(advice!(
                     "transaction {id} was sent, but its commit was not seen: {}\n  \
-                     help: it may still be committed, so run {lookup} before you repeat the \
-                     call; {} shows the cause",
+                     help: it may still be committed, so run {} before you repeat the call; {} \
+                     shows the cause",
                     one_line(&failure.to_string()),
-                    commands.status()
-                )
+                    lookup,
+                    command::status()
+                ))
             })?;
 
             let sender = &caller.user.certificate.common_name;
@@ -121,7 +122,10 @@ impl Call {
                 caller.channel
             );
             if code != ValidationCode::VALID {
-                bail!("{outcome}\n{}", failure::invalid(caller, id, &lookup).await);
+                bail!(
+                    "{outcome}\n{}",
+                    failure::invalid(caller, id, &lookup, &project.reporter).await
+                );
             }
             report::line(&outcome);
             print_answer(&transaction.result)
@@ -167,8 +171,7 @@ impl Call {
         let Some(failure) = error.downcast_ref::<Failure>() else {
             return Err(error);
         };
-        let commands = live_args::commands(project, &caller.live.cluster);
-        let logs = commands.logs(&self.name);
+        let logs = command::logs(&self.name);
         let mut chaincodes = caller.live.desired.chaincodes();
         let is_listed = chaincodes.any(|chaincode| chaincode.name == self.name);
         match &failure.error {
@@ -176,7 +179,7 @@ impl Call {
                 return Err(failure::disagreement(caller, invocation, self.timeout, project).await);
             }
             Error::Crashed(_) => {
-                return Err(failure::crash(caller, &self.name, project, &commands).await);
+                return Err(failure::crash(caller, &self.name, project).await);
             }
             Error::Chaincode(_) if failure.error.is_unknown_function() => {
                 let known = caller.functions(&self.name, self.timeout).await;
@@ -184,8 +187,10 @@ impl Call {
             }
             // Java's library hides the exception from the caller.
             Error::Chaincode(message) if message == "Unexpected error" => {
-                report::error(format!(
-                    "error: the chaincode failed: {message}\n  help: {logs} shows the cause"
+                project.reporter.error(advice!(
+                    "error: the chaincode failed: {message}\n  \
+                     help: {} shows the cause",
+                    logs
                 ));
                 bail!(Stop::Reported);
             }
@@ -193,11 +198,15 @@ impl Call {
                 project.reported(|problems| self.check_name(caller, problems))?;
             }
             // `status` sees neither a function that hangs nor a chaincode that cannot start.
-            Error::Timeout(_) | Error::Unavailable(_) | Error::Refused(_) if is_listed => bail!(
-                "{}\n  help: run {} to find the cause; if the network is healthy, run {logs}",
-                one_line(&failure.to_string()),
-                commands.status()
-            ),
+            Error::Timeout(_) | Error::Unavailable(_) | Error::Refused(_) if is_listed => {
+                bail!(Advised(advice!(
+                    "{}\n  \
+                     help: run {} to find the cause; if the network is healthy, run {}",
+                    one_line(&failure.to_string()),
+                    command::status(),
+                    logs
+                )))
+            }
             _ => {}
         }
         Err(error)

@@ -3,24 +3,25 @@
 use super::apply::{proposals, text};
 use super::{live_args, status};
 use crate::cli::project_args::ProjectArgs;
+use crate::cli::report::Advised;
 use crate::cli::terminal::{Text, one_line};
 use crate::cli::{Exit, report};
 use anyhow::anyhow;
 use fabkube_live::deploy::{Error, Waiting};
-use fabkube_live::{Action, BackupError, Commands, Ending, Plan, Wait};
-use fabkube_model::{Problem, Stop, count, first};
+use fabkube_live::{Action, BackupError, Ending, Plan, Wait};
+use fabkube_model::{Problem, Stop, advice, command, count, first};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Prints the details of an error, and returns the error for the exit code.
-pub(super) fn explain(error: Error, args: &ProjectArgs, commands: &Commands) -> anyhow::Error {
+pub(super) fn explain(error: Error, args: &ProjectArgs) -> anyhow::Error {
     let message = one_line(&error.to_string());
     match error {
         Error::Cluster(error) | Error::Backup(BackupError::Cluster(error)) => error.into(),
         Error::Step(error) => error.into(),
         Error::Stop(stop) => stop.into(),
         Error::Refused(problems) => refuse(args, &problems),
-        Error::Ended(ending, timeout) => explain_ending(*ending, args, commands, timeout),
+        Error::Ended(ending, timeout) => explain_ending(*ending, args, timeout),
         Error::Others(plan, waiting) => wait_for_others(&plan, &waiting, args),
         Error::Interrupted { done, left } => {
             let mut text = Text::from(format!("\ninterrupted after {}", count(done, "change")));
@@ -30,7 +31,7 @@ pub(super) fn explain(error: Error, args: &ProjectArgs, commands: &Commands) -> 
                     .push(text::steps(&left))
                     .push("  help: apply again to continue");
             }
-            live_args::interruption(args.reporter.complete(text))
+            live_args::interruption(text)
         }
         Error::Backup(BackupError::Refused(problem)) => refuse(args, &[*problem]),
         Error::Backup(BackupError::Store(_)) => anyhow!(
@@ -39,6 +40,12 @@ pub(super) fn explain(error: Error, args: &ProjectArgs, commands: &Commands) -> 
              explain backup`)"
         ),
         Error::Backup(BackupError::Interrupted) => live_args::interruption("interrupted"),
+        Error::Backup(BackupError::TimedOut(_)) => Advised(advice!(
+            "{message}\n  \
+             help: {} shows why; correct that, and run the command again",
+            command::status()
+        ))
+        .into(),
         Error::Backup(BackupError::Failed(_)) => {
             anyhow!("{message}\n  help: run the command again")
         }
@@ -55,57 +62,58 @@ fn wait_for_others(plan: &Plan, waiting: &[Waiting], args: &ProjectArgs) -> anyh
     let help = if !waiting.is_empty() {
         // A proposal knows better than the plan who has signed its update.
         steps.retain(|step| !matches!(step.action, Action::Update { .. }));
-        &proposals::help(waiting)
+        proposals::help(waiting)
     } else if steps
         .iter()
         .any(|step| matches!(step.action, Action::Update { .. }))
     {
-        "`fabkube apply` writes a proposal for them to sign (`fabkube explain parties`)"
+        vec![advice!(
+            "{} writes a proposal for them to sign (`fabkube explain parties`)",
+            command::apply()
+        )]
     } else {
-        "apply again when they have applied their files"
+        vec![advice!("apply again when they have applied their files")]
     };
 
     let mut others: BTreeSet<_> = steps.iter().flat_map(|step| &step.others).collect();
     others.extend(waiting.iter().flat_map(|proposal| &proposal.missing));
     let others = one_line(&first(10, others.iter()));
     let mut text = Text::from(format!("waiting for {others}:\n"));
-    text.push(text::steps(&steps))
-        .push(format!("  help: {help}"));
-    args.reporter.error(text);
+    text.push(text::steps(&steps));
+    for line in &help {
+        text.push(format!("  help: {}\n", args.reporter.write(line)));
+    }
+    report::error(text.trimmed());
     Exit(3).into()
 }
 
 /// Prints why the network does not equal the files, and returns the error for the exit code.
-fn explain_ending(
-    ending: Ending,
-    args: &ProjectArgs,
-    commands: &Commands,
-    timeout: Duration,
-) -> anyhow::Error {
+fn explain_ending(ending: Ending, args: &ProjectArgs, timeout: Duration) -> anyhow::Error {
     match ending {
         Ending::Done | Ending::Unconfirmed(_) => anyhow!("the run has not ended"),
         Ending::Refused(plan) => refuse(args, &[plan.refusals, plan.obstacles].concat()),
         Ending::Broken(findings) => {
             for finding in &findings {
                 // Otherwise, the progress has shown the details and the remedy.
-                args.reporter.error(if report::is_quiet() {
-                    status::problem(finding)
+                report::error(if report::is_quiet() {
+                    status::problem(finding, &args.reporter)
                 } else {
                     format!("error: giving up: {}", status::headline(finding)).into()
                 });
             }
             Stop::Reported.into()
         }
-        Ending::Failed { .. } | Ending::Ineffective(_) => anyhow!(
+        Ending::Failed { .. } | Ending::Ineffective(_) => Advised(advice!(
             "a step keeps failing: {}\n  \
              help: {} shows what works; correct the cause, and apply again",
             one_line(&fabkube_live::run_summary(&ending).1.unwrap_or_default()),
-            commands.status()
-        ),
+            command::status()
+        ))
+        .into(),
         Ending::Others(plan) => wait_for_others(&plan, &[], args),
         Ending::TimedOut(plan, findings) => {
             for finding in &findings {
-                args.reporter.error(status::problem(finding));
+                report::error(status::problem(finding, &args.reporter));
             }
             let waits: BTreeSet<_> = plan
                 .steps

@@ -3,9 +3,10 @@
 use crate::cli::live::{ledger, live_args, logs};
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
+use crate::cli::report::Reporter;
 use crate::cli::terminal::one_line;
-use fabkube_live::{Caller, Commands};
-use fabkube_model::{Code, Problem, Stop, first, near};
+use fabkube_live::Caller;
+use fabkube_model::{Code, Problem, Stop, advice, command, first, near};
 use fabric_client::Invocation;
 use std::time::Duration;
 
@@ -17,14 +18,24 @@ const MOST_DIFFERENCES: usize = 10;
 const TIME_TO_NOTICE: Duration = Duration::from_secs(1);
 
 /// The lines below the message about an invalid transaction. `lookup` is the command that shows it.
-pub(super) async fn invalid(caller: &Caller, id: &str, lookup: &str) -> String {
+pub(super) async fn invalid(
+    caller: &Caller,
+    id: &str,
+    lookup: &command::Command,
+    reporter: &Reporter,
+) -> String {
     if let Ok(ledger) = ledger::open(caller.clone())
         && let Ok(transaction) = ledger.find(id, &Bar::new()).await
         && let Some(explanation) = &transaction.explanation
     {
-        return ledger::text::explanation(explanation).trim_end().to_owned();
+        return ledger::text::explanation(explanation, reporter)
+            .trim_end()
+            .to_owned();
     }
-    format!("  help: it has changed nothing; {lookup} says why")
+    reporter.write(&advice!(
+        "  help: it has changed nothing; {} says why",
+        *lookup
+    ))
 }
 
 /// Prints how the endorsers' results differ.
@@ -44,9 +55,11 @@ pub(super) async fn disagreement(
             text += &format!("    {peers}: {}\n", one_line(&side.value));
         }
     }
-    project.reporter.error(format!(
-        "{text}  likely cause: {}\n  help: {}",
-        found.cause, found.help
+    project.reporter.error(advice!(
+        "{text}  likely cause: {}\n  \
+         help: {}",
+        found.cause,
+        found.help
     ));
     Stop::Reported.into()
 }
@@ -56,7 +69,6 @@ pub(super) async fn crash(
     caller: &Caller,
     chaincode: &str,
     project: &ProjectArgs,
-    commands: &Commands,
 ) -> anyhow::Error {
     let mut trace = Vec::new();
     if let Ok((network, _)) = live_args::load(project)
@@ -74,10 +86,10 @@ pub(super) async fn crash(
     for line in trace.iter().take(MOST_LINES) {
         lines += &format!("  | {:.200}\n", line.replace('\t', "    "));
     }
-    project.reporter.error(format!(
+    project.reporter.error(advice!(
         "error: the chaincode `{chaincode}` stopped during the call, so nothing was sent\n\
          {lines}  help: {} shows its whole log",
-        commands.logs(chaincode)
+        command::logs(chaincode)
     ));
     Stop::Reported.into()
 }

@@ -1,17 +1,17 @@
 //! Options and errors of the commands that talk to the running network.
 
 use crate::cli::cluster_args::ClusterArgs;
-use crate::cli::project_args::{ProjectArgs, option};
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::report::{Advised, Reporter};
 use crate::cli::terminal::{Text, one_line};
 use crate::cli::{Exit, report};
-use anyhow::anyhow;
 use fabkube_generate::Wallet;
 use fabkube_generate::desired::Desired;
 use fabkube_generate::pipeline::{self, WantedCaller};
 use fabkube_live::cluster::{self, Cluster};
 use fabkube_live::ledger::Failure;
-use fabkube_live::{Caller, Commands, Live};
-use fabkube_model::{Network, Severity, Stop};
+use fabkube_live::{Caller, Live};
+use fabkube_model::{Network, Severity, Stop, advice, command};
 use fabric_client::Error;
 
 #[derive(Debug, clap::Args)]
@@ -107,7 +107,7 @@ impl Access {
             cluster.compare_clocks().await;
             if let Some(mut problem) = cluster.wrong_clock() {
                 problem.severity = Severity::Warning;
-                project.reporter.error(report::in_color(&problem));
+                report::error(report::in_color(&problem, &project.reporter));
             }
             command(cluster).await
         })
@@ -147,17 +147,17 @@ impl Access {
         let context = self.context.as_deref();
         project.reporter.set_context(context);
         let result = Box::pin(command(Cluster::new(context).await)).await;
-        let commands = commands_for(project, context);
         result.map_err(|error| {
             let error = match error.downcast() {
-                Ok(error) => super::ending::explain(error, project, &commands),
+                Ok(error) => super::ending::explain(error, project),
                 Err(other) => other,
             };
             match (error.downcast_ref::<cluster::Error>(), error.downcast_ref()) {
                 (Some(error), _) => {
-                    anyhow!("{}\n  help: {}", one_line(&error.to_string()), error.help())
+                    let text = one_line(&error.to_string());
+                    Advised(advice!("{text}\n  help: {}", error.help())).into()
                 }
-                (_, Some(failure)) => explained(failure, &commands),
+                (_, Some(failure)) => explained(failure, &project.reporter),
                 _ => error,
             }
         })
@@ -173,19 +173,6 @@ pub(super) fn block_on(command: impl Future<Output = anyhow::Result<()>>) -> any
     // A DNS lookup that hangs must not delay the exit.
     runtime.shutdown_background();
     result
-}
-
-/// Writes commands for the same project and cluster.
-pub(super) fn commands(project: &ProjectArgs, cluster: &Cluster) -> Commands {
-    commands_for(project, cluster.selected.as_deref())
-}
-
-/// The same for the name of a context.
-fn commands_for(project: &ProjectArgs, context: Option<&str>) -> Commands {
-    Commands {
-        fabkube_options: project.same_flags(),
-        kubectl_options: context.map_or(String::new(), |name| option("--context", name)),
-    }
 }
 
 impl CallerArgs {
@@ -217,21 +204,26 @@ impl CallerArgs {
 }
 
 /// Errors that the user's arguments cause end with exit code 1.
-fn explained(failure: &Failure, commands: &Commands) -> anyhow::Error {
+fn explained(failure: &Failure, reporter: &Reporter) -> anyhow::Error {
     let text = one_line(&failure.to_string());
-    let status = commands.status();
-    report::error(&match &failure.error {
-        Error::Chaincode(message) => format!("error: the chaincode failed: {}", one_line(message)),
+    let status = command::status();
+    reporter.error(match &failure.error {
+        Error::Chaincode(message) => advice!("error: the chaincode failed: {}", one_line(message)),
         Error::NotFound(_) => {
-            format!("error: {text}\n  help: {status} lists the chaincodes, channels and heights")
+            advice!(
+                "error: {text}\n  \
+                 help: {} lists the chaincodes, channels and heights",
+                status
+            )
         }
-        Error::Denied(_) => format!(
+        Error::Denied(_) => advice!(
             "error: {text}\n  \
              help: select another user with `--user` or `--org`; {} checks their certificates, \
-             and {status} shows whether the volumes belong to another network",
-            commands.fabkube("crypto verify")
+             and {} shows whether the volumes belong to another network",
+            command::fabkube("crypto verify"),
+            status
         ),
-        _ => return anyhow!("{text}\n  help: run {status} to find the cause"),
+        _ => return Advised(advice!("{text}\n  help: run {} to find the cause", status)).into(),
     });
     Stop::Reported.into()
 }

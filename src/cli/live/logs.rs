@@ -3,10 +3,12 @@
 use super::live_args;
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::{report, terminal};
+use crate::cli::terminal;
 use anyhow::bail;
 use fabkube_live::cluster::{Logs, Pods};
-use fabkube_model::{Code, Content, Network, Org, Place, Problem, Stop, Workload, names, names_or};
+use fabkube_model::{
+    Code, Content, Network, Org, Place, Problem, Stop, Workload, advice, command, names, names_or,
+};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -60,19 +62,20 @@ impl Args {
         };
         self.cluster.access(&network).run(project, async |cluster| {
             if cluster.logs(&logs).await? == 0 {
-                let commands = live_args::commands(project, &cluster);
                 // `status` does not see the Jobs that peers start.
                 let mut builders = network.orgs.iter().filter_map(Org::k8s_builder);
                 let next = match builders.find(|builder| {
                     pods.iter()
                         .any(|selected| selected.namespace == builder.namespace)
                 }) {
-                    Some(builder) => commands.kubectl(&builder.namespace, "get events"),
-                    None => commands.status(),
+                    Some(builder) => command::kubectl_in(&builder.namespace, "get events"),
+                    None => command::status(),
                 };
-                report::error(format!(
-                    "error: no pod of `{}` has started\n  help: run {next} to find the cause",
-                    self.name
+                project.reporter.error(advice!(
+                    "error: no pod of `{}` has started\n  \
+                     help: run {} to find the cause",
+                    self.name,
+                    next
                 ));
                 bail!(Stop::Reported);
             }

@@ -3,6 +3,7 @@
 use crate::cli::progress::Bar;
 use crate::cli::report::Reporter;
 use fabkube_live::BackupProgress;
+use fabkube_model::advice::Advice;
 use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
 
 /// A bar for copies. It also prints a line for each, which is all that a log gets.
@@ -36,6 +37,10 @@ impl BackupProgress for Bytes {
 
     fn note(&self, text: &str) {
         self.bar.suspend(|| self.reporter.line(text));
+    }
+
+    fn advise(&self, advice: &Advice) {
+        self.note(&self.reporter.write(advice));
     }
 }
 

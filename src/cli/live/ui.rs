@@ -11,12 +11,11 @@ use fabkube_generate::{Graph, Wallet};
 use fabkube_live::cluster::{self, Cluster};
 use fabkube_live::deploy::{self, Target};
 use fabkube_live::{
-    Caller, CertificateRow, Commands, HistoryEntry, Live, Monitor, Peers, PlanText, Site, Status,
-    UiServer,
+    Caller, CertificateRow, HistoryEntry, Live, Monitor, Peers, PlanText, Site, Status, UiServer,
 };
-use fabkube_model::Network;
 use fabkube_model::fs::{self, Mode, NamedPath};
 use fabkube_model::watch::Watch;
+use fabkube_model::{Network, advice, command};
 use std::process::{Command, Stdio};
 use std::rc::Rc;
 use std::time::Duration;
@@ -40,7 +39,6 @@ pub(crate) struct Args {
 /// The project as it was read at one time, and its network.
 struct Session<'a> {
     args: &'a ProjectArgs,
-    commands: Commands,
     live: Rc<Live>,
     site: Site<Peers>,
     /// Rendering takes a while, so the first page does not wait for it.
@@ -119,7 +117,6 @@ impl Args {
         };
         Ok(Session {
             args,
-            commands: live_args::commands(args, cluster),
             live,
             site,
             target: OnceCell::new(),
@@ -129,31 +126,31 @@ impl Args {
 
 impl Monitor for Session<'_> {
     async fn status(&self) -> Result<Status, String> {
-        let status = status::current(&self.live, &self.commands);
-        status.await.map_err(with_help)
+        let status = status::current(&self.live, &self.args.reporter);
+        status.await.map_err(|error| self.with_help(&error))
     }
 
     async fn plan(&self) -> Result<PlanText, String> {
         // An error of the cluster is not kept, so that the next page tries again.
         let read = async || {
-            let undeployable = format!(
+            let undeployable = self.args.reporter.write(&advice!(
                 "your files cannot be deployed: {} says why",
-                self.commands.on_cluster("plan")
-            );
+                command::on_cluster("plan")
+            ));
             let Ok(prepared) = PlanArgs::default().prepare_despite_faults(self.args) else {
                 return Ok(Err(undeployable));
             };
             let mut target = Target::new(prepared, self.live.cluster.clone());
             match target.follow_cluster().await {
                 Ok(()) => Ok(Ok(target)),
-                Err(deploy::Error::Cluster(error)) => Err(with_help(error)),
+                Err(deploy::Error::Cluster(error)) => Err(self.with_help(&error)),
                 Err(_) => Ok(Err(undeployable)),
             }
         };
         let target = self.target.get_or_try_init(read).await?.as_ref()?;
         let (plan, _) = target.plan().await.map_err(|error| error.to_string())?;
 
-        let lines = apply::text::lines(&plan);
+        let lines = apply::text::lines(&plan, &self.args.reporter);
         Ok(PlanText {
             is_empty: lines.is_empty() && !target.is_replacing_ca(),
             summary: if target.is_replacing_ca() {
@@ -167,13 +164,14 @@ impl Monitor for Session<'_> {
 
     async fn runs(&self) -> Result<Vec<HistoryEntry>, String> {
         let runs = history::runs(&self.live.desired, &self.live.cluster);
-        runs.await.map_err(with_help)
+        runs.await.map_err(|error| self.with_help(&error))
     }
 }
 
-#[expect(clippy::needless_pass_by_value, reason = "it is passed to `map_err`")]
-fn with_help(error: cluster::Error) -> String {
-    format!("{error}: {}", error.help())
+impl Session<'_> {
+    fn with_help(&self, error: &cluster::Error) -> String {
+        format!("{error}: {}", self.args.reporter.write(&error.help()))
+    }
 }
 
 /// Starts a browser. Other users can see its arguments, so it gets a private file that leads to the

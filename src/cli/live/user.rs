@@ -8,10 +8,9 @@ use crate::cli::chaincode::build;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{print, report};
-use fabkube_live::cluster::Cluster;
 use fabkube_live::deploy::{Message, Question, Target, User};
-use fabkube_live::{Commands, Consent, Event, Plan, Step};
-use fabkube_model::{ChaincodeServer, Code, Problem, Stop, count};
+use fabkube_live::{Consent, Event, Plan, Step};
+use fabkube_model::{ChaincodeServer, Code, Problem, Stop, advice, command, count};
 use std::io::{self, IsTerminal};
 use std::time::Duration;
 use tokio::task::spawn_blocking;
@@ -114,6 +113,7 @@ impl User for Terminal<'_> {
         let reporter = &self.args.reporter;
         match message {
             Message::Note(text) => reporter.line(one_line(text)),
+            Message::Advice(advice) => report::line(one_line(&reporter.write(advice))),
             Message::Warnings(found) => {
                 let mut problems = self.args.problems();
                 problems.extend(found.iter().cloned());
@@ -122,10 +122,10 @@ impl User for Terminal<'_> {
             Message::Generated(project, additions) => {
                 report::additions(project, additions);
                 if !additions.keys.is_empty() {
-                    reporter.line(format!(
+                    reporter.line(advice!(
                         "note: the new keys are not sealed yet, so git cannot restore them: run \
-                         `fabkube crypto seal --to ~/.ssh/id_ed25519.pub`, and commit its files \
-                         and `{}`",
+                         {}, and commit its files and `{}`",
+                        command::fabkube("crypto seal --to ~/.ssh/id_ed25519.pub"),
                         project.lock_file().display()
                     ));
                 }
@@ -201,10 +201,6 @@ impl User for Terminal<'_> {
 
     fn timeout(&self) -> Duration {
         self.timeout
-    }
-
-    fn commands(&self, cluster: &Cluster) -> Commands {
-        live_args::commands(self.args, cluster)
     }
 
     fn loop_progress(&self) -> impl Fn(Event<'_>) {

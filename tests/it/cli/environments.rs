@@ -75,7 +75,7 @@ fn check_names_the_environment_and_so_do_remedies() {
     project.append("environments/stage/values.yaml", "peeer: {}\n");
     project.ok("check -e prod");
     std::fs::remove_dir_all(project.join("environments/prod/channel-artifacts")).unwrap();
-    let remedy = "`fabkube -e prod render --new-network";
+    let remedy = "`fabkube render --new-network -e prod";
     let said = project.fabkube("check").wrong().stdout;
     assert_contains!(said, "error[FK0104]: stage: ");
     assert_contains!(said, remedy);
@@ -198,23 +198,5 @@ fn private_keys_are_ignored_with_git() {
             !String::from_utf8_lossy(&project.bytes(file)).contains("PRIVATE KEY"),
             "{file}"
         );
-    }
-}
-
-/// Only a `Reporter` adds `-e` and `--context`. `{again}` contains the project's options already.
-#[test]
-fn suggested_commands_are_printed_by_a_reporter() {
-    for (path, bytes) in crate::support::files(&crate::support::root().join("src")) {
-        let code = String::from_utf8_lossy(&bytes).replace("report::error(", "report::line(");
-        for rest in code.split("report::line(").skip(1) {
-            let ends = [");\n", "),\n", ")\n"].map(|end| rest.find(end));
-            let call = &rest[..ends.into_iter().flatten().min().unwrap()];
-            let call = call.replace("`fabkube explain", "");
-            let lacks_options = call.contains("`fabkube ") && !call.contains("{again}");
-            assert!(
-                !lacks_options && !call.contains("kubectl "),
-                "{path:?}: {call}"
-            );
-        }
     }
 }

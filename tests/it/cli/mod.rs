@@ -2,4 +2,5 @@
 
 mod environments;
 mod platform;
+mod suggestions;
 mod usage;

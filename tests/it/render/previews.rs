@@ -52,7 +52,7 @@ fn a_tried_namespace_can_be_left() {
     let said = project.refusal("render -n real");
     assert_lacks!(said, "deployed");
     project.append("values.yaml", "namespaces: {name: real}\n");
-    assert_contains!(said, "`fabkube render --new-network`");
+    assert_contains!(said, "`fabkube render --new-network -n real`");
     project.ok("render --new-network");
     assert_lacks!(project.stderr("render --deny-warnings"), "FK");
 }

@@ -13,8 +13,8 @@ use fabkube_model::fs::{Mode, NewFile};
 use fabkube_model::lock::{self, ChannelLock, Lock};
 use fabkube_model::yaml::{self, Dialect, Spanned};
 use fabkube_model::{
-    Channel, Code, Network, Place, Problem, Problems, STRICT, Stop, Store, alike_msp_ids, count,
-    given, guard,
+    Channel, Code, Network, Place, Problem, Problems, STRICT, Stop, Store, advice, alike_msp_ids,
+    command, count, given, guard,
 };
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -379,14 +379,19 @@ fn add(
     if known.is_some() {
         let message = format!("a different `{}` already exists", file.display());
         let help = if file.extension().is_some_and(|end| end == "block") {
-            "find out which block is right; if it is the imported one, and your network has never \
-             run, give up all your blocks with `fabkube crypto generate --new-network`, and import \
-             again. If two companies run the same channel, one of them must give it up (`fabkube \
-             explain parties`). If two different channels have the same name, ask the sender to \
-             export only the shared channel: `fabkube export --channel NAME`"
+            advice!(
+                "find out which block is right; if it is the imported one, and your network has \
+                 never run, give up all your blocks with {}, and import again. If two companies \
+                 run the same channel, one of them must give it up (`fabkube explain parties`). \
+                 If two different channels have the same name, ask the sender to export only the \
+                 shared channel: `fabkube export --channel NAME`",
+                command::fabkube("crypto generate --new-network")
+            )
         } else {
-            "find out which file is right; if it is the imported one, move yours away, and import \
-             again"
+            advice!(
+                "find out which file is right; if it is the imported one, move yours away, and \
+                 import again"
+            )
         };
         let places = [&store.place(&file), place];
         problems.report_at_both(Code::ImportConflict, places, message, help);

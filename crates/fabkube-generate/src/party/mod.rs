@@ -21,7 +21,7 @@ use base64::prelude::BASE64_STANDARD;
 use fabkube_model::yaml::{self, Spanned};
 use fabkube_model::{
     Code, ExternalNode, HostPort, Listener, Network, Node, Org, Place, Problem, Problems, Role,
-    Stop, guard, is_inner, names_or,
+    Stop, advice, command, guard, is_inner,
 };
 use organization::{Organization, PartyNode, role_name};
 use serde::{Deserialize, Serialize};
@@ -149,12 +149,14 @@ fn select_blocks<'b>(
         let message = format!("no genesis block was found for channel `{name}`");
         let place = Place::option(&format!("--channel {name}"));
         let known: Vec<&str> = blocks.iter().map(|block| block.channel.as_str()).collect();
-        let help = names_or(
-            "use one of",
-            &known,
-            "run `fabkube render` to generate the genesis blocks of channels without external \
-             organizations",
-        );
+        let help = if known.is_empty() {
+            advice!(
+                "run {} to generate the genesis blocks of channels without external organizations",
+                command::fabkube("render")
+            )
+        } else {
+            advice!("use one of `{}`", known.join("`, `"))
+        };
         problems.report_at(Code::ChannelNotSelected, &place, message, help);
     }
     selected

@@ -5,7 +5,7 @@ use crate::crypto::{self, Credentials, Wallet};
 use crate::desired::joins;
 use fabkube_model::{
     Channel, Code, CreatedBy, Network, Org, OrgId, OrgKind, Place, Problem, Problems, Project,
-    Stop, names_or,
+    Stop, advice, command, names_or,
 };
 use std::sync::Arc;
 
@@ -79,8 +79,11 @@ impl WantedCaller<'_> {
         }
 
         let message = format!("the private key of `{}` was not found", users[0].1);
-        let help = "run `fabkube crypto unseal -i KEY`, or copy it into `crypto-config`; for a new network \
-                    or user, `fabkube crypto generate` generates it";
+        let help = advice!(
+            "run {}, or copy it into `crypto-config`; for a new network or user, {} generates it",
+            command::fabkube("crypto unseal -i KEY"),
+            command::fabkube("crypto generate")
+        );
         Err(Problem::new(Code::MissingPrivateKey, message)
             .help(help)
             .into())

@@ -5,7 +5,7 @@ use super::lock_file::{self, needs_ports};
 use super::{Options, Stores, generate};
 use crate::channel::{self, AddressForm, Encoding, LocalParts};
 use crate::crypto::Material;
-use fabkube_model::{Code, Network, Problem, Problems, Project, Stage, Stop};
+use fabkube_model::{Code, Network, Problem, Problems, Project, Stage, Stop, advice, command};
 
 /// The updates of one channel, in the order of sending, and the unsaved keys in them.
 pub struct ChannelUpdates {
@@ -80,8 +80,11 @@ pub fn try_channel(project: &Project, problems: &mut Problems) -> Option<channel
     if wanted.is_none() && !is_unknown() {
         let message =
             format!("cannot read `{name}` from your files, so the update is not tried on them");
-        let help = "correct what `fabkube check` reports; `fabkube plan --proposal FILE` tries the \
-                    update on the running channel";
+        let help = advice!(
+            "correct what {} reports; {} tries the update on the running channel",
+            command::fabkube("check"),
+            command::on_cluster("plan --proposal FILE")
+        );
         problems.push(Problem::new(Code::MayBreakChannel, message).help(help));
     }
     wanted

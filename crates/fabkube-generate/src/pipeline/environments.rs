@@ -8,7 +8,7 @@ use fabkube_model::fs::{self, Dir};
 use fabkube_model::lock::{Lock, LockPolicy};
 use fabkube_model::{
     Code, HostPort, Network, Place, Problem, Problems, Project, Stage, StateDatabase, Stop,
-    addresses, backup, environments,
+    addresses, advice, backup, command, environments,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -160,10 +160,11 @@ impl Footprint {
         self.keys.intersection(&other.keys).next()?;
         Some(
             self.clash(other, Code::SharedEnvironmentKey, "keys", "crypto-config")
-                .help(
-                    "if one is a copy that has never run, start it again: `fabkube -e NAME render \
-                     --new-network`; if both run, keep them in separate projects",
-                ),
+                .help(advice!(
+                    "if one is a copy that has never run, start it again: {}; if both run, keep \
+                     them in separate projects",
+                    command::fabkube("-e NAME render --new-network").without("-e")
+                )),
         )
     }
 

@@ -4,7 +4,9 @@ use super::{Options, Saved, Stores, bundle, generate, load, lock_file};
 use crate::channel::{self, Encoding};
 use fabkube_model::fs::Mode;
 use fabkube_model::lock::ChannelLock;
-use fabkube_model::{Channel, Code, Network, Problem, Problems, Stage, Stop, Store};
+use fabkube_model::{
+    Channel, Code, Network, Problem, Problems, Stage, Stop, Store, advice, command,
+};
 use std::path::PathBuf;
 
 /// Generates and saves the missing blocks of all channels, or of the one that the project selects.
@@ -86,8 +88,9 @@ pub(super) fn one<'a>(
                 "`{}` is the wrong type of channel: the command needs one that {kind}",
                 channel.name
             );
-            let help = format!(
-                "use `fabkube {other}` for the profile `{}`",
+            let help = advice!(
+                "use {} for the profile `{}`",
+                command::fabkube(other),
                 channel.profile
             );
             problems.report_at(Code::WrongChannelCommand, &channel.place, message, help);

@@ -5,7 +5,7 @@ use crate::crypto::PrivateKeys;
 use crate::desired::digest;
 use crate::render::{self, Manifest, Renderer, SecretsMode, Templates};
 use fabkube_model::agent::{Flow, missing_image};
-use fabkube_model::{Code, Network, Place, Problem, Problems, Project, Stop, names_or};
+use fabkube_model::{Code, Network, Place, Problem, Problems, Project, Stop, command, names_or};
 
 /// The network, and the objects of a flow, with the administrators' Secrets unless `apply` creates
 /// these anyway. A flow generates no keys and no blocks, because the network already has them.
@@ -18,7 +18,7 @@ pub fn flow(
     let network = super::network(project, problems)?;
     check_chaincodes(&network, flow, problems);
     let Some(image) = network.agents.image.clone() else {
-        problems.push(missing_image("a flow", "`fabkube apply`"));
+        problems.push(missing_image("a flow", &command::apply()));
         return Err(Stop::Reported);
     };
     problems.stop_on_errors()?;

@@ -6,7 +6,8 @@ use crate::channel::AddressForm;
 use crate::crypto;
 use fabkube_model::lock::{Lock, LockPolicy, Replacements};
 use fabkube_model::{
-    Addressing, Code, CreatedBy, Network, Place, Problem, Problems, Project, Stop, start_again_or,
+    Addressing, Code, CreatedBy, Network, Place, Problem, Problems, Project, Stop, advice, command,
+    start_again_or,
 };
 use std::collections::BTreeSet;
 
@@ -46,7 +47,10 @@ pub fn locked_namespaces(
 pub(super) fn warn_of_ca_rotation(lock: &Lock, problems: &mut Problems) {
     for org in lock.replacing.keys() {
         let message = format!("a CA of `{org}` is being replaced, so old keys are still in use");
-        let help = "run `fabkube apply` until it has dropped the old CA, and commit `fabkube.lock`";
+        let help = advice!(
+            "run {} until it has dropped the old CA, and commit `fabkube.lock`",
+            command::apply()
+        );
         let problem =
             Problem::new(Code::CaBeingReplaced, message).at(&fabkube_model::lock::place());
         problems.push(problem.help(help));

@@ -3,7 +3,7 @@
 use crate::channel::first_block;
 use fabkube_model::{
     Channel, Code, HostPort, Network, Node, Place, Problem, Project, Role, Stop, Store, addresses,
-    start_again_or,
+    advice, command, start_again_or,
 };
 use std::path::PathBuf;
 
@@ -40,12 +40,12 @@ pub(super) fn check_blocks(
     let message = format!(
         "the first blocks were generated for orderers in the namespace `{from}`, not in `{to}`"
     );
-    let help = start_again_or(format!(
+    let help = start_again_or(advice!(
         "leave its orderers in `{from}`: set `namespaces` in {}, and omit `-n`; a second network \
          needs an environment (`fabkube explain environments`)\n\
-         to delete all its ledgers, run `fabkube destroy --delete-volumes -n {from}` with your \
-         other options, and then start again",
-        project.env_path("values.yaml").display()
+         to delete all its ledgers, run {}, and then start again",
+        project.env_path("values.yaml").display(),
+        command::on_cluster(format!("destroy --delete-volumes -n {from}")).without("-n")
     ));
     Err(Problem::new(Code::BlockForOtherNamespace, message)
         .at_all(places)

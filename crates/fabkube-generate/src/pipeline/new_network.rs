@@ -6,7 +6,9 @@ use crate::channel;
 use crate::crypto::{self, PrivateKeys, Replaced};
 use fabkube_model::fs::{self, Dir, Mode};
 use fabkube_model::lock::{self, Lock, LockPolicy};
-use fabkube_model::{Code, Network, Problem, Problems, Progress, Project, Stage, Stop, Store};
+use fabkube_model::{
+    Code, Network, Problem, Problems, Progress, Project, Stage, Stop, Store, advice, command,
+};
 use std::path::{Path, PathBuf};
 
 /// For a new network, takes out of the stores what it cannot use, in memory. The usual stages then
@@ -101,16 +103,18 @@ pub(super) fn advise(options: Options<'_>, mut stop: Stop, problems: &mut Proble
     if options.lock_policy() != LockPolicy::Replace {
         return stop;
     }
-    let help = "other companies share this channel, so start again without its block: `fabkube \
-                crypto generate --new-network`; then one company founds the channel, and the \
-                others import it (`fabkube explain parties`)";
+    let help = advice!(
+        "other companies share this channel, so start again without its block: {}; then one \
+         company founds the channel, and the others import it (`fabkube explain parties`)",
+        command::fabkube("crypto generate --new-network")
+    );
     let blocks = options.project.artifacts_store();
     let correct = |problem: &mut Problem| {
         let mut places = problem.places.iter();
         let is_of_block = places.any(|place| Path::new(place.name()).starts_with(&blocks));
         if problem.code == Code::MissingSharedBlock || is_of_block && problem.code != Code::NewTrust
         {
-            problem.help = Some(help.to_owned());
+            problem.help = Some(help.clone());
         }
     };
     if let Stop::Refused(problem) = &mut stop {

@@ -2,7 +2,7 @@
 //! when that has changed.
 
 use super::{Template, Templates, place};
-use fabkube_model::{Code, Problem, Problems};
+use fabkube_model::{Code, Problem, Problems, advice, command};
 use sha2::{Digest, Sha256};
 
 /// Comes before `NAME@DIGEST` in the comment.
@@ -50,9 +50,9 @@ impl Template {
             return None;
         }
         let message = format!("the built-in template `{name}` has changed since you ejected it");
-        Some(Problem::new(Code::OutdatedTemplate, message).help(format!(
-            "run `fabkube templates eject {name} --output-dir new`, repeat your changes in \
-             `new/{name}`, and move that over your file"
+        Some(Problem::new(Code::OutdatedTemplate, message).help(advice!(
+            "run {}, repeat your changes in `new/{name}`, and move that over your file",
+            command::fabkube(format!("templates eject {name} --output-dir new"))
         )))
     }
 }

@@ -3,7 +3,7 @@
 use super::redact::Redactor;
 use super::{Manifest, Object, external_secrets};
 use crate::crypto::PrivateKeys;
-use fabkube_model::{Code, Network, Problem, Problems, Stop};
+use fabkube_model::{Code, Network, Problem, Problems, Stop, advice, command};
 use rayon::prelude::*;
 
 /// `kubectl apply` can fail above this size, because it stores a copy in an annotation of at most
@@ -104,14 +104,20 @@ fn check_sizes(objects: &[Object], problems: &mut Problems) {
         let problem = if size > LARGEST_SIZE {
             let message = format!("{fact}, but Kubernetes accepts at most 1024");
             let help = if object.manifest.is_of_job() {
-                "write `jobs: {enabled: false}` in values.yaml, and deploy with `fabkube apply`"
+                advice!(
+                    "write `jobs: {{enabled: false}}` in values.yaml, and deploy with {}",
+                    command::apply()
+                )
             } else {
-                "make it smaller, or split it into several objects"
+                advice!("make it smaller, or split it into several objects")
             };
             Problem::new(Code::ObjectTooLarge, message).help(help)
         } else {
             let message = format!("{fact}, so a plain `kubectl apply` may refuse it");
-            let help = "use `kubectl apply --server-side`, which accepts larger objects";
+            let help = advice!(
+                "use {}, which accepts larger objects",
+                command::kubectl("apply --server-side")
+            );
             Problem::new(Code::LargeObject, message).help(help)
         };
         problems.push(problem.at(place));

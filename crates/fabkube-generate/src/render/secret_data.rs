@@ -4,7 +4,7 @@ use super::supplied::{Supplied, has_encoded_placeholder, placeholders};
 use super::{Manifest, REDACTED};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::yaml::{Mapping, Value};
-use fabkube_model::{Code, Problem};
+use fabkube_model::{Code, Problem, advice, command};
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
@@ -163,8 +163,10 @@ fn missing_key(secret: &Manifest, key: &str) -> Problem {
         "no private key was found for `{key}` of the Secret `{}`",
         secret.name
     );
-    let help =
-        "run `fabkube crypto unseal -i KEY`; a template can only use the keys in its own variables";
+    let help = advice!(
+        "run {}; a template can only use the keys in its own variables",
+        command::fabkube("crypto unseal -i KEY")
+    );
     Problem::new(Code::MissingPrivateKey, message)
         .at(&secret.place)
         .help(help)

@@ -3,7 +3,7 @@
 
 use super::ScopeKind;
 use fabkube_model::fs::{self, NamedPath};
-use fabkube_model::{Code, Place, Problem, Problems, Project, Stop, is_almost};
+use fabkube_model::{Code, Place, Problem, Problems, Project, Stop, advice, command, is_almost};
 use include_dir::{Dir, include_dir};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -113,7 +113,10 @@ impl Templates {
         if !opened.is_dir(Path::new(""))? {
             let dir = dir.display();
             let message = format!("the template folder `{dir}` was not found");
-            let help = format!("create it with `fabkube templates eject --output-dir {dir}`");
+            let help = advice!(
+                "create it with {}",
+                command::fabkube(format!("templates eject --output-dir {dir}"))
+            );
             problems.push(Problem::new(Code::UnusedTemplate, message).help(help));
             return Ok(Self::built_in());
         }

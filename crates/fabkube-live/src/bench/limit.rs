@@ -3,6 +3,8 @@
 
 use super::Tally;
 use fabkube_generate::Outline;
+use fabkube_model::advice::Advice;
+use fabkube_model::{advice, command};
 use fabric_client::Metrics;
 use serde::Serialize;
 
@@ -31,7 +33,7 @@ pub struct PeerMetrics {
 pub struct Limit {
     pub cause: Cause,
     pub message: String,
-    pub help: String,
+    pub help: Advice,
 }
 
 /// The kinds of limits.
@@ -109,7 +111,7 @@ impl Limit {
                     "`{}: {}` of a peer, which has refused {} requests",
                     limit.key, limit.requests, tally.refusals
                 ),
-                help: format!(
+                help: advice!(
                     "send fewer calls at once; or, if the peers have CPU to spare, set \
                      `peer.config.peer.limits.concurrency.{}` to {} in values.yaml",
                     limit.key,
@@ -146,39 +148,53 @@ impl Limit {
 
         let has_couchdb = evidence.growth("couchdb_processing_time_count", &[]) != 0.0;
         let help = match cause {
-            Cause::BatchTimeout => &format!(
-                "the channel has `{}: {}`; halve it in configtx.yaml, and run `fabkube apply`",
+            Cause::BatchTimeout => advice!(
+                "the channel has `{}: {}`; halve it in configtx.yaml, and run {}",
                 config.batch_timeout_key(),
-                config.batch_timeout
+                config.batch_timeout,
+                command::apply()
             ),
             Cause::KeyConflicts => {
-                "spread the calls over more keys; `fabkube ledger blocks --invalid` lists the \
-                 conflicts"
+                advice!(
+                    "spread the calls over more keys; {} lists the conflicts",
+                    command::on_cluster("ledger blocks --invalid")
+                )
             }
             Cause::StateDatabase if has_couchdb => {
-                "give CouchDB more CPU (`couchdb.resources`) or a faster disk; for a new network \
-                 without rich queries, set `peer.stateDatabase` to `leveldb` in values.yaml"
+                advice!(
+                    "give CouchDB more CPU (`couchdb.resources`) or a faster disk; for a new \
+                     network without rich queries, set `peer.stateDatabase` to `leveldb` in \
+                     values.yaml"
+                )
             }
             Cause::StateDatabase => {
-                "write less in each call, or choose faster disks with `peer.storage.className`"
+                advice!(
+                    "write less in each call, or choose faster disks with `peer.storage.className`"
+                )
             }
             Cause::Chaincode => {
-                "profile the function; if pods lack CPU, raise `chaincode.resources` and \
-                 `peer.resources` in values.yaml"
+                advice!(
+                    "profile the function; if pods lack CPU, raise `chaincode.resources` and \
+                     `peer.resources` in values.yaml"
+                )
             }
             Cause::Connection => {
-                "applications in the cluster do not have this delay; run `fabkube bench` closer \
-                 to it, on an idle machine"
+                advice!(
+                    "applications in the cluster do not have this delay; run `fabkube bench` \
+                     closer to it, on an idle machine"
+                )
             }
             Cause::Nodes | Cause::ConcurrencyLimit => {
-                "give them more CPU with `peer.resources` and `orderer.resources` in values.yaml, \
-                 or faster disks"
+                advice!(
+                    "give them more CPU with `peer.resources` and `orderer.resources` in \
+                     values.yaml, or faster disks"
+                )
             }
         };
         Self {
             cause,
             message,
-            help: help.to_owned(),
+            help,
         }
     }
 }
@@ -344,7 +360,10 @@ mod tests {
 
         let text = "too many requests for /gateway.Gateway, exceeding concurrency limit (500)";
         tally.fail(&Error::Unavailable(text.into()));
-        let help = Limit::find(&tally, &evidence).unwrap().help;
+        let help = Limit::find(&tally, &evidence)
+            .unwrap()
+            .help
+            .without_options();
         assert!(
             help.contains("concurrency.gatewayService` to 2000"),
             "{help}"

@@ -52,8 +52,8 @@ impl Cluster {
                 let name = name_of(job);
                 match self.delete_job(namespace, name).await {
                     Err(Error::Forbidden(_)) => tracing::warn!(
-                        "an outdated Job stays, because you may not run `kubectl -n {namespace} \
-                         delete job {name}`"
+                        "an outdated Job stays, because you may not delete `{name}` in the \
+                         namespace `{namespace}`"
                     ),
                     deleted => deleted?,
                 }

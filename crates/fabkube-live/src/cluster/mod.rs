@@ -45,6 +45,8 @@ use crate::reconcile::retry::RETRY_LIMIT;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use fabkube_generate::desired::Key;
+use fabkube_model::advice::Advice;
+use fabkube_model::{advice, command};
 use futures_util::{StreamExt, stream};
 use kube::api::{GetParams, ListParams};
 use kube::client::AuthError;
@@ -122,45 +124,63 @@ impl Error {
     }
 
     /// The remedy.
-    pub fn help(&self) -> &'static str {
+    pub fn help(&self) -> Advice {
         match self {
             Self::NoConfig(_) => {
-                "set `KUBECONFIG` to the file that kubectl uses, and `--context` or `kubeContext` \
-                 in values.yaml to a name in `kubectl config get-contexts`"
+                advice!(
+                    "set `KUBECONFIG` to the file that kubectl uses, and `--context` or \
+                     `kubeContext` in values.yaml to a name in `kubectl config get-contexts`"
+                )
             }
-            Self::Login(_) => "log in again, until `kubectl get pods` works",
+            Self::Login(_) => advice!("log in again, until {} works", command::kubectl("get pods")),
             Self::Certificate(_) => {
-                "unlike kubectl, fabkube needs a client certificate of X.509 version 3: issue it \
-                 again with an extension, such as `extendedKeyUsage=clientAuth`"
+                advice!(
+                    "unlike kubectl, fabkube needs a client certificate of X.509 version 3: issue \
+                     it again with an extension, such as `extendedKeyUsage=clientAuth`"
+                )
             }
             Self::Forbidden(_) => {
-                "ask the cluster's administrator for the rights in `fabkube explain troubleshoot`"
+                advice!(
+                    "ask the cluster's administrator for the rights in `fabkube explain \
+                     troubleshoot`"
+                )
             }
             Self::Disconnected(_) => {
-                "run the command again, if possible on a more stable connection"
+                advice!("run the command again, if possible on a more stable connection")
             }
             Self::Conflict(_) | Self::Lease(_) => {
-                "run the command again; it continues where it stopped"
+                advice!("run the command again; it continues where it stopped")
             }
             Self::Restoring(_) => {
-                "finish it with `fabkube backup restore NAME`, or restore another backup of the \
-                 same nodes"
+                advice!(
+                    "finish it with {}, or restore another backup of the same nodes",
+                    command::on_cluster("backup restore NAME")
+                )
             }
             Self::OtherDomain(_) => {
-                "set `clusterDomain` to this domain in values.yaml; if the network has never run, \
-                 delete all its ledgers with `fabkube destroy --delete-volumes`, and run `fabkube \
-                 crypto generate --new-network` and `fabkube apply`"
+                advice!(
+                    "set `clusterDomain` to this domain in values.yaml; if the network has never \
+                     run, delete all its ledgers with {}, and run {} and {}",
+                    command::on_cluster("destroy --delete-volumes"),
+                    command::fabkube("crypto generate --new-network"),
+                    command::apply()
+                )
             }
             Self::Record(_) => {
-                "use the fabkube that has last changed this network; if the record is damaged, \
-                 make sure that your files are the newest, and delete the ConfigMap"
+                advice!(
+                    "use the fabkube that has last changed this network; if the record is \
+                     damaged, make sure that your files are the newest, and delete the ConfigMap"
+                )
             }
             Self::Unreachable { .. }
             | Self::Unavailable(_)
             | Self::NotFound(_)
             | Self::Rejected(_)
             | Self::Unexpected(_) => {
-                "check that `kubectl get pods` works, or select another cluster with `--context`"
+                advice!(
+                    "check that {} works, or select another cluster with `--context`",
+                    command::kubectl("get pods")
+                )
             }
         }
     }

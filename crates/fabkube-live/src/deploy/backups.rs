@@ -8,7 +8,7 @@ use crate::engine::backup::{self, Run, Store};
 use crate::reconcile::backup::Index;
 use fabkube_generate::desired::{Desired, Key, digest};
 use fabkube_generate::{BackupKey, Wallet, pipeline};
-use fabkube_model::{Code, Network, Problem, backup as settings, timestamp};
+use fabkube_model::{Code, Network, Problem, advice, backup as settings, command, timestamp};
 use std::collections::BTreeMap;
 
 /// What a command does with the store, which decides the keys that it needs.
@@ -110,8 +110,11 @@ impl Backups {
         let all = self.store.list().await?;
         if let Some((name, _)) = all.iter().find(|(_, file)| file.is_ok()) {
             let message = format!("the project has no key for backups, but `{name}` is encrypted");
-            let help = "get `backup.key` and `backup.pub` from whoever has saved it; if it is of \
-                        another network, `fabkube crypto seal` generates a key for this one";
+            let help = advice!(
+                "get `backup.key` and `backup.pub` from whoever has saved it; if it is of another \
+                 network, {} generates a key for this one",
+                command::fabkube("crypto seal")
+            );
             return Err(Problem::new(Code::NoBackupKey, message).help(help).into());
         }
 
@@ -121,11 +124,11 @@ impl Backups {
             user.tell(Message::Warnings(problems));
             Ok(key)
         })?;
-        user.note(&format!(
-            "note: generated `{}`; without it, nobody can read your backups: keep it with `fabkube \
-             crypto seal`",
-            project.crypto_store().join("backup.key").display()
-        ));
+        user.tell(Message::Advice(&advice!(
+            "note: generated `{}`; without it, nobody can read your backups: keep it with {}",
+            project.crypto_store().join("backup.key").display(),
+            command::fabkube("crypto seal")
+        )));
         Ok(key)
     }
 
@@ -178,7 +181,10 @@ fn check_administrators(desired: &Desired, wallets: &[Wallet]) -> Result<(), Err
     for (org, wallet) in desired.orgs.iter().zip(wallets) {
         if desired.manages(&org.name) && !wallet.users.contains_key(&org.admin) {
             let message = format!("the private key of `{}` was not found", org.admin);
-            let help = "run `fabkube crypto unseal`, or select another organization with `--org`";
+            let help = advice!(
+                "run {}, or select another organization with `--org`",
+                command::fabkube("crypto unseal")
+            );
             return Err(Problem::new(Code::MissingPrivateKey, message)
                 .help(help)
                 .into());
@@ -211,8 +217,11 @@ async fn check_agreed(live: &Live, store: &Store) -> Result<(), Error> {
         return Ok(());
     };
     let message = format!("the key for backups has changed from {agreed} to {own}");
-    let help = "if you have replaced it, confirm that with `fabkube apply`; otherwise, find out who \
-                has changed `backup.pub`, and undo that";
+    let help = advice!(
+        "if you have replaced it, confirm that with {}; otherwise, find out who has changed \
+         `backup.pub`, and undo that",
+        command::apply()
+    );
     Err(Problem::new(Code::UnconfirmedBackupKey, message)
         .help(help)
         .into())

@@ -20,16 +20,16 @@ pub use proposals::Waiting;
 pub use repair::repair;
 pub use target::Target;
 
-use crate::cluster::{self, Cluster};
+use crate::cluster;
 use crate::engine::{Event, StepError, backup};
 use crate::reconcile::Plan;
 use crate::reconcile::action::Step;
 use crate::reconcile::backup::Index;
 use crate::reconcile::damage::Damage;
 use crate::reconcile::progress::{Consent, Ending};
-use crate::reconcile::status::Commands;
 use fabkube_generate::pipeline::Additions;
 use fabkube_generate::{Review, Signable};
+use fabkube_model::advice::Advice;
 use fabkube_model::{ChaincodeServer, Problem, Problems, Project, Severity, Stop};
 use std::time::Duration;
 
@@ -53,9 +53,6 @@ pub trait User {
     /// How long the user waits for one run of the loop, or for a pod.
     fn timeout(&self) -> Duration;
 
-    /// Writes commands for the same project and cluster, for remedies.
-    fn commands(&self, cluster: &Cluster) -> Commands;
-
     /// Shows the events of one run of the loop, until it is dropped.
     fn loop_progress(&self) -> impl Fn(Event<'_>);
 
@@ -72,6 +69,8 @@ pub trait User {
 #[derive(Clone, Copy)]
 pub enum Message<'a> {
     Note(&'a str),
+    /// A note that suggests a command.
+    Advice(&'a Advice),
     Warnings(&'a Problems),
     /// Keys and blocks have been written.
     Generated(&'a Project, &'a Additions),

@@ -4,14 +4,14 @@ use super::backups::Backups;
 use super::prepare::{AppliedBy, Prepared, former_keys, prepare_despite_faults};
 use super::state::State;
 use super::target::Target;
-use super::{Error, Question, User, quietly, until};
+use super::{Error, Message, Question, User, quietly, until};
 use crate::cluster::{self, Manifests};
 use crate::engine::backup::{Missing, Restoration, Run};
 use crate::reconcile::backup::{self, Index};
 use crate::reconcile::history::Command;
 use crate::reconcile::progress::Ending;
 use fabkube_generate::desired::{CouchDb, Desired};
-use fabkube_model::first;
+use fabkube_model::{advice, command, first};
 use std::collections::BTreeSet;
 
 impl Backups {
@@ -106,10 +106,10 @@ impl Backups {
             AppliedBy::Fabkube => "apply",
             AppliedBy::Others => "apply --skip-manifests",
         };
-        user.note(&format!(
+        user.tell(Message::Advice(&advice!(
             "next: {} waits for the nodes, and adds what your files have gained since",
-            user.commands(&live.cluster).on_cluster(apply)
-        ));
+            command::on_cluster(apply)
+        )));
         Ok(())
     }
 

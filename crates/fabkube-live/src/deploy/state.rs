@@ -8,7 +8,7 @@ use crate::reconcile::Plan;
 use crate::reconcile::history::{Command, Outcome};
 use crate::reconcile::progress::{Consent, Ending, Progress};
 use fabkube_model::fs::Dir;
-use fabkube_model::{Code, Problem, Project};
+use fabkube_model::{Code, Problem, Project, advice, command};
 use std::collections::BTreeSet;
 use tokio::time::Instant;
 
@@ -51,7 +51,6 @@ impl State {
             consent,
             timeout: user.timeout(),
             begun: Instant::now(),
-            commands: &user.commands(&target.live.cluster),
             report: &user.loop_progress(),
         };
         self.progress = Progress::new(plan);
@@ -80,8 +79,11 @@ impl State {
 
         user.tell(Message::Plan(target, &plan));
         let problem = Problem::new(Code::NoConsent, "your files also have destructive changes");
-        let apply = user.commands(&target.live.cluster).deploy();
-        let help = format!("update your files if they are outdated, and finish with {apply}");
+        let apply = command::apply();
+        let help = advice!(
+            "update your files if they are outdated, and finish with {}",
+            apply
+        );
         Ok(Ending::Refused(Plan {
             refusals: vec![problem.help(help)],
             ..Plan::default()

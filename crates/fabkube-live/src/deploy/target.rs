@@ -10,7 +10,7 @@ use fabkube_generate::desired::{Key, Org};
 use fabkube_generate::pipeline::Stores;
 use fabkube_generate::{EntryRole, image};
 use fabkube_model::lock::Replacements;
-use fabkube_model::{ChaincodeServer, Code, Network, Problem, minute};
+use fabkube_model::{ChaincodeServer, Code, Network, Problem, advice, command, minute};
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::rc::Rc;
@@ -91,9 +91,9 @@ impl Target {
         } else {
             "--node"
         };
-        let help = format!(
-            "wait until then, or run `fabkube crypto renew {option} {}`",
-            last.holder
+        let help = advice!(
+            "wait until then, or run {}",
+            command::fabkube(format!("crypto renew {option} {}", last.holder))
         );
         (last.begins > self.live.cluster.now())
             .then(|| Problem::new(Code::ClockSkew, message).help(help))

@@ -8,12 +8,11 @@ use crate::reconcile::action::{Step, Wait};
 use crate::reconcile::history::{Command, Outcome};
 use crate::reconcile::progress::{Consent, Ending, Progress};
 use crate::reconcile::retry::RETRY_LIMIT;
-use crate::reconcile::status::Commands;
 use fabkube_generate::desired::{Bundle, Key, Mode, Org, RunLimits, digest};
 use fabkube_generate::{Credentials, SigningIdentity, Wallet};
 use fabkube_model::agent::KEYS;
 use fabkube_model::fs::NamedPath;
-use fabkube_model::{Code, Problem, Problems, Store, first};
+use fabkube_model::{Code, Problem, Problems, Store, advice, command, first};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -254,7 +253,10 @@ impl Agent {
         if let Some(org) = desired.orgs.iter().find(|org| org.is_replacing_ca()) {
             let message = format!("a CA of `{}` is being replaced", org.name);
             return Some(Ending::Refused(Plan {
-                refusals: vec![Problem::new(Code::NoConsent, message).help("run `fabkube apply`")],
+                refusals: vec![
+                    Problem::new(Code::NoConsent, message)
+                        .help(advice!("run {}", command::apply())),
+                ],
                 ..Plan::default()
             }));
         }
@@ -302,7 +304,6 @@ impl Agent {
             consent: &Consent::All,
             timeout,
             begun: Instant::now(),
-            commands: &Commands::default(),
             report: &|event| self.report(event),
         };
         let mut progress = Progress::default();
@@ -371,7 +372,8 @@ impl Agent {
             }
             Event::Fault(finding) => {
                 let subjects = first(3, finding.subjects.iter());
-                let message = format!("{subjects}: {}; {}", finding.message, finding.help);
+                let help = finding.help.without_options();
+                let message = format!("{subjects}: {}; {help}", finding.message);
                 self.say(Reason::PodFailure, message);
             }
             Event::Locked(_) | Event::Waiting(_) => {}
@@ -381,7 +383,7 @@ impl Agent {
     /// Says why nothing happens.
     fn explain(&self, plan: &Plan) {
         let problems = plan.refusals.iter().chain(&plan.obstacles).map(|problem| {
-            let help = problem.help.as_deref().unwrap_or_default();
+            let help = problem.help.clone().unwrap_or_default().without_options();
             format!("{}: {}; {help}", problem.code, problem.message)
         });
         let problems: Vec<_> = problems.collect();

@@ -10,7 +10,7 @@ use crate::cluster;
 use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::observed::Object;
 use crate::reconcile::progress::{Attempt, Consent, Ending, Progress};
-use crate::reconcile::status::{Commands, Finding, Status};
+use crate::reconcile::status::{Finding, Status};
 use crate::reconcile::{Observed, Plan, plan, retry};
 use fabkube_model::clock;
 use std::rc::Rc;
@@ -45,8 +45,6 @@ pub(crate) struct Run<'a, O> {
     /// See [`Progress::time_left`].
     pub timeout: Duration,
     pub begun: Instant,
-    /// Writes the remedies of [`Event::Fault`].
-    pub commands: &'a Commands,
     pub report: &'a dyn Fn(Event<'_>),
 }
 
@@ -160,7 +158,7 @@ impl<O: Driver> Run<'_, O> {
             }
 
             progress.note_lags(desired, &observed, self.now());
-            let status = Status::new(desired, &observed, self.commands, clock::now());
+            let status = Status::new(desired, &observed, clock::now());
             for fault in progress.note_pods(desired, status.problems, self.now()) {
                 (self.report)(Event::Fault(&fault));
             }

@@ -7,6 +7,7 @@
 use super::explanation::Explanation;
 use super::key::{self, Key};
 use super::transaction::Summary;
+use fabkube_model::{advice, command};
 use fabric_proto::{BlockTransaction, Height, RangeRead, StateKey, Update, ValidationCode, Write};
 use std::collections::BTreeMap;
 
@@ -114,7 +115,10 @@ impl<'a> Search<'a> {
             return Explanation::new(
                 "it read a version of a key that the ledger does not have: private data has \
                  expired, or the state of an endorser was altered",
-                "repeat the call; `fabkube status` finds peers that have forked",
+                advice!(
+                    "repeat the call; {} finds peers that have forked",
+                    command::status()
+                ),
             );
         }
         if self.ranges.len() > MOST_RANGES {

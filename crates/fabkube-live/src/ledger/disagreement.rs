@@ -3,6 +3,8 @@
 use super::key::Key;
 use super::transaction::policy_text;
 use super::value::Value;
+use fabkube_model::advice::Advice;
+use fabkube_model::{advice, command};
 use fabric_proto::{Effects, Update};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +28,7 @@ pub struct Answer {
 pub struct Disagreement {
     pub differences: Vec<Difference>,
     pub cause: String,
-    pub help: String,
+    pub help: Advice,
 }
 
 /// One thing that differs, such as ``the write of `car` ``.
@@ -94,7 +96,7 @@ impl Disagreement {
         Self {
             differences,
             cause: cause.to_owned(),
-            help: help.to_owned(),
+            help,
         }
     }
 }
@@ -137,11 +139,13 @@ fn cause(
     chaincode: &str,
     answers: &[Answer],
     differences: &[Difference],
-) -> (&'static str, &'static str) {
-    const NOT_DETERMINISTIC: (&str, &str) = (
+) -> (&'static str, Advice) {
+    let not_deterministic = (
         "the chaincode is not deterministic",
-        "remove its use of clocks, random numbers, host names and the order of maps; \
-         `GetTxTimestamp` is the same at all peers",
+        advice!(
+            "remove its use of clocks, random numbers, host names and the order of maps; \
+             `GetTxTimestamp` is the same at all peers"
+        ),
     );
     let mut pairs = answers.windows(2);
     let has_other_version = pairs.any(|pair| pair[0].effects.saw_other_state(&pair[1].effects));
@@ -152,25 +156,35 @@ fn cause(
     });
 
     if answers.iter().any(|answer| !answer.is_stable) {
-        NOT_DETERMINISTIC
+        not_deterministic
     } else if differences.is_empty() && !has_other_version {
         (
             "a peer was behind, or the peer of another company differs",
-            "repeat the call; if it fails again, ask the other companies to run `fabkube status`",
+            advice!(
+                "repeat the call; if it fails again, ask the other companies to run `fabkube \
+                 status`"
+            ),
         )
     } else if has_other_version {
         (
             "a peer is behind the others, or has forked",
-            "repeat the call; if it fails again, run `fabkube status`",
+            advice!(
+                "repeat the call; if it fails again, run {}",
+                command::status()
+            ),
         )
     } else if reads_state {
         (
             "a peer's state database was altered, unless the chaincode depends on its host",
-            "compare the values with `fabkube ledger state`, which reads only blocks, and run \
-             `fabkube repair PEER` for a peer that differs",
+            advice!(
+                "compare the values with {}, which reads only blocks, and run {} for a peer that \
+                 differs",
+                command::on_cluster("ledger state"),
+                command::on_cluster("repair PEER")
+            ),
         )
     } else {
-        NOT_DETERMINISTIC
+        not_deterministic
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::key::Key;
 use super::transaction::Summary;
+use fabkube_model::advice::Advice;
 use fabric_proto::ValidationCode;
 use serde::Serialize;
 
@@ -10,7 +11,7 @@ use serde::Serialize;
 #[serde(rename_all = "camelCase")]
 pub struct Explanation {
     pub message: String,
-    pub help: String,
+    pub help: Advice,
     /// The key that has changed, or whose policy is not met.
     pub key: Option<Key>,
     /// The earlier transaction that has won.
@@ -22,10 +23,10 @@ pub struct Explanation {
 }
 
 impl Explanation {
-    pub(super) fn new(message: impl Into<String>, help: &str) -> Self {
+    pub(super) fn new(message: impl Into<String>, help: impl Into<Advice>) -> Self {
         Self {
             message: message.into(),
-            help: help.to_owned(),
+            help: help.into(),
             ..Self::default()
         }
     }

@@ -4,17 +4,20 @@
 use super::Observed;
 use super::observed::Inventory;
 use super::record::Retirement;
-use super::status::Commands;
 use fabkube_generate::Revocations;
 use fabkube_generate::desired::{Desired, Key, Node, Org};
+use fabkube_model::advice::Advice;
 use fabkube_model::lock::{CaRotation, RotationStage};
-use fabkube_model::{Code, Problem};
+use fabkube_model::{Code, Problem, advice, command};
 use std::collections::BTreeSet;
 
 /// The remedy for older files. Applying them would complete the harm.
-pub fn remedy(commands: &Commands) -> String {
-    let deploy = commands.deploy();
-    format!("get the newest files, or undo the `git revert`, and run {deploy} with those")
+pub fn remedy() -> Advice {
+    let deploy = command::apply();
+    advice!(
+        "get the newest files, or undo the `git revert`, and run {} with those",
+        deploy
+    )
 }
 
 /// Why a plan refuses the files. A person can consent to undoing a revocation, and takes the stage
@@ -30,7 +33,7 @@ pub(super) fn refusal(desired: &Desired, inventory: &Inventory) -> Option<Proble
         "these files are older than the network, which has revoked or replaced keys of {} since",
         org.msp_id
     );
-    Some(Problem::new(Code::OutdatedFiles, message).help(remedy(&Commands::default())))
+    Some(Problem::new(Code::OutdatedFiles, message).help(remedy()))
 }
 
 impl Inventory {

@@ -2,8 +2,9 @@
 //! overwrites them with those of any project.
 
 use super::Observed;
-use super::status::Commands;
 use fabkube_generate::desired::{Desired, Key, Node};
+use fabkube_model::advice::Advice;
+use fabkube_model::{advice, command};
 use fabric_client::Error;
 
 /// What the marks of the volumes say about the files.
@@ -32,11 +33,11 @@ impl ForeignVolume {
         )
     }
 
-    pub(super) fn help(&self, commands: &Commands) -> String {
+    pub(super) fn help(&self) -> Advice {
         let Some(node) = &self.stray_node else {
-            return remedy(commands);
+            return remedy();
         };
-        format!(
+        advice!(
             "the other volumes match your files: restore the keys of `{node}` and its \
              organization; to give up its ledgers instead, see `fabkube explain teardown`"
         )
@@ -44,11 +45,11 @@ impl ForeignVolume {
 }
 
 /// Both ways out if the cluster has another network.
-pub(super) fn remedy(commands: &Commands) -> String {
-    format!(
+pub(super) fn remedy() -> Advice {
+    advice!(
         "to keep that network, deploy its own files again, or select another project with `-C` or \
          cluster with `--context`; to delete all its ledgers and start again, run {}",
-        commands.on_cluster("destroy --delete-volumes")
+        command::on_cluster("destroy --delete-volumes")
     )
 }
 

@@ -10,7 +10,7 @@ use crate::engine::{Agent, ClusterDriver, Journal, Loaded, Run, Volumes, summary
 use crate::reconcile::backup::Volume;
 use crate::reconcile::history::{Command, Entry, Outcome};
 use crate::reconcile::progress::{Consent, Ending, Progress};
-use crate::reconcile::status::{Cause, Commands, Health, Status};
+use crate::reconcile::status::{Cause, Health, Status};
 use fabkube_generate::desired::Mode;
 use fabkube_model::names;
 use rayon::prelude::*;
@@ -140,7 +140,6 @@ async fn apply(fake: &Fake) -> Exit {
         consent: &Consent::Only([].into()),
         timeout: TIMEOUT,
         begun: Instant::now(),
-        commands: &Commands::default(),
         report: &|_| {},
     };
     let ending = run
@@ -162,7 +161,6 @@ async fn status(fake: &Fake) -> Result<Status, String> {
     Ok(Status::new(
         &live.desired,
         &observed,
-        &Commands::default(),
         OffsetDateTime::now_utc(),
     ))
 }

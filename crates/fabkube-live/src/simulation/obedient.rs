@@ -6,7 +6,7 @@ use super::runs::Runner;
 use super::world::{Volume, World};
 use crate::reconcile::damage::{Cure, cures};
 use crate::reconcile::progress::Ending;
-use crate::reconcile::status::{Commands, Health, Status};
+use crate::reconcile::status::{Health, Status};
 use fabkube_model::Problem;
 use time::OffsetDateTime;
 
@@ -22,7 +22,7 @@ enum End {
 type Exit = Result<(), String>;
 
 fn help_of(problem: &Problem) -> String {
-    problem.help.clone().unwrap_or_default()
+    problem.help.clone().unwrap_or_default().without_options()
 }
 
 impl World {
@@ -31,10 +31,10 @@ impl World {
         let desired = self.desired();
         let observed = self.observe(&desired);
         let now = OffsetDateTime::UNIX_EPOCH;
-        let status = Status::new(&desired, &observed, &Commands::default(), now);
+        let status = Status::new(&desired, &observed, now);
         match status.health {
             Health::Healthy => Ok(()),
-            Health::Unhealthy | Health::Unknown => Err(status.problems[0].help.clone()),
+            Health::Unhealthy | Health::Unknown => Err(status.problems[0].help.without_options()),
         }
     }
 
@@ -46,7 +46,7 @@ impl World {
             Ending::Done => Ok(()),
             Ending::Refused(plan) => Err(help_of(&[plan.refusals, plan.obstacles].concat()[0])),
             Ending::Broken(findings) | Ending::TimedOut(_, findings) => {
-                Err(findings[0].help.clone())
+                Err(findings[0].help.without_options())
             }
             Ending::Unconfirmed(_) => Err("consent to the destructive steps".to_owned()),
             ending => panic!("{ending:?}"),

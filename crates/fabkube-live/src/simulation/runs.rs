@@ -8,7 +8,6 @@ use crate::cluster;
 use crate::engine::{Driver, Event, Objects, Run, StepError};
 use crate::reconcile::action::{Effect, Kind, Step};
 use crate::reconcile::progress::{self, Ending, Progress};
-use crate::reconcile::status::Commands;
 use crate::reconcile::{Observed, Plan, plan};
 use fabkube_generate::desired::{Desired, Mode};
 use std::cell::{Cell, RefCell};
@@ -150,7 +149,6 @@ impl World {
                 },
                 timeout: Duration::from_secs(15 * 60),
                 begun: Instant::now(),
-                commands: &Commands::default(),
                 report: &report,
             };
             run.converge(&mut Progress::default()).await.ok()

@@ -16,6 +16,8 @@ pub use near::{is_almost, near};
 pub use numbers::{count, first, minute, more, names_or, timestamp};
 pub use place::Place;
 
+use crate::advice::Advice;
+use crate::{advice, command};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::Path;
@@ -55,7 +57,7 @@ pub struct Problem {
     pub places: Vec<Place>,
     pub message: String,
     /// What to do about it.
-    pub help: Option<String>,
+    pub help: Option<Advice>,
     /// The line of the first place, if it may be shown. It is not escaped.
     pub excerpt: Option<String>,
 }
@@ -96,12 +98,13 @@ impl Problem {
     }
 
     /// Sets what to do about it.
-    pub fn help(mut self, help: impl Into<String>) -> Self {
+    pub fn help(mut self, help: impl Into<Advice>) -> Self {
         self.help = Some(help.into());
         self
     }
 }
 
+/// Displays its commands without the user's options.
 impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}[{}]: {}", self.severity, self.code, self.message)?;
@@ -109,6 +112,7 @@ impl fmt::Display for Problem {
             write!(f, "\n  {} {place}", if i == 0 { "-->" } else { "and" })?;
         }
         if let Some(help) = &self.help {
+            let help = help.without_options();
             write!(f, "\n  help: {}", help.replace('\n', "\n        "))?;
         }
         Ok(())
@@ -117,10 +121,12 @@ impl fmt::Display for Problem {
 
 /// The help for a conflict with something that keys, genesis blocks or the lock file have fixed.
 /// Only the user knows whether the network has run; `remedy` is for the case that it has.
-pub fn start_again_or(remedy: impl fmt::Display) -> String {
-    format!(
-        "if the network has never run, start again: `fabkube render --new-network`, with your \
-         usual options\nto keep the network, {remedy}"
+pub fn start_again_or(remedy: impl Into<Advice>) -> Advice {
+    advice!(
+        "if the network has never run, start again: {}, with your usual options\n\
+         to keep the network, {}",
+        command::fabkube("render --new-network"),
+        remedy.into()
     )
 }
 
@@ -190,7 +196,7 @@ impl Problems {
         code: Code,
         place: &Place,
         message: impl Into<String>,
-        help: impl Into<String>,
+        help: impl Into<Advice>,
     ) {
         self.push(Problem::new(code, message).at(place).help(help));
     }
@@ -201,7 +207,7 @@ impl Problems {
         code: Code,
         places: [&Place; 2],
         message: impl Into<String>,
-        help: impl Into<String>,
+        help: impl Into<Advice>,
     ) {
         let [place, related] = places;
         self.push(Problem::new(code, message).at(place).at(related).help(help));
@@ -235,10 +241,10 @@ impl Problems {
     }
 
     /// Adds a help text to the problems of a file that have none.
-    pub fn advise(&mut self, file: &Place, help: &str) {
+    pub fn advise(&mut self, file: &Place, help: &Advice) {
         for problem in &mut self.list {
             if problem.places.first().map(Place::name) == Some(file.name()) {
-                problem.help.get_or_insert_with(|| help.to_owned());
+                problem.help.get_or_insert_with(|| help.clone());
             }
         }
     }

@@ -5,6 +5,7 @@ use super::Lock;
 use crate::conflict::Conflict;
 use crate::diag::{Code, Place, Problem, Problems};
 use crate::yaml::{Ordered, Spanned};
+use crate::{advice, command};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -174,10 +175,13 @@ impl Merge {
         let message = format!(
             "merge conflict: one side has either begun or finished replacing a CA of `{org}`"
         );
-        Problem::new(Code::MergeSidesDisagree, message).at(&self.place).help(
-            "run `git checkout --conflict=diff3 fabkube.lock`, which adds what both sides began \
-             with, and then `fabkube render`",
-        )
+        Problem::new(Code::MergeSidesDisagree, message)
+            .at(&self.place)
+            .help(advice!(
+                "run `git checkout --conflict=diff3 fabkube.lock`, which adds what both sides \
+                 began with, and then {}",
+                command::fabkube("render")
+            ))
     }
 
     fn disagreement(&self, path: &[&str], values: &[&Value]) -> Problem {
@@ -204,9 +208,10 @@ impl Merge {
         let message = format!("merge conflict: {what}: {}", named.join(" and "));
         Problem::new(Code::MergeSidesDisagree, message)
             .at(&self.place)
-            .help(format!(
-                "keep the one that is deployed: {restore}delete only the line with the other value \
-             from fabkube.lock, and run `fabkube render`"
+            .help(advice!(
+                "keep the one that is deployed: {restore}delete only the line with the other \
+                 value from fabkube.lock, and run {}",
+                command::fabkube("render")
             ))
     }
 

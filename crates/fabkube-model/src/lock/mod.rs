@@ -6,6 +6,7 @@ mod merge;
 use crate::diag::{Code, Place, Problem, Problems, Stop, start_again_or};
 use crate::fs::{self, Dir, Mode, NamedPath};
 use crate::yaml::{self, Dialect, Rules};
+use crate::{advice, command};
 use merge::Merge;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -360,9 +361,11 @@ impl Lock {
         {
             if policy == LockPolicy::Use && !of_merge.has_errors() {
                 let message = "`fabkube.lock` has a merge conflict";
-                let help = "render your folder of manifests as usual, or run `fabkube render \
-                            >/dev/null`, and commit the result; previews, `--frozen` and `--check` \
-                            do not resolve it";
+                let help = advice!(
+                    "render your folder of manifests as usual, or run {}, and commit the result; \
+                     previews, `--frozen` and `--check` do not resolve it",
+                    command::fabkube("render >/dev/null")
+                );
                 problems.report_at(Code::GeneratedFileConflict, &merge.place, message, help);
             } else {
                 problems.append(of_merge);

@@ -4,6 +4,7 @@
 use super::{ExposedPort, Exposure, Listener, Network};
 use crate::diag::{Code, Place, Problems};
 use crate::lock::{Lock, NodePorts};
+use crate::{advice, command};
 use std::fmt;
 use std::path::Path;
 
@@ -96,9 +97,12 @@ impl Network {
                 "`{}` has no node port yet, and this command does not assign one",
                 new.name
             );
-            let help = "run `fabkube apply`, or `fabkube render` without `--frozen` or \
-                            `--check`, and commit fabkube.lock; or choose a port yourself with \
-                            `nodePort`, next to `type`";
+            let help = advice!(
+                "run {}, or {} without `--frozen` or `--check`, and commit fabkube.lock; or \
+                 choose a port yourself with `nodePort`, next to `type`",
+                command::apply(),
+                command::fabkube("render")
+            );
             problems.report_at(Code::PortNotAllocated, &new.place, message, help);
         }
     }

@@ -3,6 +3,7 @@
 use super::node::{Content, Node, Scalar, Style};
 use super::read::{Keys, Path, Rules, Unknown};
 use super::scalar::Resolved;
+use crate::advice::Advice;
 use crate::diag::{Code, Place, Problem, Problems, near};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -80,7 +81,7 @@ impl Context {
         self.push(path, |path| {
             let message = format!("{path} must be {expected}, but it is {found}");
             Problem {
-                help: help.clone(),
+                help: help.as_ref().map(Advice::from),
                 ..Problem::new(Code::WrongType, message).at(&node.place)
             }
         });

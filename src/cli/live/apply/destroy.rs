@@ -5,12 +5,13 @@ use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::live::ending::refuse;
 use crate::cli::live::user::confirm;
 use crate::cli::live::{ledger, live_args};
-use crate::cli::project_args::{ProjectArgs, quoted};
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::report::Reporter;
 use crate::cli::terminal::{ask, one_line};
 use crate::cli::{duration, report};
 use fabkube_generate::pipeline;
-use fabkube_live::{Commands, Live, Teardown, Volumes};
-use fabkube_model::{Code, Problem, count, first};
+use fabkube_live::{Live, Teardown, Volumes};
+use fabkube_model::{Code, Problem, advice, command, count, first};
 use std::path::Path;
 use std::time::Duration;
 
@@ -44,7 +45,7 @@ fn warn_of_rendered_namespaces(
         if named.contains(namespace.as_str()) || teardown.former_namespaces.contains(&namespace) {
             continue;
         }
-        let word = quoted(&namespace);
+        let word = command::quoted(&namespace);
         let old = one_line(&word);
         report::error(format!(
             "warning: the network was rendered for the namespace `{old}`, and may still run \
@@ -68,7 +69,6 @@ impl Args {
 
     async fn destroy(&self, live: &Live, args: &ProjectArgs) -> anyhow::Result<()> {
         let name = &live.desired.name;
-        let commands = live_args::commands(args, &live.cluster);
         let volumes = if self.delete_volumes {
             Volumes::Delete
         } else {
@@ -78,7 +78,7 @@ impl Args {
             .teardown(volumes)
             .await?
             .map_err(|refusal| refuse(args, &[refusal]))?;
-        self.warn(&teardown, name, &commands);
+        self.warn(&teardown, name, &args.reporter);
         warn_of_rendered_namespaces(live, &teardown, args)?;
         let objects = count(teardown.objects.len(), "object");
         let claims = count(teardown.claims.len(), "volume");
@@ -126,22 +126,22 @@ impl Args {
                 let _ = cache.remove(Path::new(""));
             }
         }
-        report::line(match volumes {
+        args.reporter.line(match volumes {
             Volumes::Delete => {
-                format!("deleted {objects} and {claims}; your keys stay in the project")
+                advice!("deleted {objects} and {claims}; your keys stay in the project")
             }
-            Volumes::Keep => format!(
+            Volumes::Keep => advice!(
                 "deleted {objects}; the ledgers are kept in {claims}: {} starts the network again \
                  with them, and {} deletes them",
-                commands.deploy(),
-                commands.on_cluster("destroy --delete-volumes")
+                command::apply(),
+                command::on_cluster("destroy --delete-volumes")
             ),
         });
         Ok(())
     }
 
     /// Says what may stay, and whether it is another network.
-    fn warn(&self, teardown: &Teardown, name: &str, commands: &Commands) {
+    fn warn(&self, teardown: &Teardown, name: &str, reporter: &Reporter) {
         if let Some(problem) = &teardown.other_network {
             report::error(format!(
                 "warning: this is not the network of your files: {}",
@@ -150,21 +150,22 @@ impl Args {
         }
         let selector = format!("app.kubernetes.io/part-of={name}");
         for namespace in &teardown.former_namespaces {
-            report::error(format!(
-                "warning: the network may have objects in the namespace `{namespace}`, which \
-                 stay because your files do not name it\n  help: list them with {} and {}",
-                commands.kubectl(namespace, &format!("get all,secrets -l {selector}")),
-                commands.kubectl(namespace, "get pvc")
+            reporter.error(advice!(
+                "warning: the network may have objects in the namespace `{namespace}`, which stay \
+                 because your files do not name it\n  \
+                 help: list them with {} and {}",
+                command::kubectl_in(namespace, &format!("get all,secrets -l {selector}")),
+                command::kubectl_in(namespace, "get pvc")
             ));
         }
         for copy in &teardown.copies {
             let delete = format!("delete {} {}", copy.kind.to_lowercase(), copy.key.name);
-            report::error(format!(
+            reporter.error(advice!(
                 "warning: the {} `{}` stays, because it was copied or created by hand\n  \
                  help: if you do not need it, delete it with {}",
                 copy.kind,
                 copy.key.qualified(),
-                commands.kubectl(&copy.key.namespace, &delete)
+                command::kubectl_in(&copy.key.namespace, &delete)
             ));
         }
         if !teardown.hidden_kinds.is_empty() {

@@ -6,10 +6,11 @@ use crate::cli::live::live_args;
 use crate::cli::live::user::Terminal;
 use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
+use crate::cli::report::Advised;
 use clap::ValueEnum;
 use fabkube_live::deploy::{self, Target};
 use fabkube_live::{Effect, Plan};
-use fabkube_model::Stop;
+use fabkube_model::{Stop, advice, command};
 use serde_json::json;
 
 #[derive(Debug, clap::Args)]
@@ -54,11 +55,14 @@ impl Args {
                 return Err(Stop::Reported.into());
             }
             let is_waiting = plan.steps.iter().any(|step| step.effect == Effect::Wait);
-            anyhow::ensure!(
-                !(self.check && is_waiting),
-                "not everything could be checked\n  \
-                 help: try again when the nodes work; `fabkube status` shows their problems"
-            );
+            if self.check && is_waiting {
+                return Err(Advised(advice!(
+                    "not everything could be checked\n  \
+                     help: try again when the nodes work; {} shows their problems",
+                    command::status()
+                ))
+                .into());
+            }
             printed
         }))
     }

@@ -3,7 +3,7 @@
 use super::text;
 use crate::cli::live::status;
 use crate::cli::progress::spinner;
-use crate::cli::report::Reporter;
+use crate::cli::report::{self, Reporter};
 use crate::cli::terminal::one_line;
 use fabkube_live::{Event, Step};
 use fabkube_model::{first, more};
@@ -74,8 +74,8 @@ impl Printer {
                 );
             }
             Event::Fault(finding) => {
-                let text = status::problem(&finding.clone().into_warning());
-                self.spinner.suspend(|| self.reporter.line(text.trimmed()));
+                let text = status::problem(&finding.clone().into_warning(), &self.reporter);
+                self.spinner.suspend(|| report::line(text.trimmed()));
             }
             Event::Waiting(reasons) => self.wait(&reasons),
         }

@@ -5,7 +5,8 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::one_line;
 use fabkube_generate::{Change, Review, Signable};
 use fabkube_live::deploy::Waiting;
-use fabkube_model::first;
+use fabkube_model::advice::Advice;
+use fabkube_model::{advice, command, first};
 use std::path::PathBuf;
 
 /// Reads the files, and joins the signatures of those with the same update.
@@ -66,8 +67,8 @@ pub(crate) fn text(proposal: &Signable, review: &Review) -> String {
     lines.collect::<String>() + "\n"
 }
 
-/// What to do with the files.
-pub(crate) fn help(waiting: &[Waiting]) -> String {
+/// What to do with the files, line by line.
+pub(crate) fn help(waiting: &[Waiting]) -> Vec<Advice> {
     let mut lines = Vec::new();
     for proposal in waiting {
         let name = proposal.file.file_name().unwrap_or_default().display();
@@ -75,18 +76,19 @@ pub(crate) fn help(waiting: &[Waiting]) -> String {
         let companies = &proposal.missing - &proposal.own;
         if !companies.is_empty() {
             let others = one_line(&first(10, companies.iter()));
-            lines.push(format!(
+            lines.push(advice!(
                 "send `{file}` to {others}, who sign it with `fabkube apply --proposal {name}`"
             ));
         }
         // `apply` needs the keys of `Admin` and of the nodes, which a colleague should not have.
         for msp_id in &proposal.own {
-            lines.push(format!(
+            lines.push(advice!(
                 "send `{file}` to another administrator of {msp_id}, who signs it with `fabkube \
                  channel sign {name} --msp-id {msp_id} --msp-dir THEIR_MSP_FOLDER`; when you have \
-                 it back, run `fabkube apply --proposal {name}`"
+                 it back, run {}",
+                command::on_cluster(format!("apply --proposal {name}"))
             ));
         }
     }
-    lines.join("\n  help: ")
+    lines
 }

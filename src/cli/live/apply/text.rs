@@ -1,6 +1,6 @@
 //! A plan as text and as Markdown.
 
-use crate::cli::report;
+use crate::cli::report::{self, Reporter};
 use crate::cli::terminal::{self, Text, one_line};
 use anstyle::{AnsiColor, Style};
 use fabkube_live::{Action, Effect, Plan, Step};
@@ -41,10 +41,10 @@ pub(crate) fn text(plan: &Plan, heading: &str) -> Text {
 }
 
 /// The steps and the problems without colors. The first character of a line shows its kind.
-pub(crate) fn lines(plan: &Plan) -> String {
+pub(crate) fn lines(plan: &Plan, reporter: &Reporter) -> String {
     let mut lines = steps(&visible(plan)).to_string();
     for problem in plan.refusals.iter().chain(&plan.obstacles) {
-        let _ = writeln!(lines, "! {}", report::in_color(problem));
+        let _ = writeln!(lines, "! {}", report::in_color(problem, reporter));
     }
     lines
 }
@@ -52,7 +52,8 @@ pub(crate) fn lines(plan: &Plan) -> String {
 /// GitHub and GitLab color the lines of a `diff` block by their first character.
 pub(crate) fn markdown(plan: &Plan, heading: &str) -> String {
     let mut text = format!("### fabkube plan: {}\n\n{heading}\n", summary(plan));
-    let lines = lines(plan);
+    // Comments are public, and the options of CI can hold passwords.
+    let lines = lines(plan, &Reporter::default());
     if !lines.is_empty() {
         // Others control some of these texts, and must not be able to end the block.
         let _ = write!(text, "\n```diff\n{}```\n", lines.replace("```", "'''"));

@@ -8,7 +8,9 @@ use fabkube_generate::desired::Key;
 use fabkube_generate::pipeline::LocalUser;
 use fabkube_live::cluster::{Cluster, Relay, RelayEvent};
 use fabkube_model::addresses::port;
-use fabkube_model::{ChaincodeServer, Code, LOCALHOST, Place, Problems, Stop, names, names_or};
+use fabkube_model::{
+    ChaincodeServer, Code, LOCALHOST, Place, Problems, Stop, advice, command, names, names_or,
+};
 use futures_util::FutureExt;
 use futures_util::future::join_all;
 
@@ -56,9 +58,10 @@ impl<'a> Debugged<'a> {
         let (message, help) = match servers[..] {
             [first, ..] if first.tls.is_some() => (
                 "chaincodes with TLS cannot be debugged".to_owned(),
-                "write `chaincode: {tls: {enabled: false}}` in values.yaml, and run `fabkube \
-                 apply`"
-                    .to_owned(),
+                advice!(
+                    "write `chaincode: {{tls: {{enabled: false}}}}` in values.yaml, and run {}",
+                    command::apply()
+                ),
             ),
             [first, ..] if servers.iter().all(|server| server.version == first.version) => {
                 let relays = servers.iter().map(|server| Relay {
@@ -87,7 +90,8 @@ impl<'a> Debugged<'a> {
                         "use `--debug` with one of",
                         &known,
                         "select an organization that runs it with `--org`",
-                    ),
+                    )
+                    .into(),
                 )
             }
         };
@@ -172,9 +176,10 @@ impl<'a> Debugged<'a> {
         for (relay, replaced) in diverted {
             match replaced {
                 Some(replaced) => cluster.restore(relay, &replaced).await?,
-                None => messages.reporter.next(&[format!(
-                    "an earlier `connect` has replaced `{}`: run `fabkube apply` to start it again",
-                    relay.server
+                None => messages.reporter.next(&[advice!(
+                    "an earlier `connect` has replaced `{}`: run {} to start it again",
+                    relay.server,
+                    command::apply()
                 )]),
             }
         }

@@ -13,7 +13,7 @@ use anyhow::{Context, bail};
 use debug::{Debugged, Wanted};
 use fabkube_generate::pipeline::WantedUser;
 use fabkube_live::cluster::{Cluster, Tunnel};
-use fabkube_model::{Forward, LOCALHOST, Network};
+use fabkube_model::{Forward, LOCALHOST, Network, advice, command};
 use futures_util::future::join_all;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -78,10 +78,12 @@ impl Args {
                 Some(&network.name)
             };
             if let Some(name) = missing {
-                let deploy = live_args::commands(args, &cluster).deploy();
-                report::error(format!(
-                    "error: `{name}` does not run in the cluster `{}`\n  help: run {deploy}",
-                    cluster.context
+                let deploy = command::apply();
+                args.reporter.error(advice!(
+                    "error: `{name}` does not run in the cluster `{}`\n  \
+                     help: run {}",
+                    cluster.context,
+                    deploy
                 ));
                 bail!(Exit(1));
             }

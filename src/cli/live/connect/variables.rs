@@ -1,7 +1,7 @@
 //! The variables with which programs find the forwarded ports and the user's keys.
 
-use crate::cli::project_args::quoted;
 use fabkube_generate::pipeline::LocalUser;
+use fabkube_model::command::quoted;
 use fabkube_model::{Forward, LOCALHOST, Role, Tls};
 use std::path::Path;
 

@@ -6,6 +6,7 @@ use super::live_args::CallerArgs;
 use crate::cli::formats::TextOrJson;
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
+use crate::cli::report::Advised;
 use crate::cli::terminal::one_line;
 use crate::cli::{print, report};
 use anyhow::{anyhow, bail};
@@ -13,7 +14,7 @@ use clap::Subcommand;
 use fabkube_live::ledger::{self, Index, Ledger, Selection, Summary};
 use fabkube_live::{Caller, Live, Peers};
 use fabkube_model::fs::Dir;
-use fabkube_model::{Code, Problem, Stop, names_or};
+use fabkube_model::{Code, Problem, Stop, advice, command};
 use fabric_proto::common::Block;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
@@ -125,7 +126,7 @@ impl Command {
                     .await
                     .map_err(explained)?;
                 match common.output {
-                    TextOrJson::Text => print(text::transaction(&found)),
+                    TextOrJson::Text => print(text::transaction(&found, &project.reporter)),
                     TextOrJson::Json => print(serde_json::to_string_pretty(&found)? + "\n"),
                 }
             }),
@@ -241,12 +242,12 @@ fn unknown(what: &str, name: &str, known: &[String]) -> Problem {
     let mut known: Vec<_> = known.iter().map(String::as_str).collect();
     known.sort_unstable();
     known.dedup();
-    let without_names = "`fabkube status` lists the chaincodes";
-    Problem::new(Code::UnknownName, format!("unknown {what} `{name}`")).help(names_or(
-        "use one of",
-        &known,
-        without_names,
-    ))
+    let help = if known.is_empty() {
+        advice!("{} lists the chaincodes", command::status())
+    } else {
+        advice!("use one of `{}`", known.join("`, `"))
+    };
+    Problem::new(Code::UnknownName, format!("unknown {what} `{name}`")).help(help)
 }
 
 /// Reads the index of the caller's ledger, and warns if it lacks anything.
@@ -259,8 +260,10 @@ async fn indexed<T>(
     let found = open(caller)?.indexed(&Bar::new(), read).await;
     let (value, first, doubt) = found.map_err(explained)?;
     if let Some(doubt) = doubt {
-        project.reporter.error(format!(
-            "warning: {doubt}\n  help: ask the chaincode with `fabkube chaincode query`"
+        project.reporter.error(advice!(
+            "warning: {doubt}\n  \
+             help: ask the chaincode with {}",
+            command::on_cluster("chaincode query")
         ));
     }
     if first > 0 {
@@ -276,8 +279,10 @@ async fn indexed<T>(
 pub(super) fn open(caller: Caller) -> anyhow::Result<Ledger<Peers>> {
     if !caller.has_peers() {
         let message = format!("`{}` has no peers in `{}`", caller.org, caller.channel);
-        let help = "use `--org` with an organization that has peers; `fabkube ledger blocks` also \
-                    reads from orderers";
+        let help = advice!(
+            "use `--org` with an organization that has peers; {} also reads from orderers",
+            command::on_cluster("ledger blocks")
+        );
         bail!(Stop::from(
             Problem::new(Code::UnknownName, message).help(help)
         ));
@@ -309,10 +314,15 @@ pub(super) fn explained(error: ledger::Error) -> anyhow::Error {
     match error {
         ledger::Error::Peer(failure) => failure.into(),
         ledger::Error::Unknown(_) => {
-            let help = "`fabkube ledger blocks` lists the newest transactions";
+            let help = advice!(
+                "{} lists the newest transactions",
+                command::on_cluster("ledger blocks")
+            );
             Stop::from(Problem::new(Code::UnknownName, text).help(help)).into()
         }
-        ledger::Error::BrokenChain(_) => anyhow!("{text}\n  help: run `fabkube status`"),
+        ledger::Error::BrokenChain(_) => {
+            Advised(advice!("{text}\n  help: run {}", command::status())).into()
+        }
         ledger::Error::Index(_) | ledger::Error::DamagedIndex | ledger::Error::Cache(_) => {
             anyhow!("{text}\n  help: set `XDG_CACHE_HOME` to a writable folder with free space")
         }

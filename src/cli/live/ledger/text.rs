@@ -1,6 +1,7 @@
 //! Transactions and keys for a terminal. All their text comes from others, so each piece stays on
 //! one line.
 
+use crate::cli::report::Reporter;
 use crate::cli::table::Table;
 use crate::cli::terminal::{self, one_line};
 use fabkube_live::ledger::{Change, Entry, Explanation, Summary, Transaction, Value};
@@ -106,7 +107,7 @@ pub(crate) fn history(changes: &[Change]) -> String {
 }
 
 /// Indented lines: the reason, its facts, and the remedy.
-pub(crate) fn explanation(explanation: &Explanation) -> String {
+pub(crate) fn explanation(explanation: &Explanation, reporter: &Reporter) -> String {
     let mut lines = vec![explanation.message.clone()];
     if let Some(winner) = &explanation.winner {
         lines.push(format!("the other transaction: {}", winner.id));
@@ -121,18 +122,20 @@ pub(crate) fn explanation(explanation: &Explanation) -> String {
         let missing = first(10, explanation.missing.iter());
         lines.push(format!("not endorsed by: {missing}"));
     }
-    lines.push(format!("help: {}", explanation.help));
+    lines.push(format!("help: {}", reporter.write(&explanation.help)));
     indented(&lines)
 }
 
-pub(crate) fn transaction(transaction: &Transaction) -> String {
+pub(crate) fn transaction(transaction: &Transaction, reporter: &Reporter) -> String {
     let summary = &transaction.summary;
     let name = match summary.id.as_str() {
         "" => summary.label(),
         id => one_line(id),
     };
     let mut text = format!("transaction {name:.200}: {}\n", summary.validity);
-    text.extend(transaction.explanation.iter().map(explanation));
+    if let Some(found) = &transaction.explanation {
+        text += &explanation(found, reporter);
+    }
     if summary.is_unreadable {
         text += "  fabkube cannot read all of it, so it may have done more than this shows\n";
     }

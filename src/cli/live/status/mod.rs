@@ -14,7 +14,7 @@ use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{duration, print};
 use anyhow::anyhow;
 use fabkube_generate::desired::Desired;
-use fabkube_live::{Commands, Health, Live, Status, cluster, deploy};
+use fabkube_live::{Health, Live, Status, cluster, deploy};
 use fabkube_model::watch::Watch;
 use fabkube_model::{Stop, clock};
 use serde::Serialize;
@@ -52,7 +52,6 @@ struct Monitor {
     live: Live,
     /// With `--wait`: the files that the network must have.
     rendered: Option<Desired>,
-    commands: Commands,
     reporter: Reporter,
     format: TextOrJson,
 }
@@ -76,7 +75,6 @@ impl Args {
         let rendered = self.wait.then(|| self.render(project)).transpose()?;
         self.cluster.access(&network).run(project, async |cluster| {
             let monitor = Monitor {
-                commands: live_args::commands(project, &cluster),
                 live: Live::new(desired, wallets, cluster),
                 rendered,
                 format: self.output,
@@ -105,21 +103,32 @@ impl Args {
     }
 }
 
-pub(super) async fn current(live: &Live, commands: &Commands) -> Result<Status, cluster::Error> {
+pub(super) async fn current(live: &Live, reporter: &Reporter) -> Result<Status, cluster::Error> {
     let observed = live.examine().await?;
     let now = clock::now();
-    Ok(Status::new(&live.desired, &observed, commands, now))
+    Ok(with_options(
+        Status::new(&live.desired, &observed, now),
+        reporter,
+    ))
+}
+
+/// Writes the user's options into the remedies, so that JSON and the web page have them, too.
+fn with_options(mut status: Status, reporter: &Reporter) -> Status {
+    for finding in &mut status.problems {
+        finding.help = reporter.write(&finding.help).into();
+    }
+    status
 }
 
 impl Monitor {
     async fn status(&self) -> Result<Status, cluster::Error> {
         let observed = self.live.examine().await?;
         let now = clock::now();
-        let mut status = Status::new(&self.live.desired, &observed, &self.commands, now);
+        let mut status = Status::new(&self.live.desired, &observed, now);
         if let Some(rendered) = &self.rendered {
-            status.require_files(rendered, &observed, &self.commands);
+            status.require_files(rendered, &observed);
         }
-        Ok(status)
+        Ok(with_options(status, &self.reporter))
     }
 
     /// The next status. A cluster that has answered before may come back.
@@ -190,7 +199,7 @@ impl Monitor {
 
         let context = &self.live.cluster.context;
         Ok(match self.format {
-            TextOrJson::Text => text::text(status, context),
+            TextOrJson::Text => text::text(status, context, &self.reporter),
             TextOrJson::Json => {
                 (serde_json::to_string_pretty(&Json { context, status })? + "\n").into()
             }

@@ -1,5 +1,6 @@
 //! The status for people: problems first, then a table each of nodes, channels and chaincodes.
 
+use crate::cli::report::Reporter;
 use crate::cli::table::Table;
 use crate::cli::terminal::{self, Text, one_line};
 use anstyle::AnsiColor;
@@ -14,7 +15,7 @@ const MOST_NODES: usize = 16;
 /// With more channels, a node's row only names those in which it is behind.
 const MOST_CHANNELS: usize = 4;
 
-pub(super) fn text(status: &Status, context: &str) -> Text {
+pub(super) fn text(status: &Status, context: &str, reporter: &Reporter) -> Text {
     let health = match status.health {
         Health::Healthy => paint(AnsiColor::Green, "healthy"),
         Health::Unhealthy => paint(AnsiColor::Red, "not healthy"),
@@ -26,7 +27,7 @@ pub(super) fn text(status: &Status, context: &str) -> Text {
         .push(format!(" (context {context}, namespace {namespaces})\n"));
 
     for finding in &status.problems {
-        text.push("\n").push(problem(finding));
+        text.push("\n").push(problem(finding, reporter));
     }
     let mut text = text.wrapped(terminal::width());
     let tables = [nodes(status), channels(status), chaincodes(status)];
@@ -46,7 +47,7 @@ pub(crate) fn headline(finding: &Finding) -> String {
 }
 
 /// A finding with its details and its remedy.
-pub(crate) fn problem(finding: &Finding) -> Text {
+pub(crate) fn problem(finding: &Finding, reporter: &Reporter) -> Text {
     let mut text = match finding.severity {
         Severity::Error => paint(AnsiColor::Red, "error"),
         Severity::Unknown => paint(AnsiColor::Yellow, "unknown"),
@@ -57,7 +58,7 @@ pub(crate) fn problem(finding: &Finding) -> Text {
         details += &format!("  | {:.800}\n", one_line(line));
     }
     let headline = headline(finding);
-    let help = one_line(&finding.help);
+    let help = one_line(&reporter.write(&finding.help));
     text.push(format!(": {headline}\n{details}  help: {help}\n"));
     text
 }

@@ -4,7 +4,8 @@
 use crate::crypto::{Certificate, MspFolder, OuConfig};
 use fabkube_model::{
     Channel, Code, Consenter, MemberOrg, MspVersion, Network, NodeOus, Org, OrgKind, Policy,
-    PrincipalRole, Problem, Problems, Rule, Stop, Store, start_again_or, take_definitions,
+    PrincipalRole, Problem, Problems, Rule, Stop, Store, advice, command, start_again_or,
+    take_definitions,
 };
 use fabric_proto::msp::MspConfig;
 use std::path::Path;
@@ -172,22 +173,23 @@ pub(super) fn check_policies(
         .org()
         .is_some_and(|id| network.org(id).node_ous == NodeOus::On);
     let help = if !reads_roles {
-        "add `Capabilities: {V2_0: true}` to the profile and to its Orderer and Application \
-         sections; for Fabric 1.4, write `V1_4_2`"
-            .to_owned()
+        advice!(
+            "add `Capabilities: {{V2_0: true}}` to the profile and to its Orderer and Application \
+             sections; for Fabric 1.4, write `V1_4_2`"
+        )
     } else if !have_keys {
         let whose = match locked_out.len() {
             1 => "this org",
             _ => "these orgs",
         };
-        format!("set `EnableNodeOUs: true` for {whose} in crypto-config.yaml")
+        advice!("set `EnableNodeOUs: true` for {whose} in crypto-config.yaml")
     } else if gets_roles {
-        start_again_or(
-            "add roles to the certificates: `fabkube crypto renew --node-ous` (`fabkube explain \
-             keys`)",
-        )
+        start_again_or(advice!(
+            "add roles to the certificates: {} (`fabkube explain keys`)",
+            command::fabkube("crypto renew --node-ous")
+        ))
     } else {
-        format!(
+        advice!(
             "require members instead of roles in their policies: `Rule: \"OR('{}.member')\"`",
             first.msp_id
         )

@@ -8,6 +8,7 @@ use crate::crypto::{key_fingerprint, only_certificates};
 use fabkube_model::fs::{self, Dir};
 use fabkube_model::{
     BftConsenter, BftOptions, CertificateSource, Code, Consensus, Consenter, Place, Problems, Stop,
+    advice, command,
 };
 use fabric_proto::orderer::{ConsensusType, RaftConsenter, RaftMetadata, RaftOptions};
 use fabric_proto::smartbft::{self, Orderers};
@@ -151,12 +152,14 @@ pub(super) fn certificate_file(
         }
         Some(_) => return Ok(bytes.and_then(only_certificates)),
     };
-    let help = "the path is relative to the folder of configtx.yaml. If your network runs the \
-                consenter, add it to crypto-config.yaml, and end the path with \
-                `ordererOrganizations/<Domain>/orderers/<node>/tls/server.crt` (for `Identity`: \
-                `…/<node>/msp/signcerts/<node>-cert.pem`): fabkube then generates the certificate. \
-                If another company runs it, import the file that it exported: `fabkube import \
-                FILE`";
+    let help = advice!(
+        "the path is relative to the folder of configtx.yaml. If your network runs the consenter, \
+         add it to crypto-config.yaml, and end the path with \
+         `ordererOrganizations/<Domain>/orderers/<node>/tls/server.crt` (for `Identity`: \
+         `…/<node>/msp/signcerts/<node>-cert.pem`): fabkube then generates the certificate. If \
+         another company runs it, import the file that it exported: {}",
+        command::fabkube("import FILE")
+    );
     problems.report_at(Code::MissingCertificate, place, message, help);
     Ok(None)
 }

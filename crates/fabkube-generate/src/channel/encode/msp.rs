@@ -5,7 +5,7 @@ use super::input::Encoding;
 use crate::channel::file::if_file;
 use crate::crypto::{self, MspFolder, NodeOus, OuConfig, OuIdentifier, PemFile};
 use fabkube_model::fs::Dir;
-use fabkube_model::{Code, MemberOrg, MspSource, Place, Problem, Problems, Stop};
+use fabkube_model::{Code, MemberOrg, MspSource, Place, Problem, Problems, Stop, advice, command};
 use fabric_proto::msp::{
     FabricCryptoConfig, FabricMspConfig, FabricNodeOus, FabricOuIdentifier, IdemixMspConfig,
     MSP_FABRIC, MSP_IDEMIX, MspConfig,
@@ -97,12 +97,13 @@ pub(super) fn msp_config(
 ) -> Result<MspConfig, Stop> {
     let opened = Dir::anywhere(dir)?;
     if !opened.is_dir(Path::new(""))? {
-        problems.push(no_msp_folder(org, dir).help(
+        problems.push(no_msp_folder(org, dir).help(advice!(
             "`MSPDir` is relative to the folder of configtx.yaml. If another company runs the \
-             org, import the file that it exported: `fabkube import FILE`. If the org is in \
-             crypto-config.yaml, end the path with `peerOrganizations/<Domain>/msp` or \
+             org, import the file that it exported: {}. If the org is in crypto-config.yaml, end \
+             the path with `peerOrganizations/<Domain>/msp` or \
              `ordererOrganizations/<Domain>/msp`, and fabkube generates the folder",
-        ));
+            command::fabkube("import FILE")
+        )));
         return Ok(MspConfig::default());
     }
     let folder = MspFolder::elsewhere(dir, problems)?;

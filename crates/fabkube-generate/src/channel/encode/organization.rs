@@ -7,7 +7,9 @@ use super::msp::no_msp_folder;
 use crate::channel::inspect::json;
 use crate::crypto::PublicMaterial;
 use fabkube_model::fs::{Dir, NamedPath};
-use fabkube_model::{MemberOrg, MspSource, Network, Problems, StandaloneOrg, Stop};
+use fabkube_model::{
+    MemberOrg, MspSource, Network, Problems, StandaloneOrg, Stop, advice, command,
+};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::schema::Major;
 use prost::Message;
@@ -61,7 +63,10 @@ fn in_folder(
         let dir = keys.join(network.org(id).dir()).join("msp");
         if !Dir::named(&dir)?.is_dir(Path::new(""))? {
             let problem = no_msp_folder(&org, &dir);
-            problems.push(problem.help("run `fabkube crypto generate` to generate it"));
+            problems.push(problem.help(advice!(
+                "run {} to generate it",
+                command::fabkube("crypto generate")
+            )));
             return Err(Stop::Reported);
         }
         org.msp = MspSource::Folder(dir.to_path_buf());

@@ -10,7 +10,9 @@ use crate::channel::encode::input::{AddressForm, Encoding};
 use crate::crypto::PublicMaterial;
 use fabkube_model::fs::Mode;
 use fabkube_model::lock::{ChannelLock, Lock};
-use fabkube_model::{Channel, Code, Network, Problem, Problems, Stop, Store, start_again_or};
+use fabkube_model::{
+    Channel, Code, Network, Problem, Problems, Stop, Store, advice, command, start_again_or,
+};
 use std::path::Path;
 
 /// The stored genesis blocks of a network.
@@ -112,9 +114,10 @@ fn may_run(channel: &Channel, system: &str, store: &Store) -> Problem {
     );
     Problem::new(Code::ChannelMayRun, message)
         .at(&channel.place)
-        .help(start_again_or(format!(
-            "fetch the genesis block with `fabkube channel fetch 0 --channel {name} -o {file}`; if \
-             the channel is new, run `fabkube channel genesis --replace --channel {name}`"
+        .help(start_again_or(advice!(
+            "fetch the genesis block with {}; if the channel is new, run {}",
+            command::on_cluster(format!("channel fetch 0 --channel {name} -o {file}")),
+            command::fabkube(format!("channel genesis --replace --channel {name}"))
         )))
 }
 

@@ -2,7 +2,7 @@
 //! only one of them must create it.
 
 use super::history::History;
-use fabkube_model::{Channel, Code, MspSource, Network, Problems};
+use fabkube_model::{Channel, Code, MspSource, Network, Problems, advice, command};
 
 /// Reports channels with external members that have no block yet: a block created here could start
 /// a second channel beside theirs.
@@ -20,10 +20,14 @@ pub(crate) fn check_founder(channel: &Channel, problems: &mut Problems) {
              automatically",
             channel.name
         );
-        let help = "if another company has created the channel, import its file: `fabkube import \
-                    FILE`; if nobody has created it yet, run `fabkube apply --found` or `fabkube \
-                    channel genesis --found`, and send the output of `fabkube export` to the \
-                    others";
+        let help = advice!(
+            "if another company has created the channel, import its file: {}; if nobody has \
+             created it yet, run {} or {}, and send the output of {} to the others",
+            command::fabkube("import FILE"),
+            command::on_cluster("apply --found"),
+            command::fabkube("channel genesis --found"),
+            command::fabkube("export")
+        );
         problems.report_at(Code::MissingSharedBlock, &channel.place, message, help);
     }
 }

@@ -9,7 +9,7 @@ use crate::crypto::{ConsenterKeyKind, KeyInBlock, OrgInBlock, key_fingerprint};
 use fabkube_model::lock::{ChannelLock, Lock, OrdererStates};
 use fabkube_model::{
     Channel, Code, CreatedBy, HostPort, Network, Place, Problem, Problems, Role, SYSTEM_BLOCK,
-    Stop, Store, start_again_or,
+    Stop, Store, advice, command, start_again_or,
 };
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -41,8 +41,12 @@ impl History {
                 channel.name,
                 store.path(channel.file().as_ref()).display()
             );
-            let help = "run `fabkube apply`, or `fabkube render` without `--frozen` or `--check` \
-                        to create it, and keep a backup of the file";
+            let help = advice!(
+                "run {}, or {} without `--frozen` or `--check` to create it, and keep a backup of \
+                 the file",
+                command::apply(),
+                command::fabkube("render")
+            );
             problems.report_at(Code::MissingBlock, &channel.place, message, help);
         }
     }
@@ -133,9 +137,10 @@ fn lost(channel: &Channel, path: &Path) -> Problem {
         "`{path}` was not found, but `fabkube.lock` lists it as the genesis block of channel \
          `{name}`"
     );
-    let help = format!(
-        "restore this file from git, or fetch it from the running channel: `fabkube channel fetch \
-         0 --channel {name} -o {path}`; if it is in another folder, add `--artifacts-dir DIR`"
+    let help = advice!(
+        "restore this file from git, or fetch it from the running channel: {}; if it is in \
+         another folder, add `--artifacts-dir DIR`",
+        command::on_cluster(format!("channel fetch 0 --channel {name} -o {path}"))
     );
     Problem::new(Code::BlocksElsewhere, message)
         .at(&channel.place)
@@ -167,10 +172,11 @@ fn stored(
         problems.report_at(Code::ChangedBlock, &at, message, start_again_or(help));
         return None;
     }
-    let help = format!(
+    let help = advice!(
         "replace this file with the genesis block of channel `{}`; if the channel is new, delete \
-         the file, and `fabkube render` creates the block",
-        channel.name
+         the file, and {} creates the block",
+        channel.name,
+        command::fabkube("render")
     );
     match block::read(&bytes) {
         Ok(block) if block.channel_id == channel.name => Some(Stored {

@@ -4,7 +4,7 @@ use crate::channel::config::block;
 use crate::channel::config::trial::{Known, Objections, Places, objections};
 use crate::channel::file::file_bytes;
 use fabkube_model::fs::NamedPath;
-use fabkube_model::{Code, Place, Problems, Stop};
+use fabkube_model::{Code, Place, Problems, Stop, advice, command};
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::configuration::Capabilities;
 use fabric_proto::orderer::ConsensusType;
@@ -67,8 +67,10 @@ impl Current {
             }),
             Err(reason) => {
                 let message = format!("this is not a config block: {reason}");
-                let help = "fetch the channel's latest config block: `fabkube channel fetch \
-                            config --channel CHANNEL -o FILE`";
+                let help = advice!(
+                    "fetch the channel's latest config block: {}",
+                    command::on_cluster("channel fetch config --channel CHANNEL -o FILE")
+                );
                 problems.report_at(Code::NotAChannelConfig, &place, message, help);
                 Err(Stop::Reported)
             }

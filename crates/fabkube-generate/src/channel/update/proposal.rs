@@ -11,7 +11,7 @@ use crate::channel::config::orgs::{all_orgs, msp_of, msp_version};
 use crate::channel::config::policy::required;
 use crate::channel::config::trial::{Known, objections};
 use crate::crypto::{Certificate, ChannelMsp};
-use fabkube_model::{Code, PrincipalRole, Problem, Problems, Rule, alike_msp_ids};
+use fabkube_model::{Code, PrincipalRole, Problem, Problems, Rule, advice, alike_msp_ids, command};
 use fabric_proto::configtx::ConfigGroup;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -132,9 +132,14 @@ impl Wanted {
         let doubt = found.fatal.or_else(|| found.doubts.into_values().next())?;
         let channel = &update.channel;
         let message = format!("if `{channel}` is as in your files, then afterwards {doubt}");
-        Some(Problem::new(Code::MayBreakChannel, message).at(&update.place).help(
-            "before you pass it on, try it on the running channel: `fabkube plan --proposal FILE`",
-        ))
+        Some(
+            Problem::new(Code::MayBreakChannel, message)
+                .at(&update.place)
+                .help(advice!(
+                    "before you pass it on, try it on the running channel: {}",
+                    command::on_cluster("plan --proposal FILE")
+                )),
+        )
     }
 }
 

@@ -11,7 +11,7 @@ use crate::channel::config::policy::{commit_policy, implicit_collection_policies
 use crate::channel::inspect::json;
 use crate::channel::inspect::summary::{Facts, REVOKED, digest, is_revocation, recorded_msp};
 use crate::crypto::{MspFolder, Revocations, Trusted, key_fingerprint};
-use fabkube_model::{Code, Problem, Problems, Rule};
+use fabkube_model::{Code, Problem, Problems, Rule, advice, command};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::smartbft::Consenter;
 use serde::{Deserialize, Serialize};
@@ -279,8 +279,10 @@ impl Current {
                 && new.lacks_revocations_of(old)
             {
                 let message = format!("the update would undo a revocation of `{}`", old.fact("ID"));
-                let help = "get the newest files of its folder `msp/crls`; to undo the \
-                            revocation, run `fabkube apply`";
+                let help = advice!(
+                    "get the newest files of its folder `msp/crls`; to undo the revocation, run {}",
+                    command::apply()
+                );
                 problems.report_at(Code::UndoesRevocation, &self.place, message, help);
             }
         }

@@ -11,7 +11,7 @@ use crate::channel::file::file_bytes;
 use crate::channel::inspect::inspection::Inspection;
 use crate::crypto::SigningIdentity;
 use fabkube_model::fs::NamedPath;
-use fabkube_model::{Code, Place, Problems, Stop, alike_msp_ids, guard};
+use fabkube_model::{Code, Place, Problems, Stop, advice, alike_msp_ids, command, guard};
 use fabric_proto::common::{Envelope, SignatureHeader};
 use fabric_proto::configtx::{ConfigSignature, ConfigUpdate, ConfigUpdateEnvelope};
 use fabric_proto::msp::SerializedIdentity;
@@ -40,8 +40,10 @@ impl Signable {
     pub fn from_bytes(bytes: &[u8], place: Place, problems: &mut Problems) -> Result<Self, Stop> {
         let Some(found) = update_file::read(bytes) else {
             let message = "this is not a config update";
-            let help = "create one with `fabkube channel update -o update.pb`, or use a binary \
-                        file from configtxlator or `peer`";
+            let help = advice!(
+                "create one with {}, or use a binary file from configtxlator or `peer`",
+                command::fabkube("channel update -o update.pb")
+            );
             problems.report_at(Code::NotAConfigUpdate, &place, message, help);
             return Err(Stop::Reported);
         };
@@ -161,8 +163,10 @@ impl Signable {
                 let message = format!(
                     "the update requires roles in certificates, but `{common_name}` has none"
                 );
-                let help = "first deploy the renewed certificates: `fabkube render | kubectl \
-                            apply -f -`";
+                let help = advice!(
+                    "first deploy the renewed certificates: {}",
+                    command::pipe("render")
+                );
                 problems.report_at(Code::RefusedIdentity, &self.place, message, help);
             }
         }

@@ -15,7 +15,8 @@ use crate::channel::encode::known::known;
 use crate::crypto::{Certificate, MspFolder, OwnCertificates, Usage};
 use fabkube_model::yaml::Mapping;
 use fabkube_model::{
-    Channel, Code, CreatedBy, Network, Place, Problem, Problems, Role, Severity, Stop,
+    Channel, Code, CreatedBy, Network, Place, Problem, Problems, Role, Severity, Stop, advice,
+    command,
 };
 use fabric_proto::configtx::ConfigGroup;
 use prost::Message;
@@ -317,8 +318,11 @@ impl Wanted {
                 "the update cannot add {unknown} to channel `{channel}`: your files do not \
                  contain its certificates"
             );
-            let help = "correct their path in configtx.yaml, or import the organization's file \
-                        with `fabkube import FILE`, and remove `SkipAsForeign` if it is set";
+            let help = advice!(
+                "correct their path in configtx.yaml, or import the organization's file with {}, \
+                 and remove `SkipAsForeign` if it is set",
+                command::fabkube("import FILE")
+            );
             problems.report_at(Code::MissingCertificate, &places.channel, message, help);
         }
         problems.stop_on_errors()?;

@@ -7,7 +7,7 @@ use crate::crypto::store::reader::{Pair, StoredCa, StoredOrg};
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::{CertProfile, Usage};
 use crate::crypto::x509::{bundle, reissue};
-use fabkube_model::{Code, Org, Problem, Problems};
+use fabkube_model::{Code, Org, Problem, Problems, advice, command};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -82,9 +82,9 @@ impl Renewal<'_> {
         let name = authority.ca_name(org);
         let day = end.date();
         let message = format!("the CA `{name}` of `{}` expires on {day}", org.domain);
-        let help = format!(
-            "renew it with `fabkube crypto renew --ca {name}`, then update the channels (`fabkube \
-             explain keys`)"
+        let help = advice!(
+            "renew it with {}, then update the channels (`fabkube explain keys`)",
+            command::fabkube(format!("crypto renew --ca {name}"))
         );
         let place = self.request.store.place(&pair.path);
         Some(
@@ -108,8 +108,9 @@ impl Renewal<'_> {
             (true, Usage::Identity) => "now, because channels reject new identities until then",
             (true, Usage::Tls) => "now, because nodes of other orgs refuse connections until then",
         };
-        Problem::new(Code::OldCaInChannels, message).help(format!(
-            "add the new certificate with `fabkube apply` {until}"
+        Problem::new(Code::OldCaInChannels, message).help(advice!(
+            "add the new certificate with {} {until}",
+            command::apply()
         ))
     }
 }

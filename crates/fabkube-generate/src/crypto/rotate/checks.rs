@@ -5,15 +5,16 @@ use crate::crypto::store::layout;
 use crate::crypto::store::reader::{StoredOrg, StoredPair};
 use crate::crypto::x509::issue;
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
-use fabkube_model::{Code, NodeOus, Org, Place, Problem, Problems, lock};
+use fabkube_model::{Code, NodeOus, Org, Place, Problem, Problems, advice, command, lock};
 use std::iter::zip;
 
 /// The problem of a name on the command line.
 pub(super) fn unknown(name: &str) -> Problem {
-    Problem::new(Code::UnknownName, format!("unknown node or user `{name}`")).help(
+    Problem::new(Code::UnknownName, format!("unknown node or user `{name}`")).help(advice!(
         "use the common name (`peer0.org1.example.com`, `Admin@org1.example.com`) or the name of \
-         a node, such as `org1-peer0`; `fabkube crypto list` prints the common names",
-    )
+         a node, such as `org1-peer0`; {} prints the common names",
+        command::fabkube("crypto list")
+    ))
 }
 
 /// The problems of names after `--ca` that belong to no CA.
@@ -27,8 +28,11 @@ pub(super) fn unknown_authorities(
         if authority_called(name, orgs, found).is_none() {
             let message = format!("unknown CA `{name}`");
             let place = Place::option(&format!("--ca {name}"));
-            let help = "use a common name that `fabkube crypto list` prints, such as \
-                        `ca.org1.example.com` or `tlsca.org1.example.com`";
+            let help = advice!(
+                "use a common name that {} prints, such as `ca.org1.example.com` or \
+                 `tlsca.org1.example.com`",
+                command::fabkube("crypto list")
+            );
             problems.push(
                 Problem::new(Code::UnknownName, message)
                     .at(&place)
@@ -70,7 +74,10 @@ impl Renewal<'_> {
             };
             if found.identity.certificate().is_none() && found.tls.certificate().is_none() {
                 let message = format!("`{name}` has no certificate to renew");
-                let help = "run `fabkube crypto generate` to generate missing certificates";
+                let help = advice!(
+                    "run {} to generate missing certificates",
+                    command::fabkube("crypto generate")
+                );
                 let place = store.place(&found.identity.path);
                 problems.report_at(Code::UnknownName, &place, message, help);
             }
@@ -131,8 +138,9 @@ impl Renewal<'_> {
                 "`{name}` cannot be renewed: its TLS certificate is that of `{}`",
                 job.old.common_name
             );
-            let help = format!(
-                "restore its own certificate, or run `fabkube crypto renew --new-key --node {name}`"
+            let help = advice!(
+                "restore its own certificate, or run {}",
+                command::fabkube(format!("crypto renew --new-key --node {name}"))
             );
             problems.report_at(Code::CaCannotIssue, &place, message, help);
         }

@@ -22,7 +22,8 @@ use super::x509::issue::{self, Issuer};
 use super::x509::profile::{CertProfile, Member, Usage};
 use super::x509::reissue::OldNames;
 use fabkube_model::{
-    Code, NodeOus, Org, OrgKind, Place, Problem, Problems, Progress, Role, Stop, Store, more,
+    Code, NodeOus, Org, OrgKind, Place, Problem, Problems, Progress, Role, Stop, Store, advice,
+    command, more,
 };
 pub use new_authority::{NewAuthorities, NewAuthority};
 pub use new_keys::NewKeys;
@@ -270,7 +271,10 @@ impl<'a> Renewal<'a> {
                 let name = member.common_name();
                 let message =
                     format!("the key of `{name}` is revoked, so it gets no new certificate");
-                let help = format!("run `fabkube crypto renew --new-key --node {name}`");
+                let help = advice!(
+                    "run {}",
+                    command::fabkube(format!("crypto renew --new-key --node {name}"))
+                );
                 let place = self.request.store.place(&files.identity.path);
                 problems.report_at(Code::RevokedButNeeded, &place, message, help);
             }
@@ -383,9 +387,9 @@ fn issuer(
         Pair::WithKey(certificate, key) => match renewed.unwrap_or(certificate) {
             ended if ended.not_after <= issue::now() => Err(Obstacle::new(
                 format!("the CA expired on {}", ended.not_after.date()),
-                format!(
-                    "also renew the CA: `fabkube crypto renew --ca {}`",
-                    usage.ca_name(org)
+                advice!(
+                    "also renew the CA: {}",
+                    command::fabkube(format!("crypto renew --ca {}", usage.ca_name(org)))
                 ),
             )),
             certificate => {

@@ -22,8 +22,11 @@ use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::key::signer;
 use crate::crypto::x509::profile::{CertProfile, Usage};
 use crate::crypto::x509::reissue::{self, OldNames};
+use fabkube_model::advice::Advice;
 use fabkube_model::lock::{self, CaRotation, Lock, RotationStage};
-use fabkube_model::{Code, Network, Org, OrgKind, Problem, Problems, Stop, Store, guard};
+use fabkube_model::{
+    Code, Network, Org, OrgKind, Problem, Problems, Stop, Store, advice, command, guard,
+};
 use std::path::{Path, PathBuf};
 
 /// The CAs to replace.
@@ -134,7 +137,7 @@ impl<'a> Succession<'a> {
         let Self { org, found, .. } = *self;
         for &usage in &self.usages {
             let pair = found.authority(usage);
-            let refusal = |reason: &str, help: &str| {
+            let refusal = |reason: &str, help: Advice| {
                 let message = format!("`{}` cannot be replaced: {reason}", usage.ca_name(org));
                 let place = self.store.place(&pair.path);
                 Problem::new(Code::CannotRevoke, message)
@@ -147,11 +150,14 @@ impl<'a> Succession<'a> {
                     || former.any(|former| replacing.former.contains(former.key()))
             });
             if is_pending {
-                let help = "finish that with `fabkube apply` first";
+                let help = advice!("finish that with {} first", command::apply());
                 problems.push(refusal("an earlier replacement is not finished", help));
             } else if !pair.certificate().is_some_and(|ca| ca.is_issued_by(ca)) {
-                let help = "if your company's CA has issued it, let that revoke it; a CA that \
-                            does not exist yet comes from `fabkube crypto generate`";
+                let help = advice!(
+                    "if your company's CA has issued it, let that revoke it; a CA that does not \
+                     exist yet comes from {}",
+                    command::fabkube("crypto generate")
+                );
                 problems.push(refusal("it is not a root CA", help));
             } else if (usage == Usage::Tls && org.kind == OrgKind::Orderer)
                 || sealed::is_used(self.store)
@@ -198,8 +204,10 @@ impl<'a> Succession<'a> {
                     member.common_name()
                 );
                 let place = self.store.place(&holder.found.pair(usage).path);
-                let help = "restore it with `fabkube crypto unseal -i KEY`, or from the cluster \
-                            (`fabkube explain keys`)";
+                let help = advice!(
+                    "restore it with {}, or from the cluster (`fabkube explain keys`)",
+                    command::fabkube("crypto unseal -i KEY")
+                );
                 problems.report_at(Code::MissingPrivateKey, &place, message, help);
             }
             if pairs.contains(&Usage::Tls) {

@@ -11,7 +11,7 @@ use crate::crypto::x509::issue::Issuer;
 use crate::crypto::x509::profile::{Member, Usage};
 use crate::crypto::x509::reissue::OldNames;
 use fabkube_model::lock::Lock;
-use fabkube_model::{Code, Org, Place, Problem, Problems, Stop, Store};
+use fabkube_model::{Code, Org, Place, Problem, Problems, Stop, Store, advice, command};
 
 /// Who gets new keys.
 #[derive(Clone, Copy, Debug)]
@@ -116,8 +116,10 @@ fn in_hsm(member: Member<'_>) -> Option<Problem> {
         return None;
     };
     let message = format!("the key of `{}` is in an HSM", node.common_name);
-    let help = "generate a new key there (`fabkube explain keys`), and revoke the old certificate \
-                with `fabkube crypto revoke FILE`";
+    let help = advice!(
+        "generate a new key there (`fabkube explain keys`), and revoke the old certificate with {}",
+        command::fabkube("crypto revoke FILE")
+    );
     let problem = Problem::new(Code::CannotRevoke, message).at(&node.place);
     node.hsm.then(|| problem.help(help))
 }
@@ -164,8 +166,10 @@ impl<'a> Issuing<'a> {
         let old = self.issued.with_same_keys(self.issued.of_holder(name));
         if old.is_empty() && member.pairs().contains(&Usage::Identity) {
             let message = format!("no old certificate of `{name}` was found, so none is revoked");
-            let help = "if somebody else may have the old key, revoke its certificate: `fabkube \
-                        crypto revoke FILE`";
+            let help = advice!(
+                "if somebody else may have the old key, revoke its certificate: {}",
+                command::fabkube("crypto revoke FILE")
+            );
             problems.report_at(Code::OldKeyNotRevoked, &org.place, message, help);
         }
         problems.extend(possible_forgery(org, self.found, name));

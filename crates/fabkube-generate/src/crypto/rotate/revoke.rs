@@ -13,7 +13,7 @@ use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::fs::{self, Mode};
-use fabkube_model::{Code, Org, Place, Problem, Problems, Stop, Store, dated};
+use fabkube_model::{Code, Org, Place, Problem, Problems, Stop, Store, advice, command, dated};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -162,8 +162,10 @@ pub(super) fn possible_forgery(org: &Org, found: &StoredOrg, holder: &str) -> Op
     }
     let message =
         format!("the certificate of `{holder}` cannot be verified, so its real one may stay valid");
-    let help = "if the history of git has another certificate in its `signcerts`, revoke that one \
-                too: `fabkube crypto revoke FILE`";
+    let help = advice!(
+        "if the history of git has another certificate in its `signcerts`, revoke that one too: {}",
+        command::fabkube("crypto revoke FILE")
+    );
     Some(
         Problem::new(Code::OldKeyNotRevoked, message)
             .at(&org.place)
@@ -265,7 +267,10 @@ fn check(org: &Org, found: &StoredOrg, certificates: &[Certificate]) -> Result<(
     let refusal = |message: String| Problem::new(Code::CannotRevoke, message).at(&org.place);
     if let Some(ca) = certificates.iter().find(|certificate| certificate.is_ca) {
         let name = &ca.common_name;
-        let help = format!("replace it with `fabkube crypto renew --new-key --ca {name}`");
+        let help = advice!(
+            "replace it with {}",
+            command::fabkube(format!("crypto renew --new-key --ca {name}"))
+        );
         return Err(refusal(format!("`{name}` is a CA, not a node or a user")).help(help));
     }
     for (member, found) in found.members_of(org) {
@@ -274,9 +279,9 @@ fn check(org: &Org, found: &StoredOrg, certificates: &[Certificate]) -> Result<(
             && certificates.iter().any(|one| one.key_fingerprint == key)
         {
             let name = member.common_name();
-            let help = format!(
-                "replace its key, which revokes the old one: `fabkube crypto renew --new-key \
-                 --node {name}`"
+            let help = advice!(
+                "replace its key, which revokes the old one: {}",
+                command::fabkube(format!("crypto renew --new-key --node {name}"))
             );
             return Err(refusal(format!("the network cannot work without `{name}`")).help(help));
         }

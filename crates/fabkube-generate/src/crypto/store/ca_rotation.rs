@@ -18,7 +18,7 @@ use crate::crypto::msp::ou_config::OuConfig;
 use crate::crypto::x509::certificate::key_fingerprint;
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::lock::{self, CaRotation, Lock, RotationStage};
-use fabkube_model::{Code, Network, Org, Problem, Stop};
+use fabkube_model::{Code, Network, Org, Problem, Stop, advice, command};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Whether a new signing key comes with a new TLS key. Plans notice a BFT consenter's new key by
@@ -95,8 +95,10 @@ fn rewind_member(
             "`{}` needs its old private key until channels trust the new CA",
             member.common_name()
         );
-        let help =
-            "run `fabkube crypto unseal -i KEY`, or copy this folder `renewed-…` with its keys";
+        let help = advice!(
+            "run {}, or copy this folder `renewed-…` with its keys",
+            command::fabkube("crypto unseal -i KEY")
+        );
         let problem =
             Problem::new(Code::MissingPrivateKey, message).at(&store.place(&kept.pair.path));
         return Err(problem.help(help).into());

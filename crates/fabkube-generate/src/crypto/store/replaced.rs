@@ -7,7 +7,9 @@
 use super::{layout, spare_keys};
 use crate::crypto::x509::certificate::holds_pem;
 use fabkube_model::fs::{self, Dir, KeyDir, Mode, NewFile};
-use fabkube_model::{Code, OrgKind, Problem, Problems, Stop, Store, guard, names_or};
+use fabkube_model::{
+    Code, OrgKind, Problem, Problems, Stop, Store, advice, command, guard, names_or,
+};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -163,7 +165,10 @@ pub(crate) fn warn_of_keys_in_replaced(keys: &Store, problems: &mut Problems) ->
         let folder = Replaced::new(keys, name)?;
         if folder.has_current_key(keys)? {
             let message = "this folder has the only copies of keys of the current network";
-            let help = "run `fabkube crypto verify`, which moves them back to their certificates";
+            let help = advice!(
+                "run {}, which moves them back to their certificates",
+                command::fabkube("crypto verify")
+            );
             let place = keys.place(&folder.name);
             problems.report_at(Code::KeysInReplaced, &place, message, help);
         }

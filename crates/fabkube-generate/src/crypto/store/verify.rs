@@ -8,7 +8,7 @@ use super::missing::Missing;
 use super::reader::{self, StoredOrg};
 use super::request::{PrivateKeys, Request};
 use crate::crypto::x509::profile::Member;
-use fabkube_model::{Code, Org, Place, Problem, Problems, Stop, count};
+use fabkube_model::{Code, Org, Place, Problem, Problems, Stop, advice, command, count};
 use std::path::{Path, PathBuf};
 
 /// Checks everything that the network needs, and generates nothing. Returns the number of
@@ -42,8 +42,10 @@ pub(crate) fn verify(request: &Request<'_>, problems: &mut Problems) -> Result<u
             "`{}` contains no certificates of this network",
             dir.display()
         );
-        let help = "select another folder with `--crypto-dir DIR`, or generate certificates with \
-                    `fabkube crypto generate`";
+        let help = advice!(
+            "select another folder with `--crypto-dir DIR`, or generate certificates with {}",
+            command::fabkube("crypto generate")
+        );
         problems.report_at(Code::MissingKeys, &Place::file(&dir), message, help);
     }
     if !absent.is_empty() {
@@ -51,7 +53,10 @@ pub(crate) fn verify(request: &Request<'_>, problems: &mut Problems) -> Result<u
         let folders = count(absent.len(), "folder");
         let message = format!("keys, certificates or MSP files are missing in {folders}");
         let problem = Problem::new(Code::KeysNotGenerated, message).at_all(places);
-        let help = "run `fabkube crypto generate` on the machine that has the CA's key";
+        let help = advice!(
+            "run {} on the machine that has the CA's key",
+            command::fabkube("crypto generate")
+        );
         problems.push(problem.help(help));
     }
     note_orphans(network, store, problems)?;

@@ -9,7 +9,8 @@ use super::final_text::{Document, FinalText};
 use super::{Object, Origin, Scope, Template, Templates, gitops, metadata, openshift, place};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use fabkube_model::{Code, EnvVar, Memo, Problem, Problems, Stop, yaml};
+use fabkube_model::advice::Advice;
+use fabkube_model::{Code, EnvVar, Memo, Problem, Problems, Stop, advice, command, yaml};
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Value;
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, UndefinedBehavior};
@@ -211,22 +212,28 @@ fn report(error: &Error, template: &Template, templates: &Templates) -> Problem 
     let columns = columns(error, &failed.text).unwrap_or_default();
     let problem = Problem::new(Code::TemplateFailed, what)
         .at(&place(failed, line).with_columns(columns))
-        .help(match error.kind() {
-            ErrorKind::SyntaxError => {
-                "correct this line; each block needs its end, such as `{% endif %}` or `{% endfor \
-                 %}`"
-            }
-            _ if reason == "too many arguments" => "this macro or filter takes fewer arguments",
-            _ if reason == "undefined value" => {
-                "a variable on this line is undefined: if it is a parameter of a macro, pass it \
-                 where your template calls the macro; otherwise, check its spelling"
-            }
-            _ => "`fabkube show -o yaml` prints all variables for templates",
-        });
+        .help(remedy(error, &reason));
     if failed.is_linked {
         problem
     } else {
         problem.with_excerpt(&failed.text)
+    }
+}
+
+fn remedy(error: &Error, reason: &str) -> Advice {
+    match reason {
+        _ if error.kind() == ErrorKind::SyntaxError => Advice::from(
+            "correct this line; each block needs its end, such as `{% endif %}` or `{% endfor %}`",
+        ),
+        "too many arguments" => advice!("this macro or filter takes fewer arguments"),
+        "undefined value" => advice!(
+            "a variable on this line is undefined: if it is a parameter of a macro, pass it where \
+             your template calls the macro; otherwise, check its spelling"
+        ),
+        _ => advice!(
+            "{} prints all variables for templates",
+            command::fabkube("show -o yaml")
+        ),
     }
 }
 

@@ -5,7 +5,7 @@ use crate::cluster::Manifests;
 use crate::reconcile::Observed;
 use crate::reconcile::observed::PodState;
 use fabkube_generate::desired::{Key, ObjectKey};
-use fabkube_model::{Code, Problem};
+use fabkube_model::{Code, Problem, advice, command};
 use std::collections::BTreeSet;
 
 /// The StatefulSets of the files that the cluster lacks.
@@ -53,7 +53,10 @@ impl Run<'_> {
         for name in self.live.desired.managed_namespaces() {
             if cluster.lacks_namespace(name).await? {
                 let message = format!("the namespace `{name}` does not exist");
-                let help = format!("run `kubectl create namespace {name}`, and restore again");
+                let help = advice!(
+                    "run {}, and restore again",
+                    command::kubectl(format!("create namespace {name}"))
+                );
                 return Err(Problem::new(Code::RestoreWithoutNamespace, message)
                     .help(help)
                     .into());

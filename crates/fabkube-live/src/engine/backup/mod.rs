@@ -18,7 +18,8 @@ use crate::cluster::{self, Backoff, Cluster, StatefulSet};
 use crate::reconcile::retry::RETRY_LIMIT;
 use crate::reconcile::{Observed, other_network};
 use fabkube_generate::desired::{CouchDb, Key, Workload};
-use fabkube_model::{Code, Paths, Problem, first};
+use fabkube_model::advice::Advice;
+use fabkube_model::{Code, Paths, Problem, advice, command, first};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -46,6 +47,9 @@ pub enum Error {
     /// A pod did not do what it should.
     #[error("{0}")]
     Failed(String),
+    /// The nodes have not stopped or started in time.
+    #[error("{0}")]
+    TimedOut(String),
     #[error("interrupted")]
     Interrupted,
 }
@@ -62,6 +66,10 @@ pub trait Progress {
     fn begin(&self, what: &str, bytes: u64);
     fn advance(&self, bytes: u64);
     fn note(&self, text: &str);
+    /// A note that suggests a command.
+    fn advise(&self, advice: &Advice) {
+        self.note(&advice.without_options());
+    }
 }
 
 /// The receiver of progress.
@@ -79,7 +87,7 @@ pub(crate) struct Run<'a> {
 }
 
 /// `help` is for a StatefulSet that is not deployed.
-async fn stateful_set(cluster: &Cluster, key: &Key, help: &str) -> Result<StatefulSet, Error> {
+async fn stateful_set(cluster: &Cluster, key: &Key, help: Advice) -> Result<StatefulSet, Error> {
     match cluster.stateful_set(key).await {
         Err(cluster::Error::NotFound(_)) => {
             let message = format!(
@@ -166,7 +174,12 @@ impl<'a> Run<'a> {
         let mut claims = BTreeSet::new();
         let sets = self.live.desired.stateful_sets();
         for wanted in sets.filter(|set| !missing.contains(&set.key)) {
-            let set = &stateful_set(&self.live.cluster, &wanted.key, "run `fabkube apply`").await?;
+            let set = &stateful_set(
+                &self.live.cluster,
+                &wanted.key,
+                advice!("run {}", command::apply()),
+            )
+            .await?;
             claims.extend(set.claims(wanted.stateful_pods));
         }
         Ok(claims)
@@ -249,8 +262,10 @@ impl<'a> Run<'a> {
         };
         if timeout(TIME_TO_RECOVER, attempts).await.is_err() {
             let nodes = first(3, self.stopped.borrow().iter().map(|set| &set.key.name));
-            self.report
-                .note(&format!("cannot start {nodes} again: run `fabkube apply`"));
+            self.report.advise(&advice!(
+                "cannot start {nodes} again: run {}",
+                command::apply()
+            ));
         }
     }
 
@@ -310,8 +325,8 @@ impl<'a> Run<'a> {
                 Err(reason) => reason,
             };
             if !backoff.pause().await {
-                return Err(Error::Failed(format!(
-                    "{reason}, after {:?}; `fabkube status` shows why",
+                return Err(Error::TimedOut(format!(
+                    "{reason}, after {:?}",
                     self.timeout
                 )));
             }

@@ -5,8 +5,8 @@ use super::archive::buffer;
 use crate::cluster::{Cluster, HELPER, Script};
 use fabkube_generate::BackupKey;
 use fabkube_generate::desired::{Desired, Key};
-use fabkube_model::backup;
 use fabkube_model::fs::{self, NamedPath};
+use fabkube_model::{advice, backup, command};
 use futures_util::{StreamExt, TryStreamExt};
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
 use object_store::azure::{AzureConfigKey, MicrosoftAzureBuilder};
@@ -170,9 +170,10 @@ impl Store {
             .find(|node| node.key.namespace == *namespace)
             .ok_or_else(|| Error::Store(format!("the namespace `{namespace}` has no node")))?;
         // With their Job, the nodes would take transactions that a restore then deletes.
-        let help = "a claim can only be read beside the nodes, so start them without their Job: \
-                    `fabkube render --set jobs.enabled=false,operator.enabled=false | kubectl apply \
-                    -f -`";
+        let help = advice!(
+            "a claim can only be read beside the nodes, so start them without their Job: {}",
+            command::pipe("render --set jobs.enabled=false,operator.enabled=false")
+        );
         let set = super::stateful_set(&cluster, &node.key, help).await?;
         let pod = cluster
             .mount(&set, "data", name, HELPER_LIMIT, HELPER_LIMIT)

@@ -6,7 +6,7 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use fabkube_generate::BackupKey;
 use fabkube_generate::desired::Desired;
-use fabkube_model::{Code, Problem};
+use fabkube_model::{Code, Problem, advice, command};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
@@ -213,8 +213,10 @@ impl Index {
     /// The problem with a backup; `reason` continues the sentence.
     pub fn unusable(name: &str, reason: &str) -> Problem {
         let message = format!("the backup `{name}` {reason}");
-        Problem::new(Code::UnusableBackup, message)
-            .help("nothing was changed; `fabkube backup list` shows other backups")
+        Problem::new(Code::UnusableBackup, message).help(advice!(
+            "nothing was changed; {} shows other backups",
+            command::on_cluster("backup list")
+        ))
     }
 
     /// Refuses a backup whose ledgers the project's nodes could not use.

@@ -16,7 +16,7 @@ pub use index::{Index, IndexFile, Volume};
 use super::Observed;
 use super::observed::{Ledger, PodState, Runnable};
 use fabkube_generate::desired::{Desired, Node, Workload};
-use fabkube_model::{Code, Problem, first, names};
+use fabkube_model::{Code, Problem, advice, command, first, names};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The height of each channel, by its name.
@@ -233,8 +233,11 @@ pub fn targets<'a>(
             "the orderers of others in `{}` would not be restored",
             channel.name
         );
-        let help = "restore only the peers of one organization: `--org ORG`; for an orderer that \
-                    has lost its volume, run `fabkube apply`";
+        let help = advice!(
+            "restore only the peers of one organization: `--org ORG`; for an orderer that has \
+             lost its volume, run {}",
+            command::apply()
+        );
         return Err(Problem::new(Code::PartialOrdererRestore, message)
             .at(&channel.place)
             .help(help));
@@ -279,8 +282,10 @@ pub(crate) fn check_other_nodes(
         "{} would keep newer blocks, because your files lack them",
         first(5, others.iter().map(|key| &key.name))
     );
-    let help =
-        "use the files of the running network, or first remove these nodes with `fabkube apply`";
+    let help = advice!(
+        "use the files of the running network, or first remove these nodes with {}",
+        command::apply()
+    );
     Err(Problem::new(Code::PartialOrdererRestore, message).help(help))
 }
 

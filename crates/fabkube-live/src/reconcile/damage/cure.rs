@@ -7,7 +7,7 @@ use crate::reconcile::hazard::Harm;
 use crate::reconcile::quorum::Quorum;
 use fabkube_generate::Membership;
 use fabkube_generate::desired::{Channel, CouchDb, Desired, Node};
-use fabkube_model::{Code, Problem, Role, first};
+use fabkube_model::{Code, Problem, Role, advice, command, first};
 
 /// A change to the volumes of stopped nodes. It can be interrupted at any point: the nodes then
 /// work, or still show damage.
@@ -83,8 +83,10 @@ pub(crate) fn cures<'a>(
                     "`{}` cannot fetch its ledgers again, because the network has a system channel",
                     node.key
                 );
-                return Err(Problem::new(Code::Damage, message)
-                    .help("restore a backup (`fabkube backup list`)"));
+                return Err(Problem::new(Code::Damage, message).help(advice!(
+                    "restore a backup ({})",
+                    command::on_cluster("backup list")
+                )));
             }
             _ => {
                 check_spare(desired, observed, node)?;
@@ -167,7 +169,10 @@ fn rescue<'a>(
             first(5, unknown.iter()),
             survivor.key
         );
-        let help = "correct what `fabkube status` reports about them, and run this command again";
+        let help = advice!(
+            "correct what {} reports about them, and run this command again",
+            command::status()
+        );
         return Err(Problem::new(Code::Damage, message).help(help));
     }
 

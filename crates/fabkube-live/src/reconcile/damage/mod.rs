@@ -12,9 +12,9 @@ pub(crate) use forks::has_other_values;
 use super::Observed;
 use super::observed::PodState;
 use super::quorum::Quorum;
-use super::status::Commands;
 use fabkube_generate::desired::{Channel, Desired, Key, Node};
-use fabkube_model::{Code, Problem, Role, first};
+use fabkube_model::advice::Advice;
+use fabkube_model::{Code, Problem, Role, advice, command, first};
 use fabric_client::Symptom;
 
 /// Damage to one node or one channel.
@@ -311,41 +311,46 @@ impl Damage {
     }
 
     /// The remedy.
-    pub fn help(&self, commands: &Commands) -> String {
-        let repair = commands.on_cluster("repair");
-        let restore = format!(
+    pub fn help(&self) -> Advice {
+        let repair = command::on_cluster("repair");
+        let restore = advice!(
             "restore a backup ({}), which loses every transaction since then",
-            commands.on_cluster("backup list")
+            command::on_cluster("backup list")
         );
         match self {
             Self::Node {
                 fault: Fault::OtherBlocks { .. } | Fault::RejectsBlocks,
                 ..
-            } => format!(
+            } => advice!(
                 "stop all clients, and decide what to lose, because this node may have the only \
-                 copy of some blocks: {restore}, or see `fabkube explain damage`"
+                 copy of some blocks: {}, or see `fabkube explain damage`",
+                restore
             ),
             Self::Node {
                 fault: Fault::Disputed { .. },
                 ..
-            } => format!(
+            } => advice!(
                 "compare {} for each organization, and run {} for each peer that is wrong",
-                commands.on_cluster("ledger blocks --org ORG"),
-                commands.on_cluster("repair PEER")
+                command::on_cluster("ledger blocks --org ORG"),
+                command::on_cluster("repair PEER")
             ),
-            Self::Node { .. } => format!("run {repair}"),
+            Self::Node { .. } => advice!("run {}", repair),
             Self::LostQuorum {
                 survivor: Some(survivor),
                 ..
             } => {
-                format!("run {repair}, which copies the ledger of {survivor} to them")
+                advice!(
+                    "run {}, which copies the ledger of {survivor} to them",
+                    repair
+                )
             }
             Self::LostQuorum { survivor: None, .. } => {
-                format!("restore their volumes from snapshots, or {restore}")
+                advice!("restore their volumes from snapshots, or {}", restore)
             }
-            Self::LostBlocks { .. } => format!(
-                "stop all clients; put the orderers' newest volumes back, or {restore} (`fabkube \
-                 explain damage`)"
+            Self::LostBlocks { .. } => advice!(
+                "stop all clients; put the orderers' newest volumes back, or {} (`fabkube explain \
+                 damage`)",
+                restore
             ),
         }
     }
@@ -353,6 +358,6 @@ impl Damage {
     /// The same damage as an obstacle of a plan.
     pub fn problem(&self) -> Problem {
         let message = format!("{}: {}", self.subject(), self.message());
-        Problem::new(Code::Damage, message).help(self.help(&Commands::default()))
+        Problem::new(Code::Damage, message).help(self.help())
     }
 }

@@ -53,7 +53,7 @@ impl Case {
     fn damaged(&self) -> Vec<String> {
         let plan = crate::reconcile::plan(&self.desired, &self.observed);
         let now = time::OffsetDateTime::UNIX_EPOCH;
-        let status = Status::new(&self.desired, &self.observed, &Commands::default(), now);
+        let status = Status::new(&self.desired, &self.observed, now);
         assert!(plan.damage.is_empty() || !plan.is_empty() && status.health == Health::Unhealthy);
         plan.damage
             .iter()

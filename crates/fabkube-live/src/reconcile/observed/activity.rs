@@ -3,6 +3,7 @@
 use crate::reconcile::history;
 use fabkube_generate::Certificate;
 use fabkube_generate::desired::Key;
+use fabkube_model::advice::Advice;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What else happens in the network's namespaces. Only the status needs it.
@@ -19,7 +20,7 @@ pub struct Activity {
     /// By namespace.
     pub jobs: BTreeMap<String, Job>,
     /// Why the records or the volume claims of a namespace cannot be read, and the remedy.
-    pub unread: BTreeMap<String, (String, &'static str)>,
+    pub unread: BTreeMap<String, (String, Advice)>,
     /// If a record has revocations: those in the network's Secrets, by namespace and common name.
     pub certificates: BTreeMap<Key, Vec<Certificate>>,
 }

@@ -5,7 +5,7 @@ use super::planner::Planner;
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Effect, Kind, Step, Wait};
 use fabkube_generate::desired::{Desired, Key};
-use fabkube_model::{Code, Problem, first, names};
+use fabkube_model::{Code, Problem, advice, command, first, names};
 use std::collections::BTreeSet;
 
 /// Two writers with different files would undo each other's work. A run that applies the manifests
@@ -28,9 +28,15 @@ pub(super) fn other_files(desired: &Desired, observed: &Observed) -> Option<Prob
 
     let message = format!("`{}` was rendered from other files", key.qualified());
     let help = if key.name == operator && operated.is_empty() {
-        "your files have no operator, so remove it with `fabkube apply`"
+        advice!(
+            "your files have no operator, so remove it with {}",
+            command::apply()
+        )
     } else {
-        "apply the current manifests to all namespaces first: `fabkube render | kubectl apply -f -`"
+        advice!(
+            "apply the current manifests to all namespaces first: {}",
+            command::pipe("render")
+        )
     };
     Some(Problem::new(Code::OperatorDiffers, message).help(help))
 }
@@ -97,8 +103,10 @@ impl Planner<'_> {
             Code::OperatorDiffers,
             format!("`{key}` differs from its manifest"),
         );
-        plan.obstacles
-            .push(problem.help("if kubectl cannot apply it, run `fabkube apply`"));
+        plan.obstacles.push(problem.help(advice!(
+            "if kubectl cannot apply it, run {}",
+            command::apply()
+        )));
         plan
     }
 
@@ -107,7 +115,7 @@ impl Planner<'_> {
         let label = step.label();
         if step.action.kind() == Kind::Snapshot {
             let problem = Problem::new(Code::NoConsent, format!("{label}: this copies a snapshot"));
-            return Some(problem.help("run `fabkube apply`"));
+            return Some(problem.help(advice!("run {}", command::apply())));
         }
         if matches!(step.action, Action::Update { .. })
             && step.wait == Some(Wait::Others)
@@ -115,7 +123,8 @@ impl Planner<'_> {
         {
             let message = format!("{label}: needs another administrator of `{msp_id}`");
             return Some(
-                Problem::new(Code::NeedsSeveralAdmins, message).help("run `fabkube apply`"),
+                Problem::new(Code::NeedsSeveralAdmins, message)
+                    .help(advice!("run {}", command::apply())),
             );
         }
 
@@ -126,9 +135,9 @@ impl Planner<'_> {
             .filter(|hazard| !can_be_allowed || !self.desired.allowed.contains(hazard.id.as_str()))
             .map(|hazard| hazard.harm.to_string())
             .collect();
-        let mut help = "if you want this, run `fabkube apply`".to_owned();
+        let mut help = advice!("if you want this, run {}", command::apply());
         if can_be_allowed {
-            help += &format!(
+            help += format!(
                 ", or write `allow: [{ids}]` below `operator` in values.yaml and apply the manifests"
             );
         }
@@ -142,7 +151,7 @@ impl Planner<'_> {
             "your files no longer have {}",
             first(5, removed.iter().map(|key| &key.name))
         );
-        let help = "to remove these nodes, run `fabkube apply`";
+        let help = advice!("to remove these nodes, run {}", command::apply());
         (!removed.is_empty()).then(|| Problem::new(Code::NoConsent, message).help(help))
     }
 }

@@ -10,7 +10,7 @@ use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::record::Origin;
 use fabkube_generate::desired::Node;
 use fabkube_generate::{Comparison, ConsensusState, Edit, Part, UpdateGroup};
-use fabkube_model::{Code, Problem, first};
+use fabkube_model::{Code, Problem, advice, command, first};
 use std::collections::BTreeSet;
 
 impl<'a> Planner<'a> {
@@ -33,8 +33,10 @@ impl<'a> Planner<'a> {
         if comparison.state == ConsensusState::Maintenance && out.record.migration.is_none() {
             let name = view.name();
             let message = format!("`{name}` is in maintenance mode, and accepts no transactions");
-            let help =
-                "end it with `fabkube channel update --state normal` (`fabkube explain channels`)";
+            let help = advice!(
+                "end it with {} (`fabkube explain channels`)",
+                command::fabkube("channel update --state normal")
+            );
             let problem = Problem::new(Code::ChannelDrift, message).help(help);
             out.plan.obstacles.push(problem);
         }

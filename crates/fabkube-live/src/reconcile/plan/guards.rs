@@ -4,25 +4,23 @@ use super::planner::Planner;
 use crate::reconcile::Observed;
 use crate::reconcile::observed::Object;
 use crate::reconcile::owner::{Owner, remedy};
-use crate::reconcile::status::Commands;
 use fabkube_generate::desired::{Desired, Node};
-use fabkube_model::{Code, FabricVersion, Problem, Role};
+use fabkube_model::{Code, FabricVersion, Problem, Role, advice, command};
 use fabric_client::Error;
 use std::collections::BTreeSet;
 
 /// Why the cluster has another project's network, if it has.
 pub fn other_network(desired: &Desired, observed: &Observed) -> Option<Problem> {
-    let commands = &Commands::default();
     let reason = match observed.owner(desired) {
         Owner::Other(volume) => {
             let problem = Problem::new(Code::OtherNetwork, volume.message());
-            return Some(problem.help(volume.help(commands)));
+            return Some(problem.help(volume.help()));
         }
         Owner::Files => None,
         Owner::Unknown => other_keys(desired, observed),
     };
     match reason.or_else(|| other_objects(desired, observed)) {
-        Some(reason) => Some(Problem::new(Code::OtherNetwork, reason).help(remedy(commands))),
+        Some(reason) => Some(Problem::new(Code::OtherNetwork, reason).help(remedy())),
         None => other_channel(desired, observed),
     }
 }
@@ -111,11 +109,14 @@ fn other_channel(desired: &Desired, observed: &Observed) -> Option<Problem> {
              `channel-artifacts`",
             node.key
         );
-        Some(Problem::new(Code::OtherNetwork, message).help(format!(
-            "restore `channel-artifacts` and `fabkube.lock` from git; or delete `{name}.block` and \
-             its entry in `fabkube.lock`, and in the folder of that file, run `fabkube channel \
-             fetch 0 --channel {name} -o channel-artifacts/{name}.block`; to delete all ledgers and \
-             start again, run `fabkube destroy --delete-volumes`"
+        Some(Problem::new(Code::OtherNetwork, message).help(advice!(
+            "restore `channel-artifacts` and `fabkube.lock` from git; or delete `{name}.block` \
+             and its entry in `fabkube.lock`, and in the folder of that file, run {}; to delete \
+             all ledgers and start again, run {}",
+            command::on_cluster(format!(
+                "channel fetch 0 --channel {name} -o channel-artifacts/{name}.block"
+            )).without("-C"),
+            command::on_cluster("destroy --delete-volumes")
         )))
     })
 }
@@ -129,7 +130,10 @@ impl Planner<'_> {
                 "your files revoke `{}`, which would lock you out",
                 org.admin
             );
-            let help = format!("run `fabkube crypto renew --new-key --node {}`", org.admin);
+            let help = advice!(
+                "run {}",
+                command::fabkube(format!("crypto renew --new-key --node {}", org.admin))
+            );
             refusals.push(Problem::new(Code::RevokedButNeeded, message).help(help));
         }
 
@@ -138,10 +142,12 @@ impl Planner<'_> {
             .filter_map(|node| self.observed.nodes.get(&node.key)?.anonymous.as_ref())
             .collect();
         refusals.extend(reasons.into_iter().map(|reason| {
-            Problem::new(Code::MissingPrivateKey, reason).help(
-                "run `fabkube crypto unseal`, renew the certificate with `fabkube crypto \
-                 renew`, or select another organization with `--org`",
-            )
+            Problem::new(Code::MissingPrivateKey, reason).help(advice!(
+                "run {}, renew the certificate with {}, or select another organization with \
+                 `--org`",
+                command::fabkube("crypto unseal"),
+                command::fabkube("crypto renew")
+            ))
         }));
         refusals
     }
@@ -176,7 +182,10 @@ impl Planner<'_> {
                 "`{}` cannot change from Fabric {running} to {wanted}",
                 node.key
             );
-            let help = format!("{stage}, and run `fabkube apply` (`fabkube explain upgrade`)");
+            let help = advice!(
+                "{stage}, and run {} (`fabkube explain upgrade`)",
+                command::apply()
+            );
             Some(Problem::new(Code::UpgradeSkipsStage, message).help(help))
         })
     }

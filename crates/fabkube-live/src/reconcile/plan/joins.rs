@@ -7,7 +7,7 @@ use crate::reconcile::action::{Action, Effect, Source, Step, Wait};
 use crate::reconcile::hazard::Harm;
 use fabkube_generate::desired::{Key, Node};
 use fabkube_generate::{Comparison, Part};
-use fabkube_model::{Code, CreatedBy, JoinBy, Problem, Role};
+use fabkube_model::{Code, CreatedBy, JoinBy, Problem, Role, advice, command};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps by which orderers leave channels, and the channels that each peer has to leave.
@@ -28,8 +28,10 @@ impl<'a> Planner<'a> {
         let channel = view.name().to_owned();
         if view.orderers.is_empty() {
             let message = format!("fabkube cannot reach the orderers that create `{name}`");
-            let help =
-                "the Jobs can, without `fabkube.image`: `fabkube render | kubectl apply -f -`";
+            let help = advice!(
+                "the Jobs can, without `fabkube.image`: {}",
+                command::pipe("render")
+            );
             let problem = Problem::new(Code::Damage, message).at(&view.desired.place);
             return out.plan.obstacles.push(problem.help(help));
         }
@@ -87,9 +89,9 @@ impl<'a> Planner<'a> {
         let message = format!(
             "`{name}` cannot start: your files no longer have {lacking} in its genesis block"
         );
-        let help = format!(
-            "to start it with a new ledger, run `fabkube channel genesis --replace --channel \
-             {name}`"
+        let help = advice!(
+            "to start it with a new ledger, run {}",
+            command::fabkube(format!("channel genesis --replace --channel {name}"))
         );
         let problem = Problem::new(Code::Damage, message).at(&view.desired.place);
         out.plan.refuse(problem.help(help));

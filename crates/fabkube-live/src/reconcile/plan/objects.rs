@@ -8,7 +8,7 @@ use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::{Changed, Object, PackageUse};
 use fabkube_generate::desired::{CouchDb, Key, ObjectKey};
-use fabkube_model::{Code, JoinBy, Problem, Role, names, quantity};
+use fabkube_model::{Code, JoinBy, Problem, Role, advice, command, names, quantity};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps for objects that differ from their manifests.
@@ -87,8 +87,11 @@ impl<'a> Planner<'a> {
             .map(|volume| &volume.workload)
             .find(|key| self.unapplied.contains(key))?;
         let message = format!("Kubernetes cannot change the volumes of the StatefulSet `{key}`");
-        let help = "restore its `storage` in values.yaml, or run `fabkube apply` without \
-                    `--skip-manifests`; for Helm, Argo CD and Flux, see `fabkube explain FK0921`";
+        let help = advice!(
+            "restore its `storage` in values.yaml, or run {} without `--skip-manifests`; for \
+             Helm, Argo CD and Flux, see `fabkube explain FK0921`",
+            command::apply()
+        );
         Some(Problem::new(Code::ImmutableVolume, message).help(help))
     }
 
@@ -298,20 +301,22 @@ fn refusal(object: &ObjectKey, found: &Object) -> Option<Problem> {
         Object::Rejected { reason, applier } => {
             let message = format!("the cluster rejects the {kind} `{key}`: {reason}");
             let help = match (&**kind, applier) {
-                (_, Some(tool)) => applied_by(tool),
-                ("Namespace", None) => "if the cluster's administrator creates it, write \
-                                        `namespaces: {create: false}` in values.yaml"
-                    .to_owned(),
+                (_, Some(tool)) => applied_by(tool).into(),
+                ("Namespace", None) => advice!(
+                    "if the cluster's administrator creates it, write `namespaces: {{create: \
+                     false}}` in values.yaml"
+                ),
                 ("Service", None) if reason.contains("port is already allocated") => {
-                    "`kubectl get services -A` shows which Service has this port; if the node has \
-                     moved, delete its old Service, and otherwise set another `nodePort` in \
-                     values.yaml"
-                        .to_owned()
+                    advice!(
+                        "{} shows which Service has this port; if the node has moved, delete its \
+                         old Service, and otherwise set another `nodePort` in values.yaml",
+                        command::kubectl("get services -A")
+                    )
                 }
-                (_, None) => "correct the setting in values.yaml, or get the rights in \
-                              `fabkube explain troubleshoot`; if another tool applies the \
-                              manifests, add `--skip-manifests`"
-                    .to_owned(),
+                (_, None) => advice!(
+                    "correct the setting in values.yaml, or get the rights in `fabkube explain \
+                     troubleshoot`; if another tool applies the manifests, add `--skip-manifests`"
+                ),
             };
             Some(Problem::new(Code::ObjectRejected, message).help(help))
         }

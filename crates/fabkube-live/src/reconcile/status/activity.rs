@@ -6,7 +6,7 @@ use crate::reconcile::history::{Entry, Outcome};
 use crate::reconcile::observed::{Job, JobState};
 use crate::reconcile::owner::Owner;
 use fabkube_generate::desired::{Desired, Digests, Key};
-use fabkube_model::{Code, names};
+use fabkube_model::{Code, advice, command, names};
 use std::slice;
 
 /// Whether a run has ended in the middle of a change. The scripts then accept no manifests.
@@ -31,7 +31,7 @@ impl<'a> Diagnosis<'a> {
 
         for (namespace, (reason, help)) in &activity.unread {
             let message = "cannot see whether older files or another network were deployed";
-            let finding = Cause::NoAccess.finding(message, *help).into_warning();
+            let finding = Cause::NoAccess.finding(message, help).into_warning();
             self.report(namespace, finding.with_details(slice::from_ref(reason)));
         }
 
@@ -46,21 +46,19 @@ impl<'a> Diagnosis<'a> {
             }
             if awaits_apply(desired, self.observed) {
                 let message = "an earlier change is unfinished";
-                let help = format!("run {} with the newest files", self.commands.deploy());
+                let help = advice!("run {} with the newest files", command::apply());
                 self.report(&desired.name, Cause::Outdated.finding(message, help));
             }
         }
 
         for (pod, workload) in &activity.pods {
             let Some(workload) = workload else {
-                let delete = self
-                    .commands
-                    .kubectl(&pod.namespace, &format!("delete pod {pod}"));
+                let delete = command::kubectl_in(&pod.namespace, &format!("delete pod {pod}"));
                 let message =
                     "this pod has the network's labels, but belongs to none of its workloads";
                 self.report(
                     pod,
-                    Cause::NotInFiles.finding(message, format!("remove it with {delete}")),
+                    Cause::NotInFiles.finding(message, advice!("remove it with {}", delete)),
                 );
                 continue;
             };
@@ -71,9 +69,9 @@ impl<'a> Diagnosis<'a> {
             if !is_node && desired.workloads.iter().all(|workload| workload.key != key) {
                 let message =
                     "runs, but is not in your files; it may be an old version of a chaincode";
-                let help = format!(
+                let help = advice!(
                     "{} removes it; if your files are outdated, update them instead",
-                    self.commands.deploy()
+                    command::apply()
                 );
                 self.report(&key, Cause::NotInFiles.finding(message, help));
             }
@@ -81,15 +79,13 @@ impl<'a> Diagnosis<'a> {
     }
 
     fn job(&mut self, namespace: &str, job: &Job) {
-        let logs = self.commands.logs("job");
-        let kubectl = |verb: &str| {
-            self.commands
-                .kubectl(namespace, &format!("{verb} job {}", job.name))
-        };
+        let logs = command::logs("job");
+        let kubectl =
+            |verb: &str| command::kubectl_in(namespace, &format!("{verb} job {}", job.name));
         let finding = match &job.state {
             JobState::Complete => return,
             JobState::Running => Cause::JobUnfinished
-                .finding("the Job has not finished", format!("wait, or see {logs}")),
+                .finding("the Job has not finished", advice!("wait, or see {}", logs)),
             JobState::Stuck(reason) => Cause::JobUnfinished.finding(
                 format!("the Job's pod cannot start: {reason:.400}"),
                 "create what is missing; or correct your files, and apply the manifests again",
@@ -105,20 +101,20 @@ impl<'a> Diagnosis<'a> {
                     && self.observed.owner(self.desired) == Owner::Files =>
             {
                 let message = "the Job of another network's manifests has failed";
-                Cause::JobFailed.finding(message, self.deploy_again())
+                Cause::JobFailed.finding(message, Self::deploy_again())
             }
             JobState::Failed(reason) => {
                 let message = format!("the Job in `{namespace}` has failed");
-                let deploy = self.commands.deploy();
+                let deploy = command::apply();
                 // The same Job would only say that again.
                 let help = if reason.contains(": run `fabkube apply`")
                     || awaits_apply(self.desired, self.observed)
                 {
-                    format!("run {deploy}")
+                    advice!("run {}", deploy)
                 } else {
-                    format!(
-                        "correct the cause, and run {deploy}; or run {}, and apply the manifests \
-                         again",
+                    advice!(
+                        "correct the cause, and run {}; or run {}, and apply the manifests again",
+                        deploy,
                         kubectl("delete")
                     )
                 };
@@ -149,22 +145,22 @@ impl<'a> Diagnosis<'a> {
             return;
         };
         let key = Key::new(namespace, &names::operator(&self.desired.name));
-        let logs = self.commands.logs("operator");
+        let logs = command::logs("operator");
         let finding = match entry.outcome {
             Outcome::Blocked => Cause::OperatorBlocked.finding(
                 "the operator is blocked, and waiting will not help",
-                format!(
+                advice!(
                     "do what it says; {} shows all that is left",
-                    self.commands.on_cluster("plan")
+                    command::on_cluster("plan")
                 ),
             ),
             Outcome::Failed => Cause::OperatorBlocked.finding(
                 "a step of the operator keeps failing",
-                format!("see {logs}"),
+                advice!("see {}", logs),
             ),
             Outcome::Waiting => Cause::NotReady.finding(
                 "the operator waits",
-                format!("correct the other problems, or see {logs}"),
+                advice!("correct the other problems, or see {}", logs),
             ),
             Outcome::Unfinished | Outcome::Done | Outcome::Interrupted => return,
         };

@@ -4,6 +4,8 @@
 use super::{Cause, Diagnosis};
 use crate::reconcile::older;
 use fabkube_generate::EntryRole;
+use fabkube_model::advice::Advice;
+use fabkube_model::{advice, command};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use time::{Duration, OffsetDateTime};
@@ -22,7 +24,7 @@ pub struct CertificateStatus {
 impl Diagnosis<'_> {
     pub(super) fn certificates(&mut self, now: OffsetDateTime) -> Vec<CertificateStatus> {
         for org in self.desired.orgs.iter().filter(|org| org.is_replacing_ca()) {
-            let help = format!("run {}", self.commands.deploy());
+            let help = advice!("run {}", command::apply());
             let finding = Cause::OldKeys.finding("the old CA is still trusted", help);
             self.report(&org.msp_id, finding);
         }
@@ -36,9 +38,9 @@ impl Diagnosis<'_> {
             let (what, help) = match certificate.role {
                 EntryRole::Ca => (
                     "CA certificate",
-                    "renew the CA, as `fabkube explain keys` shows".to_owned(),
+                    advice!("renew the CA, as `fabkube explain keys` shows"),
                 ),
-                _ => ("certificate", self.renewal()),
+                _ => ("certificate", Self::renewal()),
             };
             let date = certificate.expires.date();
             let expired =
@@ -62,13 +64,13 @@ impl Diagnosis<'_> {
 
     pub(super) fn older_keys(&mut self) {
         let observed = self.observed;
-        let deploy = format!("run {}", self.commands.deploy());
+        let deploy = advice!("run {}", command::apply());
         let orgs = &self.desired.orgs;
         let are_files_older = orgs
             .iter()
             .any(|org| observed.inventory.is_newer_than(self.desired, org));
         let help = if are_files_older {
-            older::remedy(self.commands)
+            older::remedy()
         } else {
             deploy
         };
@@ -99,10 +101,8 @@ impl Diagnosis<'_> {
         }
     }
 
-    fn renewal(&self) -> String {
-        let renew = self
-            .commands
-            .fabkube(&format!("crypto renew --expiring {NOTICE_DAYS}d"));
-        format!("run {renew}, then {}", self.commands.deploy())
+    fn renewal() -> Advice {
+        let renew = command::fabkube(format!("crypto renew --expiring {NOTICE_DAYS}d"));
+        advice!("run {}, then {}", renew, command::apply())
     }
 }

@@ -3,7 +3,7 @@
 use super::{Cause, Diagnosis};
 use crate::reconcile::observed::{self, Definition, Runnable, Workload};
 use fabkube_generate::desired::{Chaincode, Channel};
-use fabkube_model::first;
+use fabkube_model::{advice, command, first};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -93,7 +93,7 @@ impl Diagnosis<'_> {
             let help = if nodes.iter().any(|node| missing.contains(&&node.msp_id)) {
                 self.run_apply()
             } else {
-                "ask these companies to approve the same definition".to_owned()
+                advice!("ask these companies to approve the same definition")
             };
             self.report(&chaincode.name, Cause::NotApproved.finding(message, help));
         } else if committed.is_some() {
@@ -112,9 +112,7 @@ impl Diagnosis<'_> {
                     "the definition in `{}` differs from your files in `{key}`",
                     channel.name
                 );
-                finding
-                    .help
-                    .insert_str(0, "if your files are the newer ones, ");
+                finding.help = advice!("if your files are the newer ones, {}", finding.help);
             }
             self.report(&chaincode.name, finding);
         }
@@ -151,10 +149,10 @@ impl Diagnosis<'_> {
                 && !servers.any(|server| server.package.as_ref() == Some(id))
             {
                 let message = format!("{what} has no server in the cluster");
-                let help = format!(
+                let help = advice!(
                     "run {} to commit the version in your files; old servers are needed until \
                      then, so do not use `kubectl apply --prune`",
-                    self.commands.deploy()
+                    command::apply()
                 );
                 self.report(&node.key, Cause::NoServer.finding(message, help));
             }

@@ -4,7 +4,7 @@ use super::{Cause, Diagnosis};
 use crate::reconcile::quorum::{self, Vote};
 use fabkube_generate::Membership;
 use fabkube_generate::desired::{Channel, Node};
-use fabkube_model::{count, first};
+use fabkube_model::{advice, command, count, first};
 use fabric_client::Error;
 use serde::Serialize;
 
@@ -96,13 +96,14 @@ impl Diagnosis<'_> {
             && lag > tolerated
             && !self.observed.is_passive(node, channel)
         {
-            let logs = self.kubectl("logs", node);
+            let logs = Self::kubectl("logs", node);
             let blocks = count(usize::try_from(lag).unwrap_or(usize::MAX), "block");
             let finding = Cause::Lagging.finding(
                 format!("lags {blocks} behind in `{channel}`"),
-                format!(
+                advice!(
                     "wait if the lag shrinks; otherwise the node cannot fetch or store blocks: \
-                     see {logs}"
+                     see {}",
+                    logs
                 ),
             );
             let details = &self.observed.nodes[&node.key].details;
@@ -127,19 +128,19 @@ impl Diagnosis<'_> {
                     "a consenter in your files, but `{}` does not have its TLS key",
                     channel.name
                 );
-                let help = format!("run {}", self.commands.deploy());
+                let help = advice!("run {}", command::apply());
                 self.report(&node.key, Cause::NotConsenter.finding(message, help));
             }
         }
 
         for node in &quorum.own {
             if self.observed.is_passive(node, &channel.name) {
-                let logs = self.kubectl("logs", node);
+                let logs = Self::kubectl("logs", node);
                 let message = format!(
                     "a consenter of `{}` that does not order its blocks",
                     channel.name
                 );
-                let help = format!("wait until it has caught up, or see {logs}");
+                let help = advice!("wait until it has caught up, or see {}", logs);
                 self.report(&node.key, Cause::Lagging.finding(message, help));
             }
         }
@@ -196,7 +197,7 @@ impl Diagnosis<'_> {
             if missing > 0 {
                 let certificates = count(missing, "revoked certificate");
                 let message = format!("still accepts {certificates} of {}", org.msp_id);
-                let help = format!("run {}", self.commands.deploy());
+                let help = advice!("run {}", command::apply());
                 self.report(&channel.name, Cause::OldKeys.finding(message, help));
             }
         }
@@ -214,7 +215,7 @@ impl Diagnosis<'_> {
             return;
         }
 
-        let help = format!("run {}, which adds them", self.commands.deploy());
+        let help = advice!("run {}, which adds them", command::apply());
         let finding = if without.len() == orgs.len() {
             let message = "no organization has anchor peers, so applications and private data \
                            cannot reach the peers of other organizations";

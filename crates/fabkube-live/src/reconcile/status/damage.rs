@@ -2,6 +2,7 @@
 
 use super::{Cause, Diagnosis, Finding, Severity};
 use crate::reconcile::damage::{self, Damage};
+use fabkube_model::{advice, command};
 
 impl Diagnosis<'_> {
     /// Comes first, because it explains what else is wrong with these nodes and channels.
@@ -10,7 +11,7 @@ impl Diagnosis<'_> {
         let observed = self.observed;
         let all = damage::diagnose(desired, observed);
         for damage in &all {
-            let mut finding = Cause::Damaged.finding(damage.message(), damage.help(self.commands));
+            let mut finding = Cause::Damaged.finding(damage.message(), damage.help());
             if let Damage::Node { details, .. } = damage {
                 finding = finding.with_details(details);
             }
@@ -33,11 +34,11 @@ impl Diagnosis<'_> {
                     "the peers' commit hashes differ since block {block}, although they have \
                      accepted the same transactions in it, so a later fork would go unnoticed"
                 );
-                let help = format!(
-                    "if somebody has changed a peer's database, run {} for that peer; CouchDB also \
-                     causes this if a chaincode changes only the endorsement policy of a key \
+                let help = advice!(
+                    "if somebody has changed a peer's database, run {} for that peer; CouchDB \
+                     also causes this if a chaincode changes only the endorsement policy of a key \
                      (`fabkube explain damage`)",
-                    self.commands.on_cluster("repair PEER")
+                    command::on_cluster("repair PEER")
                 );
                 let finding = Finding {
                     severity: Severity::Unknown,

@@ -1,5 +1,6 @@
 //! Problems of a running network, with their causes and remedies.
 
+use fabkube_model::advice::Advice;
 use serde::Serialize;
 use std::collections::BTreeSet;
 
@@ -14,7 +15,7 @@ pub struct Finding {
     /// Events or log lines of the first subject.
     pub details: Vec<String>,
     /// The remedy, for the first subject.
-    pub help: String,
+    pub help: Advice,
 }
 
 /// What a finding means for the network's health.
@@ -94,7 +95,7 @@ pub enum Cause {
 
 impl Cause {
     /// A finding with this cause's usual severity.
-    pub(super) fn finding(self, message: impl Into<String>, help: impl Into<String>) -> Finding {
+    pub(super) fn finding(self, message: impl Into<String>, help: impl Into<Advice>) -> Finding {
         Finding {
             severity: match self {
                 Self::Unreadable | Self::NoAccess | Self::NoCredentials => Severity::Unknown,
@@ -184,48 +185,5 @@ impl Findings {
         self.all
             .sort_by_key(|finding| (finding.severity, finding.cause));
         self.all
-    }
-}
-
-/// Writes the commands of remedies, so that they act on the same project and cluster.
-#[derive(Clone, Debug, Default)]
-pub struct Commands {
-    /// Each option begins with a space.
-    pub fabkube_options: String,
-    pub kubectl_options: String,
-}
-
-impl Commands {
-    /// A command of fabkube, in backticks.
-    pub fn fabkube(&self, arguments: &str) -> String {
-        format!("`fabkube {arguments}{}`", self.fabkube_options)
-    }
-
-    /// The same for one that shares the option `--context` with kubectl.
-    pub fn on_cluster(&self, arguments: &str) -> String {
-        self.fabkube(&format!("{arguments}{}", self.kubectl_options))
-    }
-
-    /// `fabkube status`.
-    pub fn status(&self) -> String {
-        self.on_cluster("status")
-    }
-
-    /// `fabkube logs` for a node, a chaincode or an org.
-    pub fn logs(&self, name: &str) -> String {
-        self.on_cluster(&format!("logs {name}"))
-    }
-
-    /// A command of kubectl in a namespace, in backticks.
-    pub fn kubectl(&self, namespace: &str, arguments: &str) -> String {
-        format!(
-            "`kubectl{} -n {namespace} {arguments}`",
-            self.kubectl_options
-        )
-    }
-
-    /// `fabkube apply`.
-    pub fn deploy(&self) -> String {
-        self.on_cluster("apply")
     }
 }

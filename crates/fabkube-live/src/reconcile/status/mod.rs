@@ -17,11 +17,12 @@ mod tests;
 pub(crate) use certificates::CertificateStatus;
 pub use chaincodes::ChaincodeStatus;
 pub use channels::{ChannelStatus, LedgerStatus, Quorum};
-pub use findings::{Cause, Commands, Finding, Severity};
+pub use findings::{Cause, Finding, Severity};
 pub use nodes::NodeStatus;
 
 use super::Observed;
 use fabkube_generate::desired::{Desired, Node};
+use fabkube_model::command;
 use findings::Findings;
 use serde::Serialize;
 use time::OffsetDateTime;
@@ -56,7 +57,6 @@ pub enum Health {
 struct Diagnosis<'a> {
     desired: &'a Desired,
     observed: &'a Observed,
-    commands: &'a Commands,
     findings: Findings,
 }
 
@@ -66,24 +66,18 @@ impl Diagnosis<'_> {
     }
 
     /// A command of kubectl for the pod of a node.
-    fn kubectl(&self, verb: &str, node: &Node) -> String {
+    fn kubectl(verb: &str, node: &Node) -> command::Command {
         let arguments = format!("{verb} {}", node.pod());
-        self.commands.kubectl(&node.key.namespace, &arguments)
+        command::kubectl_in(&node.key.namespace, &arguments)
     }
 }
 
 impl Status {
     /// Checks an observation. `now` decides which certificates have expired.
-    pub fn new(
-        desired: &Desired,
-        observed: &Observed,
-        commands: &Commands,
-        now: OffsetDateTime,
-    ) -> Self {
+    pub fn new(desired: &Desired, observed: &Observed, now: OffsetDateTime) -> Self {
         let mut diagnosis = Diagnosis {
             desired,
             observed,
-            commands,
             findings: Findings::default(),
         };
         let mut status = Self {
@@ -134,7 +128,7 @@ impl Status {
         if status.problems.iter().any(Finding::blames_cluster_domain) {
             status.problems.retain(Finding::blames_cluster_domain);
             for problem in &mut status.problems {
-                "correct `clusterDomain` as described above".clone_into(&mut problem.help);
+                problem.help = "correct `clusterDomain` as described above".into();
             }
         }
         status.health = match status.problems.first().map(|problem| problem.severity) {

@@ -4,7 +4,8 @@ use super::{Cause, Diagnosis, Finding};
 use crate::reconcile::history::Outcome;
 use crate::reconcile::observed::{JobState, PodState, Workload};
 use fabkube_generate::desired::Node;
-use fabkube_model::{Role, first};
+use fabkube_model::advice::Advice;
+use fabkube_model::{Role, advice, command, first};
 use fabric_client::Error;
 use serde::Serialize;
 
@@ -81,9 +82,9 @@ impl Diagnosis<'_> {
 
         for channel in ledgers.keys().filter(|name| !node.channels.contains(name)) {
             let message = format!("in the channel `{channel}`, unlike in your files");
-            let help = format!(
+            let help = advice!(
                 "add the channel to network.yaml, or leave it with {}",
-                self.commands.deploy()
+                command::apply()
             );
             self.report(&node.key, Cause::NotInFiles.finding(message, help));
         }
@@ -91,11 +92,11 @@ impl Diagnosis<'_> {
 
     fn no_blocks(&self, node: &Node, error: &Error) -> Finding {
         let help = if self.observed.pod(node).is_some_and(|pod| pod.is_outdated) {
-            self.help_for_outdated_pod()
+            Self::help_for_outdated_pod()
         } else {
-            format!(
+            advice!(
                 "undo the last change of its settings, and deploy again; {} shows the reason",
-                self.commands.logs(&node.key.name)
+                command::logs(&node.key.name)
             )
         };
         Cause::NoBlocks
@@ -109,30 +110,30 @@ impl Diagnosis<'_> {
     }
 
     /// The remedy for steps that the operator and the Jobs also take.
-    pub(super) fn run_apply(&self) -> String {
-        let deploy = self.commands.deploy();
+    pub(super) fn run_apply(&self) -> Advice {
+        let deploy = command::apply();
         let operated = self.desired.operated_namespaces();
         let mut entries = operated
             .iter()
             .filter_map(|namespace| self.operator_entry(namespace));
         if entries.any(|entry| entry.outcome == Outcome::Blocked) {
-            return format!("unblock the operator, or run {deploy}");
+            return advice!("unblock the operator, or run {}", deploy);
         }
         if !operated.is_empty() {
-            let logs = self.commands.logs("operator");
-            return format!("wait for the operator ({logs}), or run {deploy}");
+            let logs = command::logs("operator");
+            return advice!("wait for the operator ({}), or run {}", logs, deploy);
         }
         let mut jobs = self.observed.activity.jobs.values();
         if jobs.any(|job| matches!(job.state, JobState::Running | JobState::Stuck(_))) {
-            return format!("wait for the Job, or run {deploy}");
+            return advice!("wait for the Job, or run {}", deploy);
         }
-        format!("run {deploy}")
+        advice!("run {}", deploy)
     }
 
     /// Reports a question that a node did not answer.
     pub(super) fn failure(&mut self, node: &Node, error: &Error) {
-        let logs = self.kubectl("logs", node);
-        let deploy = self.commands.deploy();
+        let logs = Self::kubectl("logs", node);
+        let deploy = command::apply();
         let has_error =
             self.findings.has_error(&node.key.name) || self.findings.has_error(&node.common_name);
         let details = [error.to_string()];
@@ -145,49 +146,55 @@ impl Diagnosis<'_> {
                 .finding(
                     "cannot get through the API server, so channels and chaincodes were not \
                      checked",
-                    "try again when `kubectl port-forward` works; it needs the rights in `fabkube \
-                     explain troubleshoot`",
+                    advice!(
+                        "try again when {} works; it needs the rights in `fabkube explain \
+                         troubleshoot`",
+                        command::kubectl("port-forward")
+                    ),
                 )
                 .with_details(&details),
             Error::Credentials(reason) => Cause::NoCredentials
                 .finding(
                     "without an administrator's key, only pods and metrics were checked, but not \
                      chaincodes, quorum and anchor peers",
-                    format!(
+                    advice!(
                         "if the keys are sealed, run {}; otherwise, put the keys and valid \
                          certificates of the administrators into `crypto-config`",
-                        self.commands.fabkube("crypto unseal -i KEY_FILE")
+                        command::fabkube("crypto unseal -i KEY_FILE")
                     ),
                 )
                 .with_details(std::slice::from_ref(reason)),
             _ if has_error => return,
             Error::CertificateExpired => Cause::CertificateExpired.finding(
                 "the pod still uses an expired TLS certificate",
-                format!("run {deploy}"),
+                advice!("run {}", deploy),
             ),
             Error::Timeout(_) if node.role == Role::Peer && is_starting => Cause::NoAnswer.finding(
                 "the peer does not answer yet, and may be rebuilding its databases",
-                format!("wait, or see {logs}"),
+                advice!("wait, or see {}", logs),
             ),
             Error::Timeout(_) => Cause::NoAnswer.finding(
                 error.to_string(),
-                format!(
-                    "the node is frozen or overloaded: see {logs}, or restart it with {}",
-                    self.kubectl("delete pod", node)
+                advice!(
+                    "the node is frozen or overloaded: see {}, or restart it with {}",
+                    logs,
+                    Self::kubectl("delete pod", node)
                 ),
             ),
             Error::Denied(_) => Cause::NoAnswer
                 .finding(
                     "the node does not accept the administrator of its organization",
-                    format!(
+                    advice!(
                         "if somebody else has replaced its key, get the current `crypto-config`; \
-                         if the organization is new or has new certificates, run {deploy}; {logs} \
-                         shows the reason"
+                         if the organization is new or has new certificates, run {}; {} shows the \
+                         reason",
+                        deploy,
+                        logs
                     ),
                 )
                 .with_details(&details),
             _ => Cause::NoAnswer
-                .finding("the node gives no valid answer", format!("see {logs}"))
+                .finding("the node gives no valid answer", advice!("see {}", logs))
                 .with_details(&details),
         };
         self.report(&node.key, finding);

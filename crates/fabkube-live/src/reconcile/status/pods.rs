@@ -3,6 +3,8 @@
 use super::{Cause, Diagnosis, Finding};
 use crate::reconcile::observed::{Pod, PodState};
 use fabkube_generate::desired::Key;
+use fabkube_model::advice::Advice;
+use fabkube_model::{advice, command};
 use std::collections::BTreeMap;
 
 /// How container runtimes and the kubelet report a pull that will never succeed. Any other failure
@@ -41,21 +43,19 @@ const LOCAL_VOLUME: &[&str] = &[
 impl Diagnosis<'_> {
     /// The problem of a pod of the workload `key`, if it has one.
     pub(super) fn pod(&self, key: &Key, pod: &Pod) -> Option<Finding> {
-        let kubectl = |verb: &str| {
-            self.commands
-                .kubectl(&key.namespace, &format!("{verb} {}", pod.name))
-        };
-        let deploy = self.commands.deploy();
+        let kubectl =
+            |verb: &str| command::kubectl_in(&key.namespace, &format!("{verb} {}", pod.name));
+        let deploy = command::apply();
         let mut finding = match &pod.state {
             PodState::Ready | PodState::NotReady => {
-                let help = format!("{deploy} restarts the nodes one by one");
+                let help = advice!("{} restarts the nodes one by one", deploy);
                 return pod
                     .is_outdated
                     .then(|| Cause::Outdated.finding("the pod still has its old settings", help));
             }
             PodState::Starting => Cause::NotRunning.finding(
                 "the pod has not started yet",
-                format!("wait, or see {}", kubectl("describe pod")),
+                advice!("wait, or see {}", kubectl("describe pod")),
             ),
             PodState::Stopping => {
                 return Some(Cause::NoPod.finding(
@@ -65,9 +65,9 @@ impl Diagnosis<'_> {
             }
             PodState::Misconfigured => Cause::NotRunning.finding(
                 "Kubernetes cannot create the pod's container",
-                format!(
-                    "create the missing Secret or ConfigMap; or correct your files, and run \
-                     {deploy}"
+                advice!(
+                    "create the missing Secret or ConfigMap; or correct your files, and run {}",
+                    deploy
                 ),
             ),
             PodState::MachineDown { machine } => {
@@ -76,7 +76,7 @@ impl Diagnosis<'_> {
                     "start it again; if it is lost, follow `fabkube explain damage`",
                 ));
             }
-            PodState::Unschedulable => self.unschedulable(pod),
+            PodState::Unschedulable => Self::unschedulable(pod),
             // A restart does not give the claims another class.
             PodState::UnboundClaims { .. } => {
                 return Some(self.unbound_claims().with_details(&pod.details));
@@ -84,11 +84,12 @@ impl Diagnosis<'_> {
             PodState::NoImage { .. } | PodState::Crashing { .. }
                 if pod.mentions(OTHER_PLATFORM) =>
             {
-                self.other_platform()
+                Self::other_platform()
             }
             PodState::Crashing { container, .. } if pod.mentions(FULL_DISK) => {
-                let help = format!(
-                    "raise `storage.size` of `{container}` in values.yaml, and run {deploy}"
+                let help = advice!(
+                    "raise `storage.size` of `{container}` in values.yaml, and run {}",
+                    deploy
                 );
                 let message = format!("the volume of the container `{container}` is full");
                 return Some(
@@ -97,16 +98,20 @@ impl Diagnosis<'_> {
                         .with_details(&pod.details),
                 );
             }
-            PodState::NoImage { image } => self.no_image(pod, image),
+            PodState::NoImage { image } => Self::no_image(pod, image),
             PodState::Crashing {
                 container,
                 exit_code,
             } => {
                 let logs = kubectl(&format!("logs -c {container}"));
-                let mut help = format!("correct what its log reports ({logs}), and run {deploy}");
+                let mut help = advice!(
+                    "correct what its log reports ({}), and run {}",
+                    logs,
+                    deploy
+                );
                 if self.desired.node(key).is_some() {
-                    let repair = self.commands.on_cluster(&format!("repair {key}"));
-                    help += &format!("; if its data is damaged, run {repair}");
+                    let repair = command::on_cluster(format!("repair {key}"));
+                    help += advice!("; if its data is damaged, run {}", repair);
                 }
                 let message =
                     format!("the container `{container}` crashes with exit code {exit_code}");
@@ -114,24 +119,24 @@ impl Diagnosis<'_> {
             }
             PodState::OutOfMemory { container } => Cause::Crashing.finding(
                 format!("the container `{container}` ran out of memory"),
-                format!("raise its `resources.limits.memory`, and run {deploy}"),
+                advice!("raise its `resources.limits.memory`, and run {}", deploy),
             ),
         };
         if pod.is_outdated {
-            finding.help = self.help_for_outdated_pod();
+            finding.help = Self::help_for_outdated_pod();
         }
         Some(finding.with_details(&pod.details))
     }
 
     /// The files may already have the cure for whatever is wrong with such a pod.
-    pub(super) fn help_for_outdated_pod(&self) -> String {
-        format!(
+    pub(super) fn help_for_outdated_pod() -> Advice {
+        advice!(
             "the pod still has its old settings: run {}",
-            self.commands.deploy()
+            command::apply()
         )
     }
 
-    fn unschedulable(&self, pod: &Pod) -> Finding {
+    fn unschedulable(pod: &Pod) -> Finding {
         if pod.mentions(LOCAL_VOLUME) {
             return Cause::Unschedulable.finding(
                 "the pod's volume is on a machine that cannot run it",
@@ -139,10 +144,10 @@ impl Diagnosis<'_> {
                  `fabkube explain damage`",
             );
         }
-        let help = format!(
+        let help = advice!(
             "add or label machines; or change `resources`, `nodeSelector` or `podAntiAffinity` in \
              values.yaml, and run {}",
-            self.commands.deploy()
+            command::apply()
         );
         Cause::Unschedulable.finding("no machine can run the pod", help)
     }
@@ -165,45 +170,48 @@ impl Diagnosis<'_> {
                 names.extend(claims.iter().map(|claim| format!("pvc/{claim}")));
             }
         }
-        let deletions: Vec<_> = objects
-            .iter()
-            .map(|(namespace, names)| {
-                self.commands
-                    .kubectl(namespace, &format!("delete {}", names.join(" ")))
-            })
-            .collect();
-        let help = format!(
+        let mut deletions = Advice::default();
+        for (index, (namespace, names)) in objects.iter().enumerate() {
+            if index > 0 {
+                deletions += " and ";
+            }
+            deletions += command::kubectl_in(namespace, &format!("delete {}", names.join(" ")));
+        }
+        let help = advice!(
             "create the missing StorageClass or volumes, or make a class the default; or, in \
              values.yaml, set `storage.className` of `peer`, `orderer`, `couchdb` and other \
-             components to a class in `kubectl get storageclass`, delete the empty claims with {}, \
-             and run {}",
-            deletions.join(" and "),
-            self.commands.deploy()
+             components to a class in {}, delete the empty claims with {}, and run {}",
+            command::kubectl("get storageclass"),
+            deletions,
+            command::apply()
         );
         Cause::UnboundClaim.finding("the pod has no volume yet", help)
     }
 
-    fn no_image(&self, pod: &Pod, image: &str) -> Finding {
-        let help = format!(
+    fn no_image(pod: &Pod, image: &str) -> Finding {
+        let help = advice!(
             "push or load this image; or correct its name or `image.pullSecrets` in your files, \
              and run {}",
-            self.commands.deploy()
+            command::apply()
         );
         if pod.mentions(REFUSED_PULL) {
             return Cause::NoImage.finding(format!("cannot pull the image `{image}`"), help);
         }
         Cause::SlowPull.finding(
             format!("the image `{image}` has not been pulled yet"),
-            format!("wait, because Kubernetes tries again; if that does not help, {help}"),
+            advice!(
+                "wait, because Kubernetes tries again; if that does not help, {}",
+                help
+            ),
         )
     }
 
-    fn other_platform(&self) -> Finding {
-        let help = format!(
-            "use an image for the architecture in `kubectl get nodes -L kubernetes.io/arch`; if \
-             fabkube builds it, write `chaincode: {{platform: linux/amd64}}` or `linux/arm64` in \
-             values.yaml, and run {}",
-            self.commands.deploy()
+    fn other_platform() -> Finding {
+        let help = advice!(
+            "use an image for the architecture in {}; if fabkube builds it, write `chaincode: \
+             {{platform: linux/amd64}}` or `linux/arm64` in values.yaml, and run {}",
+            command::kubectl("get nodes -L kubernetes.io/arch"),
+            command::apply()
         );
         Cause::Crashing.finding("the image was built for another kind of CPU", help)
     }

@@ -2,21 +2,21 @@
 
 use super::activity::awaits_apply;
 use super::findings::Findings;
-use super::{Cause, Commands, Finding, Health, Status};
+use super::{Cause, Finding, Health, Status};
 use crate::reconcile::Observed;
 use crate::reconcile::observed::JobState;
 use fabkube_generate::desired::{Desired, Key};
-use fabkube_model::names;
+use fabkube_model::{advice, command, names};
 
 impl Status {
     /// Adds an error for each part of the files that the network does not have yet. `rendered` has
     /// the settings of workloads and the digests of channels. Other errors come first, because they
     /// usually explain the difference.
-    pub fn require_files(&mut self, rendered: &Desired, observed: &Observed, commands: &Commands) {
-        let help = format!(
+    pub fn require_files(&mut self, rendered: &Desired, observed: &Observed) {
+        let help = advice!(
             "deploy your files, or wait for the tool that does; give `status` the same options as \
              `render`; {} shows what is left",
-            commands.on_cluster("plan")
+            command::on_cluster("plan")
         );
         if self.health == Health::Unhealthy {
             for finding in &mut self.problems {
@@ -57,7 +57,7 @@ impl Status {
             });
             if differs && awaits_apply(rendered, observed) {
                 let message = "an earlier change is unfinished, and no Job can finish it";
-                let help = format!("run {}", commands.deploy());
+                let help = advice!("run {}", command::apply());
                 findings.add(&channel.name, Cause::NoRecord.finding(message, help));
             } else if differs {
                 let message = "the channel was last deployed from other files";
@@ -71,14 +71,18 @@ impl Status {
             if job.state == JobState::Complete && !wanted.is_empty() && !wanted.contains(&job.name)
             {
                 let message = "the last Job was rendered from other files";
-                let delete = commands.kubectl(namespace, &format!("delete job {}", job.name));
-                let help = format!("{help}; if you now deploy only with `apply`, run {delete}");
+                let delete = command::kubectl_in(namespace, &format!("delete job {}", job.name));
+                let help = advice!(
+                    "{}; if you now deploy only with `apply`, run {}",
+                    help,
+                    delete
+                );
                 findings.add(&job.name, Cause::NotApplied.finding(message, help));
             }
         }
         if has_lost_records(rendered, observed) {
             let message = "the records of the channels are missing; a tool may have pruned them";
-            let help = format!("run {}", commands.on_cluster("apply --skip-manifests"));
+            let help = advice!("run {}", command::on_cluster("apply --skip-manifests"));
             findings.add(&rendered.name, Cause::NoRecord.finding(message, help));
         }
 

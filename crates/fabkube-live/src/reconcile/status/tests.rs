@@ -180,7 +180,7 @@ impl Case {
 
     #[track_caller]
     fn expect(&self, summary: &str) -> Status {
-        let status = Status::new(&self.desired, &self.observed, &Commands::default(), NOW);
+        let status = Status::new(&self.desired, &self.observed, NOW);
         let problems = status
             .problems
             .iter()
@@ -261,7 +261,7 @@ fn a_broken_tunnel_in_the_middle_of_the_questions_is_no_lost_quorum() {
         let lost = Err(Error::NoRoute(String::new()));
         case.node(orderer).ledgers = Ok([("trade".into(), lost)].into());
     }
-    let status = Status::new(&case.desired, &case.observed, &Commands::default(), NOW);
+    let status = Status::new(&case.desired, &case.observed, NOW);
     assert_eq!(status.health, Health::Unknown);
 }
 
@@ -341,7 +341,8 @@ fn older_secrets_are_an_error_and_older_files_alone_a_warning() {
 #[test]
 fn unreadable_records_are_a_warning() {
     let mut case = healthy();
-    case.observed.activity.unread = [("fabric".into(), ("damaged".into(), "delete it"))].into();
+    case.observed.activity.unread =
+        [("fabric".into(), ("damaged".into(), "delete it".into()))].into();
     case.expect("Healthy; NoAccess fabric");
 }
 
@@ -451,7 +452,9 @@ fn the_remedy_for_unbound_claims_names_all_of_them() {
         let claims = vec![format!("data-{name}-0")];
         case.pod(name).state = PodState::UnboundClaims { claims };
     }
-    let help = &case.expect("Unhealthy; UnboundClaim a b").problems[0].help;
+    let help = case.expect("Unhealthy; UnboundClaim a b").problems[0]
+        .help
+        .without_options();
     assert!(
         help.contains("pvc/data-a-0") && help.contains("pvc/data-b-0"),
         "{help}"
@@ -466,7 +469,9 @@ fn an_image_for_another_cpu_leads_to_the_platform_setting() {
         exit_code: 255,
     };
     case.pod("a").details = vec!["exec /chaincode: exec format error".into()];
-    let help = &case.expect("Unhealthy; Crashing a").problems[0].help;
+    let help = case.expect("Unhealthy; Crashing a").problems[0]
+        .help
+        .without_options();
     assert!(help.contains("platform: linux/amd64"), "{help}");
 }
 
@@ -474,7 +479,7 @@ fn an_image_for_another_cpu_leads_to_the_platform_setting() {
 fn waiting_lasts_until_the_network_has_the_files() {
     let awaited = |case: &Case| {
         let mut status = case.expect("Healthy");
-        status.require_files(&case.desired, &case.observed, &Commands::default());
+        status.require_files(&case.desired, &case.observed);
         status.awaited().map(|finding| finding.subjects.join(" "))
     };
     let mut case = healthy();
@@ -527,7 +532,7 @@ fn only_the_job_of_these_files_ends_the_wait() {
         let ends = ["job", "newer"].map(|rendered| {
             case.desired.local.jobs = [rendered.to_owned()].into();
             let mut status = case.expect(summary);
-            status.require_files(&case.desired, &case.observed, &Commands::default());
+            status.require_files(&case.desired, &case.observed);
             status.awaited().is_none() || status.is_stuck()
         });
         assert_eq!(ends, [true, false], "{summary}");
@@ -539,7 +544,7 @@ fn pruned_records_end_the_wait() {
     let mut case = healthy();
     case.desired.channels[0].digests = desired::Digests::parse("1 BatchTimeout");
     let mut status = case.expect("Healthy");
-    status.require_files(&case.desired, &case.observed, &Commands::default());
+    status.require_files(&case.desired, &case.observed);
     assert!(status.is_stuck());
 
     case.observed
@@ -548,7 +553,7 @@ fn pruned_records_end_the_wait() {
         .entry("trade".into())
         .or_default();
     let mut status = case.expect("Healthy");
-    status.require_files(&case.desired, &case.observed, &Commands::default());
+    status.require_files(&case.desired, &case.observed);
     assert!(status.awaited().is_none());
 }
 
@@ -559,10 +564,13 @@ fn an_unfinished_change_ends_the_wait_and_needs_apply() {
     let found = desired::Digests::parse("1 BatchTimeout").unfinished();
     let name = fabkube_model::names::digests(&case.desired.name, "trade");
     case.observed.inventory.digests = [(key(&name), found)].into();
-    let mut status = Status::new(&case.desired, &case.observed, &Commands::default(), NOW);
-    status.require_files(&case.desired, &case.observed, &Commands::default());
+    let mut status = Status::new(&case.desired, &case.observed, NOW);
+    status.require_files(&case.desired, &case.observed);
     assert!(status.is_stuck());
-    assert_eq!(status.problems[0].help, "run `fabkube apply`");
+    assert_eq!(
+        status.problems[0].help.without_options(),
+        "run `fabkube apply`"
+    );
 }
 
 #[test]
@@ -575,7 +583,7 @@ fn a_full_volume_needs_more_space_and_no_repair() {
         exit_code: 2,
     };
     pod.details = vec!["panic: write 000001.log: no space left on device".into()];
-    let status = Status::new(&case.desired, &case.observed, &Commands::default(), NOW);
-    let help = &status.problems[0].help;
+    let status = Status::new(&case.desired, &case.observed, NOW);
+    let help = status.problems[0].help.without_options();
     assert!(help.contains("storage.size") && !help.contains("repair"));
 }

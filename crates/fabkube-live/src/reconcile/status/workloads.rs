@@ -4,7 +4,8 @@ use super::{Cause, Diagnosis, Finding};
 use crate::reconcile::observed::{PodState, Workload};
 use crate::reconcile::owner::{Owner, remedy};
 use fabkube_generate::desired;
-use fabkube_model::ChaincodeServer;
+use fabkube_model::advice::Advice;
+use fabkube_model::{ChaincodeServer, advice, command};
 use fabric_client::Error;
 use std::slice;
 
@@ -28,8 +29,7 @@ impl Diagnosis<'_> {
 
         match observed.owner(desired) {
             Owner::Other(volume) => {
-                let finding =
-                    Cause::OtherNetwork.finding(volume.message(), volume.help(self.commands));
+                let finding = Cause::OtherNetwork.finding(volume.message(), volume.help());
                 self.report(&volume.claim.namespace, finding);
                 return false;
             }
@@ -38,7 +38,7 @@ impl Diagnosis<'_> {
                 if let Some(namespace) = self.namespace_with_other_keys() {
                     let message = "this namespace has the keys of another network: its CAs are not \
                                    in your `crypto-config`";
-                    let finding = Cause::OtherNetwork.finding(message, remedy(self.commands));
+                    let finding = Cause::OtherNetwork.finding(message, remedy());
                     self.report(&namespace, finding);
                     return false;
                 }
@@ -80,7 +80,7 @@ impl Diagnosis<'_> {
     fn overwritten_keys(&mut self) {
         let desired = self.desired;
         let observed = self.observed;
-        let help = self.deploy_again();
+        let help = Self::deploy_again();
         for org in &desired.orgs {
             if observed.is_foreign(org) && !observed.inventory.is_newer_than(desired, org) {
                 let message = "the manifests of another network have replaced the Secrets";
@@ -96,10 +96,10 @@ impl Diagnosis<'_> {
     }
 
     /// The remedy after somebody has applied the manifests of another network.
-    pub(super) fn deploy_again(&self) -> String {
-        format!(
+    pub(super) fn deploy_again() -> Advice {
+        advice!(
             "the volumes still have your network: apply your manifests again, or run {}",
-            self.commands.deploy()
+            command::apply()
         )
     }
 
@@ -124,21 +124,25 @@ impl Diagnosis<'_> {
             return None;
         }
 
-        let deploy = self.commands.deploy();
+        let deploy = command::apply();
         let has_ledgers =
             observed.inventory.claims.iter().any(|(key, claim)| {
                 key.namespace == namespace && claim.network == self.desired.name
             });
         if has_ledgers {
-            let destroy = self.commands.on_cluster("destroy --delete-volumes");
+            let destroy = command::on_cluster("destroy --delete-volumes");
             return Some(Cause::NotDeployed.finding(
                 "the network is not deployed, but its ledgers are kept in their volumes",
-                format!("run {deploy} to start it again, or {destroy} to delete them"),
+                advice!(
+                    "run {} to start it again, or {} to delete them",
+                    deploy,
+                    destroy
+                ),
             ));
         }
         Some(Cause::NotDeployed.finding(
             "the network is not deployed in this namespace",
-            format!("run {deploy}, or select another namespace with `-n`"),
+            advice!("run {}, or select another namespace with `-n`", deploy),
         ))
     }
 
@@ -149,33 +153,35 @@ impl Diagnosis<'_> {
             }
         }
 
-        let deploy = self.commands.deploy();
+        let deploy = command::apply();
         for (kind, key) in &self.observed.activity.missing {
             let message = format!("missing {kind}: the pods that mount it cannot start");
-            let help = format!(
-                "run {deploy}, or apply your manifests again, including their Secrets; if you have \
-                 created it yourself, create it again"
+            let help = advice!(
+                "run {}, or apply your manifests again, including their Secrets; if you have \
+                 created it yourself, create it again",
+                deploy
             );
             self.report(key, Cause::MissingMount.finding(message, help));
         }
         for volume in self.observed.changed_volumes(self.desired) {
             let message = "has a volume with another size or class than your files say";
-            let help = format!(
-                "restore its `storage` in values.yaml, or enlarge it with {deploy}; for other \
-                 changes, see `fabkube explain FK0921`"
+            let help = advice!(
+                "restore its `storage` in values.yaml, or enlarge it with {}; for other changes, \
+                 see `fabkube explain FK0921`",
+                deploy
             );
             self.report(&volume.workload, Cause::Outdated.finding(message, help));
         }
         for key in self.observed.removed_nodes(self.desired) {
             let message = "in the cluster, but not in your files";
-            let help = format!("update your files, or remove the node with {deploy}");
+            let help = advice!("update your files, or remove the node with {}", deploy);
             self.report(key, Cause::NotInFiles.finding(message, help));
         }
     }
 
     fn workload(&self, desired: &desired::Workload) -> Vec<Finding> {
         let key = &desired.key;
-        let deploy = || format!("run {}", self.commands.deploy());
+        let deploy = || advice!("run {}", command::apply());
         let found = match self.observed.workloads.get(key) {
             None if self.observed.hidden.contains_key(&key.namespace) => return Vec::new(),
             None => return vec![Cause::NotDeployed.finding("not deployed", deploy())],
@@ -186,7 +192,7 @@ impl Diagnosis<'_> {
             let (message, help) = match (self.observed.is_stopped_by_backup(key), holder) {
                 (true, Some(_)) => (
                     "stopped for a backup, a restore or a repair",
-                    "wait until that has ended".to_owned(),
+                    advice!("wait until that has ended"),
                 ),
                 (true, None) => (
                     "stopped by a backup, a restore or a repair that has not finished",
@@ -197,9 +203,9 @@ impl Diagnosis<'_> {
             return vec![Cause::NotRunning.finding(message, help)];
         }
         if found.pods.is_empty() {
-            let events = self.commands.kubectl(&key.namespace, "get events");
+            let events = command::kubectl_in(&key.namespace, "get events");
             let finding =
-                Cause::NoPod.finding("Kubernetes has created no pod", format!("see {events}"));
+                Cause::NoPod.finding("Kubernetes has created no pod", advice!("see {}", events));
             return vec![finding.with_details(found.failure.as_slice())];
         }
 
@@ -212,7 +218,7 @@ impl Diagnosis<'_> {
             .collect();
         if found.package.is_some() && found.image.ends_with(ChaincodeServer::RELAY_IMAGE) {
             let message = "`fabkube connect --debug` sends its calls to a developer's machine";
-            let help = format!(
+            let help = advice!(
                 "to let the pod answer again, stop that command or {}",
                 deploy()
             );
@@ -234,16 +240,14 @@ impl Diagnosis<'_> {
                 && let Some(pod) = pods.iter().find(|pod| pod.state == PodState::NotReady)
                 && !self.findings.has_error(&key.name)
             {
-                let logs = self
-                    .commands
-                    .kubectl(&key.namespace, &format!("logs {}", pod.name));
+                let logs = command::kubectl_in(&key.namespace, &format!("logs {}", pod.name));
                 let checks = self.observed.nodes.get(key).map(|node| &node.details);
                 let details = checks
                     .filter(|checks| !checks.is_empty())
                     .unwrap_or(&pod.details);
                 let finding = Cause::NotReady.finding(
                     "the pod runs, but is not ready",
-                    format!("wait, or see {logs}"),
+                    advice!("wait, or see {}", logs),
                 );
                 self.report(key, finding.with_details(details));
             }

@@ -9,6 +9,7 @@ use super::backup::{Backups, Store};
 use super::monitoring::ServiceMonitor;
 use super::{Image, Labels, Network, Org, OrgId, OrgKind, PodTemplate, Workload, names};
 use crate::diag::{Code, Problem};
+use crate::{advice, command};
 use serde::Serialize;
 use std::collections::BTreeSet;
 
@@ -101,11 +102,12 @@ pub struct Flow {
 }
 
 /// `what` needs the image, and the command `instead` does not.
-pub fn missing_image(what: &str, instead: &str) -> Problem {
-    let help = format!(
+pub fn missing_image(what: &str, instead: &command::Command) -> Problem {
+    let help = advice!(
         "in a clone of fabkube, run `docker build -t fabkube:dev .`, load the image (`kind load \
          docker-image fabkube:dev`) or push it, and write `fabkube: {{image: {{repository: \
-         fabkube, tag: dev}}}}` in values.yaml; {instead} works without an image"
+         fabkube, tag: dev}}}}` in values.yaml; {} works without an image",
+        *instead
     );
     Problem::new(
         Code::NoFabkubeImage,

@@ -1,6 +1,7 @@
 //! The input of every step of `resolve`: the user's files, the lock file, facts about the whole
 //! network, and the problems.
 
+use crate::advice::Advice;
 use crate::diag::{Code, Place, Problem, Problems, Severity, Stop};
 use crate::input::Inputs;
 use crate::input::values::{Values, is_default};
@@ -82,7 +83,7 @@ impl<'a> Context<'a> {
         code: Code,
         place: &Place,
         message: impl Into<String>,
-        help: impl Into<String>,
+        help: impl Into<Advice>,
     ) {
         self.report(Problem::new(code, message).at(place).help(help));
     }
@@ -93,7 +94,7 @@ impl<'a> Context<'a> {
         code: Code,
         places: [&Place; 2],
         message: impl Into<String>,
-        help: impl Into<String>,
+        help: impl Into<Advice>,
     ) {
         let mut problems = self.problems.borrow_mut();
         problems.report_at_both(code, places, message, help);

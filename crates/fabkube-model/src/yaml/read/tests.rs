@@ -60,7 +60,7 @@ fn get<T: DeserializeOwned>(text: &str, rules: Rules) -> (Option<T>, Vec<String>
             p.code,
             p.places[0],
             p.message,
-            p.help.as_deref().unwrap_or_default()
+            p.help.clone().unwrap_or_default().without_options()
         )
     };
     (value, problems.iter().map(line).collect())

@@ -10,7 +10,7 @@ use crate::channel::config::policy::{accept_all, application_policy, find, signa
 use crate::crypto::OwnCertificates;
 use fabkube_model::{
     Channel, Code, Collection, Content, Endorsement, Lifecycle, MemberOrg, Network, OrgId, Policy,
-    Problem, count, first,
+    Problem, advice, command, count, first,
 };
 use fabkube_model::{Defined, defined};
 use fabric_proto::configtx::ConfigGroup;
@@ -39,9 +39,11 @@ pub(crate) fn try_capabilities(network: &Network, channel: &Channel) -> Vec<Prob
              the capability `V2_0`",
             channel.name, chaincode.name
         );
-        let help = "once all peers run Fabric 2, write `Capabilities: {V2_0: true}` under \
-                    `Application` in the channel's profile; if the channel is running, update it \
-                    with `fabkube apply`";
+        let help = advice!(
+            "once all peers run Fabric 2, write `Capabilities: {{V2_0: true}}` under \
+             `Application` in the channel's profile; if the channel is running, update it with {}",
+            command::apply()
+        );
         found.push(
             Problem::new(code, message)
                 .at(&chaincode.place)

@@ -16,7 +16,7 @@ pub(crate) use requirements::{
 
 use crate::crypto::OwnCertificates;
 use evaluator::{Assumption, PolicyEvaluator};
-use fabkube_model::{Channel, Code, CreatedBy, Place, Problem, start_again_or};
+use fabkube_model::{Channel, Code, CreatedBy, Place, Problem, advice, command, start_again_or};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::policies::Policy;
 use requirements::Weight;
@@ -162,16 +162,17 @@ impl Objections {
         let Some(fatal) = &self.fatal else {
             return self.problems(name, &places);
         };
-        let mut help = "correct the policy or the value in configtx.yaml".to_owned();
+        let mut help = advice!("correct the policy or the value in configtx.yaml");
         if fatal.contains("administrators") {
             help += ", or add an administrator in values.yaml: \
                      `orgs: {DOMAIN: {users: {bob: {role: admin}}}}`";
         }
         if channel.created_by != CreatedBy::Transaction {
             help += "; the genesis block keeps the fault, so afterwards:\n";
-            help += &start_again_or(format!(
-                "run `fabkube apply`; if no node has joined this channel, first run `fabkube \
-                 channel genesis --replace --channel {name}`"
+            help += start_again_or(advice!(
+                "run {}; if no node has joined this channel, first run {}",
+                command::apply(),
+                command::fabkube(format!("channel genesis --replace --channel {name}"))
             ));
         }
         let message = format!("`{name}` cannot work as configured: {fatal}");

@@ -6,7 +6,9 @@ use crate::crypto::msp::folder::MspFolder;
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::Issued;
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::{Code, Network, Org, Principal, PrincipalRole, Problems, Stop, Store, more};
+use fabkube_model::{
+    Code, Network, Org, Principal, PrincipalRole, Problems, Stop, Store, advice, command, more,
+};
 
 /// Reports one warning for each org with such keys.
 pub(crate) fn warn_of_keys_counted_twice(
@@ -43,9 +45,12 @@ pub(crate) fn warn_of_keys_counted_twice(
             more(found.len(), 1)
         );
         let names: Vec<_> = found.iter().map(|(one, _)| one.common_name()).collect();
-        let help = format!(
-            "run `fabkube crypto renew --new-key --node {}`, which revokes both",
-            names.join(" --node ")
+        let help = advice!(
+            "run {}, which revokes both",
+            command::fabkube(format!(
+                "crypto renew --new-key --node {}",
+                names.join(" --node ")
+            ))
         );
         let place = store.place(&layout::certificate(org, first, Usage::Identity));
         problems.report_at(Code::KeyCountsTwice, &place, message, help);

@@ -7,7 +7,8 @@ use crate::crypto::x509::certificate::signature::{Signature, Signed};
 use crate::crypto::x509::certificate::{Certificate, KeyKind};
 use crate::crypto::x509::profile::Usage;
 use crate::crypto::x509::revocation_list::List;
-use fabkube_model::{Code, FabricVersion, PrincipalRole};
+use fabkube_model::advice::Advice;
+use fabkube_model::{Code, FabricVersion, PrincipalRole, advice, command};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -19,7 +20,7 @@ pub(super) struct Finding {
     pub message: String,
     /// Relative to the folder.
     pub file: PathBuf,
-    pub help: &'static str,
+    pub help: Advice,
 }
 
 /// An MSP folder to check.
@@ -78,8 +79,11 @@ impl Folder<'_> {
             code,
             message: format!("the revocation list `{}` {what}", file.name),
             file: Path::new("crls").join(&file.name),
-            help: "move it out of the folder, and revoke its certificates with `fabkube crypto \
-                   revoke` or with your Fabric CA",
+            help: advice!(
+                "move it out of the folder, and revoke its certificates with {} or with your \
+                 Fabric CA",
+                command::fabkube("crypto revoke")
+            ),
         })
     }
 
@@ -153,7 +157,7 @@ impl Folder<'_> {
             code,
             message,
             file,
-            help,
+            help: help.into(),
         })
     }
 
@@ -202,8 +206,10 @@ impl Folder<'_> {
                     names.join(", ")
                 ),
                 file: PathBuf::from("config.yaml"),
-                help: "set `Certificate` to the certificate of the CA that issues the org's \
-                       identities: `cacerts/FILE` or `intermediatecerts/FILE`",
+                help: advice!(
+                    "set `Certificate` to the certificate of the CA that issues the org's \
+                     identities: `cacerts/FILE` or `intermediatecerts/FILE`"
+                ),
             });
         }
         findings
@@ -220,8 +226,10 @@ impl Folder<'_> {
                           defines them"
                     .to_owned(),
                 file: PathBuf::from("admincerts"),
-                help: "put an administrator's certificate into `admincerts`, or add a \
-                       `config.yaml` with `AdminOUIdentifier` to the MSP folder",
+                help: advice!(
+                    "put an administrator's certificate into `admincerts`, or add a `config.yaml` \
+                     with `AdminOUIdentifier` to the MSP folder"
+                ),
             }];
         }
         let known = Authorities::of(self.msp, Usage::Identity);
@@ -250,8 +258,10 @@ impl Folder<'_> {
                 code,
                 message: format!("the certificate of the administrator {what}"),
                 file: Path::new("admincerts").join(name),
-                help: "have a CA of the MSP reissue the certificate with `OU=admin`, or move it \
-                       out of `admincerts`",
+                help: advice!(
+                    "have a CA of the MSP reissue the certificate with `OU=admin`, or move it out \
+                     of `admincerts`"
+                ),
             });
         }
         findings

@@ -90,7 +90,7 @@ impl Check<'_> {
             Err(fault) => {
                 let message = format!("the identity of {}", fault.message(certificate));
                 let help = match fault {
-                    Fault::Several(_) => fault.help().to_owned(),
+                    Fault::Several(_) => fault.help().into(),
                     _ => reissue_help(member),
                 };
                 let problem = self.of_member(member, pair, fault.code(), message);

@@ -6,7 +6,9 @@ use crate::crypto::store::reader::{Pair, StoredOrg};
 use crate::crypto::store::request::{ConsenterKeyKind, OrgInBlock, Request};
 use crate::crypto::x509::profile::Usage;
 use fabkube_model::lock::{self, OrgLock};
-use fabkube_model::{Code, Org, OrgKind, Problem, Problems, Role, Stop, Store, start_again_or};
+use fabkube_model::{
+    Code, Org, OrgKind, Problem, Problems, Role, Stop, Store, advice, command, start_again_or,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
@@ -115,9 +117,12 @@ fn check_org(request: &Request<'_>, org: &Org, found: &StoredOrg, problems: &mut
     let replacing = request.lock.replacing.get(&lock::key(&org.dir()));
     if replacing.is_some_and(|replacing| !replacing.unfinished.is_empty()) {
         let message = format!("a CA of `{}` was only partly replaced", org.domain);
-        let help = format!(
-            "finish that with `fabkube crypto renew --new-key --ca {}`, whichever CA it was",
-            Usage::Identity.ca_name(org)
+        let help = advice!(
+            "finish that with {}, whichever CA it was",
+            command::fabkube(format!(
+                "crypto renew --new-key --ca {}",
+                Usage::Identity.ca_name(org)
+            ))
         );
         problems.report_at(Code::CaPartlyReplaced, &lock::place(), message, help);
         return false;
@@ -214,10 +219,10 @@ fn changed_consenters(
                     format!("the {} of the consenter `{name}` {what}", key.as_str()),
                 )
                 .at(&store.place(&pair.path))
-                .help(start_again_or(format!(
+                .help(start_again_or(advice!(
                     "restore the certificate and its key from a backup, because the channel \
-                     identifies the orderer by them; if they are lost or have leaked, run \
-                     `fabkube crypto renew --new-key --node {name}`"
+                     identifies the orderer by them; if they are lost or have leaked, run {}",
+                    command::fabkube(format!("crypto renew --new-key --node {name}"))
                 ))),
             );
         }
@@ -239,8 +244,10 @@ fn changed_admin(store: &Store, org: &Org, found: &StoredOrg, known: &OrgLock) -
         "the key of `{}` in `fabkube.lock` was not found, but can still be used",
         admin.common_name()
     );
-    let help = "if somebody else may have the old key, revoke its certificate: `fabkube crypto \
-                revoke FILE`";
+    let help = advice!(
+        "if somebody else may have the old key, revoke its certificate: {}",
+        command::fabkube("crypto revoke FILE")
+    );
     let place = store.place(&pair.path);
     Some(
         Problem::new(Code::OldKeyNotRevoked, message)

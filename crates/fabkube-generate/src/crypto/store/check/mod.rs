@@ -24,8 +24,8 @@ use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue;
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::{
-    Code, FabricVersion, NodeOus, Org, Place, Problem, Problems, Severity, Store, more,
-    start_again_or,
+    Code, FabricVersion, NodeOus, Org, Place, Problem, Problems, Severity, Store, advice, command,
+    more, start_again_or,
 };
 use folder::{Finding, Folder};
 pub(crate) use names::missing_names;
@@ -114,9 +114,10 @@ impl<'a> Check<'a> {
                 Usage::Tls => Code::NodeNotValidToday,
             };
             let name = authority.ca_name(self.org);
-            let help = format!(
-                "if it is self-signed, renew it with `fabkube crypto renew --ca {name}`; \
-                 otherwise have it reissued by the CA that issued it"
+            let help = advice!(
+                "if it is self-signed, renew it with {}; otherwise have it reissued by the CA \
+                 that issued it",
+                command::fabkube(format!("crypto renew --ca {name}"))
             );
             problems.extend(self.validity(pair, code, &help));
             problems.extend(self.other_key(pair, Severity::Warning));
@@ -142,13 +143,15 @@ impl<'a> Check<'a> {
             (NodeOus::On, false) if !msp.admincerts.is_empty() => (
                 "true",
                 "without NodeOUs",
-                "add them with `fabkube crypto renew --node-ous` (`fabkube explain keys`), or \
-                 set `EnableNodeOUs: false`",
+                advice!(
+                    "add them with {} (`fabkube explain keys`), or set `EnableNodeOUs: false`",
+                    command::fabkube("crypto renew --node-ous")
+                ),
             ),
             (NodeOus::Off, true) => (
                 "false",
                 "with NodeOUs",
-                "set `EnableNodeOUs: true`, because fabkube uses the existing MSP",
+                advice!("set `EnableNodeOUs: true`, because fabkube uses the existing MSP"),
             ),
             _ => return,
         };
@@ -219,7 +222,7 @@ impl<'a> Check<'a> {
         let place = self.store.place(&dir.join(&finding.file));
         Problem::new(finding.code, &finding.message)
             .at(&place)
-            .help(finding.help)
+            .help(&finding.help)
     }
 
     /// The problems of a member's own MSP folder that its org's folder does not have.

@@ -6,7 +6,7 @@ use crate::crypto::store::reader::StoredPair;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::Member;
 use fabkube_model::addresses::is_service;
-use fabkube_model::{Code, Node, Problem, Role, start_again_or};
+use fabkube_model::{Code, Node, Problem, Role, advice, command, start_again_or};
 
 impl Check<'_> {
     pub(super) fn name_for_prometheus(&self, node: &Node, pair: &StoredPair) -> Option<Problem> {
@@ -22,7 +22,7 @@ impl Check<'_> {
             "the TLS certificate of `{}` is not valid for `{name}`",
             node.common_name
         );
-        let help = format!(
+        let help = advice!(
             "Prometheus connects by this name: {}",
             reissue_help(Member::Node(node))
         );
@@ -44,8 +44,10 @@ impl Check<'_> {
         if missing.is_empty() {
             return None;
         }
-        let reissue = "run `fabkube crypto renew --missing-sans` to add the missing names to the \
-                       certificate (its key stays the same)";
+        let reissue = advice!(
+            "run {} to add the missing names to the certificate (its key stays the same)",
+            command::fabkube("crypto renew --missing-sans")
+        );
         let (code, help) = match member {
             Member::Node(node) => {
                 let nodes_can_dial = node.dialled.iter().all(|name| certificate.names(name));
@@ -59,21 +61,23 @@ impl Check<'_> {
                     Role::Peer => Code::PeerLacksSans,
                 };
                 let help = if node.role == Role::Peer && nodes_can_dial {
-                    format!("{reissue}; or let clients connect to `{}`", node.host)
+                    advice!("{}; or let clients connect to `{}`", reissue, node.host)
                 } else if outside.is_none_or(|host| certificate.names(host)) {
-                    format!(
-                        "{reissue}; or set `addressing: domain` in values.yaml to use the hosts \
-                         that the certificate contains"
+                    advice!(
+                        "{}; or set `addressing: domain` in values.yaml to use the hosts that the \
+                         certificate contains",
+                        reissue
                     )
                 } else {
-                    format!(
-                        "{reissue}; until then, the node is unreachable from outside the cluster"
+                    advice!(
+                        "{}; until then, the node is unreachable from outside the cluster",
+                        reissue
                     )
                 };
                 (code, help)
             }
             Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => {
-                (Code::PeerLacksSans, reissue.to_owned())
+                (Code::PeerLacksSans, reissue)
             }
         };
         let message = format!(

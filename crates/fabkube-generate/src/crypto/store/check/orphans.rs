@@ -3,7 +3,9 @@
 
 use crate::crypto::store::layout;
 use crate::crypto::x509::profile::Member;
-use fabkube_model::{Code, Network, Org, OrgKind, Problem, Problems, Stop, Store, count, fs};
+use fabkube_model::{
+    Code, Network, Org, OrgKind, Problem, Problems, Stop, Store, advice, command, count, fs,
+};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -23,10 +25,12 @@ pub(crate) fn note_orphans(
     );
     let places = strays.iter().map(|dir| store.place(dir));
     let problem = Problem::new(Code::OrphanedKeys, message).at_all(places);
-    problems.push(problem.help(
-        "fabkube ignores these folders, but their keys stay valid until you run `fabkube crypto \
-         revoke NAME`; if the network has never run, `fabkube render --new-network` sets them aside",
-    ));
+    problems.push(problem.help(advice!(
+        "fabkube ignores these folders, but their keys stay valid until you run {}; if the \
+         network has never run, {} sets them aside",
+        command::fabkube("crypto revoke NAME"),
+        command::fabkube("render --new-network")
+    )));
     Ok(())
 }
 

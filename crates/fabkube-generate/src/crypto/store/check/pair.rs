@@ -4,7 +4,8 @@ use super::{Check, SOON};
 use crate::crypto::store::reader::{self, Pair, StoredPair};
 use crate::crypto::store::request::PrivateKeys;
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::{Code, Problem, Problems, Severity, minute, start_again_or};
+use fabkube_model::advice::Advice;
+use fabkube_model::{Code, Problem, Problems, Severity, advice, command, minute, start_again_or};
 
 impl Check<'_> {
     pub(super) fn issued(&self, pair: &StoredPair, usage: Usage) -> Option<Problem> {
@@ -32,20 +33,20 @@ impl Check<'_> {
         )
     }
 
-    pub(super) fn validity(&self, pair: &StoredPair, code: Code, help: &str) -> Option<Problem> {
+    pub(super) fn validity(&self, pair: &StoredPair, code: Code, help: &Advice) -> Option<Problem> {
         let certificate = pair.certificate()?;
         let begin = certificate.not_before;
         let end = certificate.not_after;
         let (code, what, help) = if self.now > end {
-            (code, format!("expired on {}", end.date()), help)
+            (code, format!("expired on {}", end.date()), help.clone())
         } else if self.now < begin {
-            let help = "correct this machine's clock; if it is right, wait until then";
+            let help = advice!("correct this machine's clock; if it is right, wait until then");
             (code, format!("is not valid before {}", minute(begin)), help)
         } else if end - self.now < SOON {
             (
                 Code::ExpiresSoon,
                 format!("expires on {}", end.date()),
-                help,
+                help.clone(),
             )
         } else {
             return None;
@@ -102,12 +103,18 @@ impl Check<'_> {
             return Some(problem.at(&self.store.place(encrypted)).help(help));
         }
         let message = format!("no private key was found for the certificate of `{name}`");
-        Some(Problem::new(Code::MissingPrivateKey, message).at(&place).help(
-            "run `fabkube crypto unseal -i KEY`, or restore the key from the node's Secret (`fabkube \
-             explain keys`); if the key file exists, check that you have permission to read it; if \
-             you only need manifests without keys, use `render --secrets omit`\nif the keys are \
-             lost and the network has never run, start again: `fabkube render --new-network`",
-        ))
+        Some(
+            Problem::new(Code::MissingPrivateKey, message)
+                .at(&place)
+                .help(advice!(
+                    "run {}, or restore the key from the node's Secret (`fabkube explain keys`); \
+                     if the key file exists, check that you have permission to read it; if you \
+                     only need manifests without keys, use `render --secrets omit`\n\
+                     if the keys are lost and the network has never run, start again: {}",
+                    command::fabkube("crypto unseal -i KEY"),
+                    command::fabkube("render --new-network")
+                )),
+        )
     }
 
     pub(super) fn other_key(&self, pair: &StoredPair, severity: Severity) -> Option<Problem> {
@@ -123,19 +130,20 @@ impl Check<'_> {
             .at(&self.place(pair))
             .at(&self.store.place(first));
         problem.severity = severity;
-        Some(problem.help(
-            "if somebody has replaced the key, run `fabkube crypto unseal -i KEY`; otherwise, restore the \
-             matching key, or the certificate that belongs to this key",
-        ))
+        Some(problem.help(advice!(
+            "if somebody has replaced the key, run {}; otherwise, restore the matching key, or \
+             the certificate that belongs to this key",
+            command::fabkube("crypto unseal -i KEY")
+        )))
     }
 }
 
 /// The remedy for a wrong certificate whose key is right.
-pub(super) fn reissue_help(member: Member<'_>) -> String {
-    format!(
-        "run `fabkube crypto renew --node {}` on the machine that has the CA's key, to reissue \
-         the certificate without changing its key",
-        member.common_name()
+pub(super) fn reissue_help(member: Member<'_>) -> Advice {
+    advice!(
+        "run {} on the machine that has the CA's key, to reissue the certificate without changing \
+         its key",
+        command::fabkube(format!("crypto renew --node {}", member.common_name()))
     )
 }
 

@@ -5,10 +5,14 @@ use super::Check;
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::{StoredMember, StoredPair};
 use crate::crypto::x509::profile::Member;
-use fabkube_model::{Code, Place, Problem, Severity, start_again_or};
+use fabkube_model::advice::Advice;
+use fabkube_model::{Code, Place, Problem, Severity, advice, command, start_again_or};
 
-fn new_key(name: &str) -> String {
-    format!("run `fabkube crypto renew --new-key --node {name}`")
+fn new_key(name: &str) -> Advice {
+    advice!(
+        "run {}",
+        command::fabkube(format!("crypto renew --new-key --node {name}"))
+    )
 }
 
 impl Check<'_> {
@@ -29,7 +33,7 @@ impl Check<'_> {
             let help = if member.is_essential() {
                 new_key(name)
             } else {
-                format!("run `fabkube crypto revoke {name}`")
+                advice!("run {}", command::fabkube(format!("crypto revoke {name}")))
             };
             let problem = Problem::new(Code::RevokedButNeeded, message).at(&place());
             return Some(vec![problem.help(help)]);
@@ -76,9 +80,9 @@ impl Check<'_> {
                         "the administrator `{}` is revoked, so Fabric would refuse this MSP",
                         listed.common_name
                     );
-                    let help = format!(
-                        "remove it from all MSPs with `fabkube crypto revoke {}`",
-                        path.display()
+                    let help = advice!(
+                        "remove it from all MSPs with {}",
+                        command::fabkube(format!("crypto revoke {}", path.display()))
                     );
                     let place = Place::file(&path);
                     return Some(
@@ -112,7 +116,7 @@ impl Check<'_> {
         };
         let name = member.common_name();
         let message = format!("the certificate of `{name}` has {what} than values.yaml");
-        let help = format!("{}, which also revokes the old certificate", new_key(name));
+        let help = advice!("{}, which also revokes the old certificate", new_key(name));
         Some(
             Problem::new(Code::UserDiffers, message)
                 .at(&named.place)

@@ -7,7 +7,8 @@ use super::reader::{self, Pair, StoredOrg};
 use super::request::{PrivateKeys, Request};
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
-use fabkube_model::{Code, Org, Place, Problem, Problems, more, start_again_or};
+use fabkube_model::advice::Advice;
+use fabkube_model::{Code, Org, Place, Problem, Problems, advice, command, more, start_again_or};
 use msp_files::MspFiles;
 use std::path::{Path, PathBuf};
 
@@ -87,8 +88,12 @@ impl Missing {
     pub(crate) fn report(&self, request: &Request<'_>, org: &Org, problems: &mut Problems) {
         let mut report = |path: &Path, what: &str| {
             let message = format!("{what} is missing, and this command does not generate it");
-            let help = "on the machine with the network's keys, run `fabkube apply`, or `fabkube \
-                        render` without `--frozen` or `--check`";
+            let help = advice!(
+                "on the machine with the network's keys, run {}, or {} without `--frozen` or \
+                 `--check`",
+                command::apply(),
+                command::fabkube("render")
+            );
             let place = request.store.place(path);
             problems.report_at(Code::MissingKeys, &place, message, help);
         };
@@ -239,11 +244,11 @@ impl Missing {
 /// The reason why a CA cannot issue, and the remedy.
 pub(crate) struct Obstacle {
     pub reason: String,
-    pub help: String,
+    pub help: Advice,
 }
 
 impl Obstacle {
-    pub(crate) fn new(reason: impl Into<String>, help: impl Into<String>) -> Self {
+    pub(crate) fn new(reason: impl Into<String>, help: impl Into<Advice>) -> Self {
         Self {
             reason: reason.into(),
             help: help.into(),
@@ -271,9 +276,13 @@ fn obstacle(request: &Request<'_>, found: &StoredOrg, authority: Usage) -> Optio
                 ),
                 None => Obstacle::new(
                     "the CA's private key was not found",
-                    "run `fabkube crypto unseal -i KEY` if the keys are sealed `--to` you; or put the \
-                     CA's key next to its certificate; or run `fabkube crypto generate` on the machine \
-                     that has it, and copy the new certificate and its private key to this one",
+                    advice!(
+                        "run {} if the keys are sealed `--to` you; or put the CA's key next to \
+                         its certificate; or run {} on the machine that has it, and copy the new \
+                         certificate and its private key to this one",
+                        command::fabkube("crypto unseal -i KEY"),
+                        command::fabkube("crypto generate")
+                    ),
                 ),
             },
         ),

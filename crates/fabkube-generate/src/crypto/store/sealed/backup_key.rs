@@ -16,8 +16,9 @@ use crate::crypto::x509::profile::Member;
 use crate::crypto::x509::secret::Secret;
 use age::secrecy::ExposeSecret;
 use age::x25519;
+use fabkube_model::advice::Advice;
 use fabkube_model::fs::SecretBytes;
-use fabkube_model::{Code, Network, Org, Problem, Stop, Store};
+use fabkube_model::{Code, Network, Org, Problem, Stop, Store, advice, command};
 use hkdf::Hkdf;
 use ring::hmac;
 use sha2::Sha256;
@@ -192,8 +193,11 @@ impl PublicFile {
             "`{}` has not confirmed the key for backups, so a clone cannot unseal it",
             admin.common_name()
         );
-        let help = "where that administrator's key is, run `fabkube backup trust KEY` with the \
-                    last line of `backup.pub` in a commit that you trust, and commit";
+        let help = advice!(
+            "where that administrator's key is, run {} with the last line of `backup.pub` in a \
+             commit that you trust, and commit",
+            command::fabkube("backup trust KEY")
+        );
         let place = store.place(layout::BACKUP_PUBLIC.as_ref());
         Some(
             Problem::new(Code::MissingBackupProof, message)
@@ -239,8 +243,11 @@ impl PublicFile {
         }
         if self.proofs.is_empty() {
             let message = "the key for backups needs the private key of an administrator";
-            let help = "in a clone, run `fabkube crypto unseal -i KEY` first; for a new network, run \
-                        `fabkube crypto generate`";
+            let help = advice!(
+                "in a clone, run {} first; for a new network, run {}",
+                command::fabkube("crypto unseal -i KEY"),
+                command::fabkube("crypto generate")
+            );
             return Err(Problem::new(Code::MissingPrivateKey, message)
                 .help(help)
                 .into());
@@ -255,7 +262,7 @@ impl PublicFile {
     }
 }
 
-fn refusal(store: &Store, file: &str, message: &str, help: &str) -> Stop {
+fn refusal(store: &Store, file: &str, message: &str, help: impl Into<Advice>) -> Stop {
     let place = store.place(file.as_ref());
     let problem = Problem::new(Code::NoBackupKey, message).at(&place);
     problem.help(help).into()
@@ -266,10 +273,14 @@ fn untrusted(store: &Store) -> Stop {
         store,
         layout::BACKUP_PUBLIC,
         "the keys of your administrators do not confirm the key for backups",
-        "if their keys are missing, run `fabkube crypto unseal -i KEY`. Otherwise, somebody may have \
-         replaced `backup.pub` or `backup.key`: restore both. If you have replaced an \
-         administrator's key by hand, on another branch, or in a run that was interrupted, run \
-         `fabkube backup trust KEY` with the last line of an older commit of `backup.pub`",
+        advice!(
+            "if their keys are missing, run {}. Otherwise, somebody may have replaced \
+             `backup.pub` or `backup.key`: restore both. If you have replaced an administrator's \
+             key by hand, on another branch, or in a run that was interrupted, run {} with the \
+             last line of an older commit of `backup.pub`",
+            command::fabkube("crypto unseal -i KEY"),
+            command::fabkube("backup trust KEY")
+        ),
     )
 }
 
@@ -288,8 +299,11 @@ fn read(network: &Network, store: &Store) -> Result<Option<x25519::Identity>, St
             store,
             layout::BACKUP_KEY,
             "the key for backups was not found",
-            "run `fabkube crypto unseal -i KEY`, or copy it from the machine that has it; if it is lost, \
-             so are your backups: delete `backup.pub` to get a new one",
+            advice!(
+                "run {}, or copy it from the machine that has it; if it is lost, so are your \
+                 backups: delete `backup.pub` to get a new one",
+                command::fabkube("crypto unseal -i KEY")
+            ),
         )),
         (Some(file), Some(public))
             if recipient_of(file.expose()).as_ref() == Some(&public.recipient) =>
@@ -369,7 +383,10 @@ pub(crate) fn secret(
         None if request.is_frozen => {
             let place = store.place(Path::new(layout::BACKUP_KEY));
             let message = "the key for backups is missing, and this command does not generate it";
-            let help = "on the machine with the network's keys, run `fabkube crypto generate`";
+            let help = advice!(
+                "on the machine with the network's keys, run {}",
+                command::fabkube("crypto generate")
+            );
             let problem = Problem::new(Code::MissingKeys, message).at(&place);
             return Err(problem.help(help).into());
         }
@@ -429,8 +446,11 @@ pub(crate) fn trust_backup_key(
             store,
             layout::BACKUP_KEY,
             "the key for backups does not belong to this public key",
-            "restore `backup.pub` and `sealed` from git, move `backup.key` out of the folder, \
-             and run `fabkube crypto unseal -i KEY`",
+            advice!(
+                "restore `backup.pub` and `sealed` from git, move `backup.key` out of the folder, \
+                 and run {}",
+                command::fabkube("crypto unseal -i KEY")
+            ),
         ));
     }
     public

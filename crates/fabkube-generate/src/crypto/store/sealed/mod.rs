@@ -20,7 +20,7 @@ use crate::crypto::x509::key::{Fit, PrivateKey};
 use backup_key::PublicFile;
 use encryption::Recipient;
 use fabkube_model::fs::{self, SecretBytes};
-use fabkube_model::{Code, Problem, Problems, Stop, Store, count, environments};
+use fabkube_model::{Code, Problem, Problems, Stop, Store, advice, command, count, environments};
 use rayon::prelude::*;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
@@ -301,7 +301,10 @@ fn warn_of_unreadable(
         );
         let places = paths.iter().map(|path| store.place(path));
         let problem = Problem::new(Code::UnsealedKeys, message).at_all(places);
-        problems.push(problem.help("run `fabkube crypto seal` as the owner of these files"));
+        problems.push(problem.help(advice!(
+            "run {} as the owner of these files",
+            command::fabkube("crypto seal")
+        )));
     }
     Ok(())
 }
@@ -340,8 +343,10 @@ fn not_sealed(store: &Store, keys: &BTreeSet<PathBuf>) -> Option<Problem> {
     }
     let message = format!("{} not sealed yet", count(keys.len(), "private key"));
     let places = keys.iter().map(|key| store.place(key));
-    let help = "where these keys are, repeat your `fabkube crypto seal --to …` with all \
-                recipients, and commit";
+    let help = advice!(
+        "where these keys are, repeat your {} with all recipients, and commit",
+        command::fabkube("crypto seal --to …")
+    );
     Some(
         Problem::new(Code::UnsealedKeys, message)
             .at_all(places)

@@ -5,7 +5,9 @@ use super::{Name, digest, names, not_sealed, warn_of_ignored};
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::{self, StoredOrg};
 use crate::crypto::x509::profile::Usage;
-use fabkube_model::{Code, Network, Org, Problem, Problems, Stop, Store, count, fs};
+use fabkube_model::{
+    Code, Network, Org, Problem, Problems, Stop, Store, advice, command, count, fs,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -25,8 +27,10 @@ pub(crate) fn warn_of_undeployable(
     let found = reader::read(network, store, &mut Problems::new())?;
     if let Some(first) = ungenerated.first() {
         let message = format!("`{first}` is not generated yet, so a clone cannot deploy");
-        let help =
-            "run your usual `fabkube render` where the keys are, seal any new ones, and commit";
+        let help = advice!(
+            "run your usual {} where the keys are, seal any new ones, and commit",
+            command::fabkube("render")
+        );
         problems.push(Problem::new(Code::MissingInClone, message).help(help));
     }
 
@@ -106,8 +110,11 @@ fn withheld_from_fabric_ca(org: &Org, current: &[&Name]) -> Option<Problem> {
         "the Fabric CA of `{}` needs the keys of its CAs, which a `--deployer` cannot open",
         org.domain
     );
-    let help = "repeat your `fabkube crypto seal` with `--to` in place of `--deployer`; if no \
-                deployer applies the Secrets, add `--allow FK1052`";
+    let help = advice!(
+        "repeat your {} with `--to` in place of `--deployer`; if no deployer applies the Secrets, \
+         add `--allow FK1052`",
+        command::fabkube("crypto seal")
+    );
     Some(
         Problem::new(Code::FabricCaSealed, message)
             .at(&org.place)
@@ -137,8 +144,12 @@ pub(super) fn other_recipients(store: &Store, current: &[&Name]) -> Option<Probl
     }
     let keys = count(odd.len(), "private key");
     let message = format!("{keys} not sealed for the same recipients as the others");
-    let help = "whoever has these keys, or can get them with `fabkube crypto unseal`, must repeat \
-                `fabkube crypto seal --to …` with all current recipients, and commit";
+    let help = advice!(
+        "whoever has these keys, or can get them with {}, must repeat {} with all current \
+         recipients, and commit",
+        command::fabkube("crypto unseal"),
+        command::fabkube("crypto seal --to …")
+    );
     let places = odd.iter().map(|name| store.place(&name.file()));
     Some(
         Problem::new(Code::RecipientsDiffer, message)

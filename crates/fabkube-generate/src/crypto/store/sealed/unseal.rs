@@ -5,7 +5,7 @@ use super::encryption::{Identities, Unopened};
 use super::{Key, Name, first_line, identify, keys, names};
 use crate::crypto::store::{layout, spare_keys};
 use fabkube_model::fs::SecretBytes;
-use fabkube_model::{Code, Network, Problem, Problems, Stop, Store, guard};
+use fabkube_model::{Code, Network, Problem, Problems, Stop, Store, advice, command, guard};
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -106,9 +106,11 @@ fn open(
 
 fn damaged(store: &Store, name: &Name) -> Problem {
     if name.is_from_elsewhere(store) {
-        let help = "if you have moved the folder, repeat `fabkube crypto seal --to …` where the keys \
-                    are, or move it back to unseal them; otherwise, find out with `git log` who has \
-                    copied them";
+        let help = advice!(
+            "if you have moved the folder, repeat {} where the keys are, or move it back to \
+             unseal them; otherwise, find out with `git log` who has copied them",
+            command::fabkube("crypto seal --to …")
+        );
         return Problem::new(
             Code::SealingFailed,
             "some keys were not sealed in this environment",
@@ -135,13 +137,17 @@ fn nothing_to_open(store: &Store, closed: usize) -> Problem {
     let (message, help) = match closed {
         0 => (
             "this project has no sealed keys",
-            "run `fabkube crypto seal --to KEY.pub` on the machine that has the keys, and commit \
-             `crypto-config`",
+            advice!(
+                "run {} on the machine that has the keys, and commit `crypto-config`",
+                command::fabkube("crypto seal --to KEY.pub")
+            ),
         ),
         _ => (
             "no key is sealed for this identity",
-            "use another identity, or let somebody who has the keys add your public key to \
-             `fabkube crypto seal`",
+            advice!(
+                "use another identity, or let somebody who has the keys add your public key to {}",
+                command::fabkube("crypto seal")
+            ),
         ),
     };
     Problem::new(Code::SealingFailed, message)

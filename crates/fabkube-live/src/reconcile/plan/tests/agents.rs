@@ -74,6 +74,7 @@ fn a_revert_needs_consent_in_the_files() {
         problem
             .help
             .unwrap()
+            .without_options()
             .contains("`allow: [downgrade-5874c997aba6]`")
     );
     case.desired.allowed = case.hazards().into_iter().collect();
@@ -132,6 +133,7 @@ fn only_an_operator_that_the_files_lack_has_to_be_removed() {
             .remove(0)
             .help
             .unwrap()
+            .without_options()
             .contains("remove it")
     };
     assert!(is_removed("fabric-operator") && !is_removed("flow"));

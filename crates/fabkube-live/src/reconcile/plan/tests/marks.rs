@@ -1,7 +1,7 @@
 //! The marks that tie volumes to their network.
 
 use super::*;
-use crate::reconcile::status::{Cause, Commands, Finding, Status};
+use crate::reconcile::status::{Cause, Finding, Status};
 use fabkube_generate::desired::Org;
 use time::OffsetDateTime;
 
@@ -27,7 +27,7 @@ fn marked() -> Case {
 
 fn worst_finding(case: &Case) -> Finding {
     let now = OffsetDateTime::UNIX_EPOCH;
-    Status::new(&case.desired, &case.observed, &Commands::default(), now)
+    Status::new(&case.desired, &case.observed, now)
         .problems
         .remove(0)
 }
@@ -45,7 +45,12 @@ fn new_blocks_or_keys_are_another_network_whatever_its_nodes_are_called() {
     }
     for mut case in [blocks, names, keys] {
         assert_eq!(case.refusals(), [Code::OtherNetwork]);
-        assert!(worst_finding(&case).help.contains("--delete-volumes"));
+        assert!(
+            worst_finding(&case)
+                .help
+                .without_options()
+                .contains("--delete-volumes")
+        );
     }
 }
 

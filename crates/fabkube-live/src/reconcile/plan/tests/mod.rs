@@ -187,7 +187,13 @@ fn volumes_only_grow() {
     assert_eq!(resized("2Gi", None).ready(), ["enlarge volume: data-a0-0"]);
     assert!(resized("1024Mi", None).plan().is_empty());
     assert_eq!(resized("1G", None).refusals(), [Code::ImmutableVolume]);
-    let help = resized("1G", None).plan().refusals.remove(0).help.unwrap();
+    let help = resized("1G", None)
+        .plan()
+        .refusals
+        .remove(0)
+        .help
+        .unwrap()
+        .without_options();
     assert!(!help.contains("delete"), "{help}");
     assert_eq!(
         resized("2Gi", Some("not expandable")).refusals(),

@@ -3,7 +3,7 @@
 use super::*;
 use crate::reconcile::observed::PodState;
 use crate::reconcile::progress::{Attempt, Consent, Ending, Progress};
-use crate::reconcile::status::{Commands, Status};
+use crate::reconcile::status::Status;
 use fabkube_model::Problem;
 use std::time::Duration;
 use time::OffsetDateTime;
@@ -141,12 +141,7 @@ fn other_companies_and_obstacles_end_a_run_when_nothing_else_can_happen() {
 /// When the state of a pod is reported, and when it ends the run.
 fn with_pod(mut case: Case, state: PodState) -> (Vec<u64>, Option<u64>) {
     case.observed.workloads.get_mut(&key("a0")).unwrap().pods[0].state = state;
-    let status = Status::new(
-        &case.desired,
-        &case.observed,
-        &Commands::default(),
-        OffsetDateTime::UNIX_EPOCH,
-    );
+    let status = Status::new(&case.desired, &case.observed, OffsetDateTime::UNIX_EPOCH);
     let mut reports = Vec::new();
     let ended = end(&case.plan(), |progress, second| {
         let new = progress.note_pods(&case.desired, status.problems.clone(), at(second));

@@ -1,5 +1,6 @@
 //! Warns of Fabric settings that are valid alone, but contradict the rest of the network.
 
+use crate::advice::Advice;
 use crate::diag::{Code, Place, Problem, count};
 use crate::network::fabric::units::go_duration;
 use crate::network::resolve::context::Context;
@@ -10,6 +11,7 @@ use crate::network::resolve::workloads::counterparts::{
 use crate::network::{
     Chaincode, Content, Network, Node, Org, OrgKind, Overrides, Role, StateDatabase,
 };
+use crate::{advice, command};
 
 /// Checks all nodes. Messages name settings and not nodes, so that each mistake is reported once.
 pub(super) fn check(cx: &Context<'_>, network: &Network) {
@@ -39,7 +41,7 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
     }
 }
 
-fn warn(cx: &Context<'_>, places: Vec<Place>, message: &str, help: &str) {
+fn warn(cx: &Context<'_>, places: Vec<Place>, message: &str, help: impl Into<Advice>) {
     let problem = Problem::new(Code::ContradictorySetting, message).at_all(places);
     cx.report(problem.help(help));
 }
@@ -93,7 +95,7 @@ fn check_pair(cx: &Context<'_>, network: &Network, pair: &Pair) {
             longer.matching(shorter, short)
         )
     };
-    warn(cx, [there, here].concat(), &message, &help);
+    warn(cx, [there, here].concat(), &message, help);
 }
 
 fn check_timeouts(cx: &Context<'_>, own: &Overrides) {
@@ -136,7 +138,7 @@ fn check_services(cx: &Context<'_>, own: &Overrides) {
             "remove this setting; if you need no gateway, {}",
             write(Role::Peer, GATEWAY, "false")
         );
-        warn(cx, own.places(&[DISCOVERY]), message, &help);
+        warn(cx, own.places(&[DISCOVERY]), message, help);
     }
     let lifecycle = if features.lifecycle {
         "_lifecycle"
@@ -258,11 +260,11 @@ fn check_chaincode(cx: &Context<'_>, chaincode: &Chaincode, content: &Content, p
         let message = format!(
             "`{BUILDERS}` replaces the builder `{builder}`, which the chaincode `{name}` needs"
         );
-        let help = format!(
-            "add the entry `{builder}` to your list: `fabkube render` prints it without this \
-             setting"
+        let help = advice!(
+            "add the entry `{builder}` to your list: {} prints it without this setting",
+            command::fabkube("render")
         );
-        warn(cx, own.places(&[BUILDERS]), &message, &help);
+        warn(cx, own.places(&[BUILDERS]), &message, help);
     }
     for (plugin, section, standard) in [
         (&chaincode.plugins.endorsement, "endorsers", "escc"),

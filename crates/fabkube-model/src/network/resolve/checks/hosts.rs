@@ -3,6 +3,7 @@
 use crate::diag::Code;
 use crate::network::resolve::context::Context;
 use crate::network::{Addressing, Node, Org};
+use crate::{advice, command};
 use std::collections::BTreeMap;
 
 /// DNS resolves a host to one Service, whatever the port, so two nodes cannot share a host.
@@ -52,10 +53,11 @@ pub(super) fn check_aliases(cx: &Context<'_>, orgs: &[Org]) {
                 "`hostAliases` resolves `{hostname}`, a host of this network, to {}",
                 alias.ip
             );
-            let help = format!(
+            let help = advice!(
                 "remove this host from `hostAliases`, so that pods use its Service `{}`; if they \
-                 cannot resolve it, add the rules of `fabkube cluster coredns --outside`",
-                node.name
+                 cannot resolve it, add the rules of {}",
+                node.name,
+                command::fabkube("cluster coredns --outside")
             );
             cx.report_at(Code::AliasForOwnNode, &alias.place, message, help);
         }

@@ -13,6 +13,7 @@ use crate::network::{
     Addressing, Budget, Channel, GenesisSecret, Kafka, Limits, Namespace, Org, OrgKind,
     PodSecurity, Role, names,
 };
+use crate::{advice, command};
 use std::cmp::Reverse;
 
 /// Every namespace with objects of the network. Those of orgs come first, in their order.
@@ -179,10 +180,12 @@ pub(crate) fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
             None => Some(name.place.clone()),
         };
         // `--overwrite`, because most existing namespaces already have this label.
-        let help = format!(
-            "if the namespace does not allow this level yet, run `kubectl label --overwrite \
-             namespace {} {label}={level}`",
-            namespace.name
+        let help = advice!(
+            "if the namespace does not allow this level yet, run {}",
+            command::kubectl(format!(
+                "label --overwrite namespace {} {label}={level}",
+                namespace.name
+            ))
         );
         cx.report(
             Problem::new(Code::PodSecurityLevel, message)

@@ -1,5 +1,6 @@
 //! Checks the settings of pods. `input` merges the levels of values.yaml.
 
+use crate::advice::Advice;
 use crate::diag::{Code, Place};
 use crate::input::choices::PullPolicy;
 use crate::input::given;
@@ -12,6 +13,7 @@ use crate::network::{
     FabricVersion, Image, Resources, Storage, Toleration, addresses, names, quantity,
 };
 use crate::yaml::{Choice, Ordered, Spanned, Variants};
+use crate::{advice, command};
 use std::collections::BTreeMap;
 
 /// Reports a required setting that is empty.
@@ -25,7 +27,12 @@ pub(crate) fn needed(cx: &Context<'_>, setting: &Spanned<String>, path: &str) ->
 }
 
 /// Checks the name of an object that fabkube does not create, if it is set.
-pub(crate) fn check_name(cx: &Context<'_>, name: &Spanned<String>, what: &str, help: &str) {
+pub(crate) fn check_name(
+    cx: &Context<'_>,
+    name: &Spanned<String>,
+    what: &str,
+    help: impl Into<Advice>,
+) {
     if given(name)
         && let Err(reason) = names::check_subdomain(name)
     {
@@ -220,7 +227,10 @@ pub(crate) fn storage(cx: &Context<'_>, settings: &StorageSettings) -> Storage {
             cx.report_at(Code::InvalidQuantity, &size.place, message, help);
         }
     }
-    let help = "`kubectl get storageclasses` lists the valid names";
+    let help = advice!(
+        "{} lists the valid names",
+        command::kubectl("get storageclasses")
+    );
     check_name(cx, class, "a StorageClass", help);
     Storage {
         size: size.value.clone(),

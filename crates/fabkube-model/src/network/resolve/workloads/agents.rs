@@ -10,6 +10,7 @@ use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
 use crate::network::{Image, PodTemplate, addresses, names};
 use crate::yaml::Spanned;
+use crate::{advice, command};
 use std::collections::BTreeMap;
 
 /// The help for names of objects that backups use.
@@ -49,9 +50,9 @@ pub(crate) fn settings(cx: &Context<'_>) -> Settings {
     let enabled = &all.operator.enabled;
     let schedule = &all.backup.schedule;
     if image.is_none() && enabled.value {
-        cx.report(missing_image("the operator", "`fabkube apply`").at(&enabled.place));
+        cx.report(missing_image("the operator", &command::apply()).at(&enabled.place));
     } else if image.is_none() && given(schedule) {
-        let problem = missing_image("`backup.schedule`", "`fabkube backup create`");
+        let problem = missing_image("`backup.schedule`", &command::on_cluster("backup create"));
         cx.report(problem.at(&schedule.place));
     }
 
@@ -62,8 +63,11 @@ pub(crate) fn settings(cx: &Context<'_>) -> Settings {
             .is_some_and(|(_, digest)| hex::decode(digest).is_ok_and(|bytes| bytes.len() == 6));
         if !is_id {
             let message = format!("invalid ID `{entry}` in `operator.allow`");
-            let help = "remove it; if the operator needs consent, `fabkube status` shows the ID, \
-                        such as `downgrade-5874c997aba6`";
+            let help = advice!(
+                "remove it; if the operator needs consent, {} shows the ID, such as \
+                 `downgrade-5874c997aba6`",
+                command::status()
+            );
             cx.report_at(Code::NoConsent, &entry.place, message, help);
         }
     }

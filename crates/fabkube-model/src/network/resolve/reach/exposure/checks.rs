@@ -8,6 +8,7 @@ use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 use crate::network::{RouteParent, addresses, names};
 use crate::yaml::{Choice, Spanned};
+use crate::{advice, command};
 use std::net::IpAddr;
 
 /// Checks a port; 0 means that it is not set.
@@ -123,8 +124,10 @@ pub(super) fn parent(
     } = settings;
     if !given(gateway) {
         let message = "`type: tlsRoute` needs a Gateway";
-        let help = "write `gateway: {name: …}` next to `type`; `kubectl get gateways -A` lists the \
-                    Gateways";
+        let help = advice!(
+            "write `gateway: {{name: …}}` next to `type`; {} lists the Gateways",
+            command::kubectl("get gateways -A")
+        );
         cx.report_at(Code::RouteWithoutGateway, place, message, help);
     }
     RouteParent {

@@ -1,6 +1,7 @@
 //! Chooses node ports: the declared port, the one in the lock file, or the first free one. A port
 //! never changes later.
 
+use crate::advice;
 use crate::diag::{Code, Place, Problem, Severity, start_again_or};
 use crate::lock::NodePorts;
 use crate::network::resolve::context::Context;
@@ -106,7 +107,7 @@ fn take<'a>(
     );
     let help = match wanted.declared {
         Some(_) => {
-            "change the `nodePort` of one of them, or remove it to let fabkube choose".to_owned()
+            advice!("change the `nodePort` of one of them, or remove it to let fabkube choose")
         }
         None => start_again_or(format!(
             "set another `nodePort` for `{}`: fabkube.lock reserves {port} for `{}`",

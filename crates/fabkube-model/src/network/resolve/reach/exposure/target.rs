@@ -17,6 +17,7 @@ use crate::network::{
     SessionAffinity, Tls, names,
 };
 use crate::yaml::Spanned;
+use crate::{advice, command};
 
 /// The TLS port of Ingress controllers and Gateways.
 const HTTPS: u16 = 443;
@@ -301,10 +302,13 @@ impl Target {
             } else {
                 let message = "`expose` has no `host`: certificates and channels will contain no \
                                external address";
-                let advice = "when you know the address, set `host` or `domain` next to `type`, if \
-                              possible before you create channels. If other companies use fabkube \
-                              too, you can add `--node-ip IP` or `--services FILE` to `fabkube \
-                              export` instead (`fabkube explain parties`)";
+                let advice = advice!(
+                    "when you know the address, set `host` or `domain` next to `type`, if \
+                     possible before you create channels. If other companies use fabkube too, you \
+                     can add `--node-ip IP` or `--services FILE` to {} instead (`fabkube explain \
+                     parties`)",
+                    command::fabkube("export")
+                );
                 cx.report_at(Code::NoExternalHost, &kind.place, message, advice);
             }
             return None;

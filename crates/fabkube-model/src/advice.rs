@@ -1,0 +1,177 @@
+//! Text that suggests commands. They stay values until the text is printed, because only the
+//! command line knows the user's options.
+
+use crate::command::{Command, Selection};
+use serde::{Serialize, Serializer};
+use std::cell::RefCell;
+use std::fmt::{self, Write as _};
+use std::ops::AddAssign;
+
+/// Builds an [`Advice`] as `format!` builds a string. The arguments for `{}` can also be commands,
+/// which get backticks, and other advice.
+///
+/// ```text
+/// advice!("restore `{name}`, and run {}", command::apply())
+/// ```
+#[macro_export]
+macro_rules! advice {
+    ($format:literal $(, $argument:expr)* $(,)?) => {{
+        let builder = $crate::advice::Builder::default();
+        builder.build(format_args!($format $(, builder.slot(&$argument))*))
+    }};
+}
+
+/// A remedy or a next step. It does not implement `Display`, so that `format!` cannot drop the
+/// options of its commands unnoticed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Advice {
+    parts: Vec<Part>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Part {
+    Text(String),
+    Command(Command),
+}
+
+impl Advice {
+    /// The text, with the user's options in each command.
+    pub fn text(&self, selection: &Selection) -> String {
+        let mut text = String::new();
+        for part in &self.parts {
+            match part {
+                Part::Text(words) => text += words,
+                Part::Command(command) => text += &format!("`{}`", command.line(selection)),
+            }
+        }
+        text
+    }
+
+    /// The text for a reader whose options are unknown, such as that of a pod's log.
+    pub fn without_options(&self) -> String {
+        self.text(&Selection::default())
+    }
+}
+
+impl<T: AsRef<str>> From<T> for Advice {
+    fn from(text: T) -> Self {
+        let parts = vec![Part::Text(text.as_ref().to_owned())];
+        Self { parts }
+    }
+}
+
+impl From<&Advice> for Advice {
+    fn from(advice: &Advice) -> Self {
+        advice.clone()
+    }
+}
+
+impl From<Command> for Advice {
+    fn from(command: Command) -> Self {
+        let parts = vec![Part::Command(command)];
+        Self { parts }
+    }
+}
+
+impl<T: Into<Advice>> AddAssign<T> for Advice {
+    fn add_assign(&mut self, other: T) {
+        for part in other.into().parts {
+            // Adjacent texts are joined, so that equal advice has equal parts.
+            match (self.parts.last_mut(), part) {
+                (Some(Part::Text(last)), Part::Text(text)) => last.push_str(&text),
+                (_, part) => self.parts.push(part),
+            }
+        }
+    }
+}
+
+/// Serializes [`Advice::without_options`].
+impl Serialize for Advice {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&self.without_options())
+    }
+}
+
+/// An argument of [`advice!`](crate::advice!).
+pub trait Argument {
+    /// What takes the place of `{}`.
+    fn to_advice(&self) -> Advice;
+}
+
+impl<T: fmt::Display> Argument for T {
+    fn to_advice(&self) -> Advice {
+        self.to_string().into()
+    }
+}
+
+impl Argument for Command {
+    fn to_advice(&self) -> Advice {
+        self.clone().into()
+    }
+}
+
+impl Argument for Advice {
+    fn to_advice(&self) -> Advice {
+        self.clone()
+    }
+}
+
+/// Collects the parts for [`advice!`](crate::advice!). Rust formats text and arguments in their
+/// order, so each argument adds itself when its turn comes.
+#[doc(hidden)]
+#[derive(Default)]
+pub struct Builder(RefCell<Advice>);
+
+impl Builder {
+    pub fn slot(&self, argument: &impl Argument) -> impl fmt::Display {
+        Slot {
+            builder: self,
+            advice: argument.to_advice(),
+        }
+    }
+
+    pub fn build(&self, text: fmt::Arguments<'_>) -> Advice {
+        let mut writer = self;
+        // Neither this writer nor a slot can fail.
+        let _ = writer.write_fmt(text);
+        self.0.take()
+    }
+}
+
+impl fmt::Write for &Builder {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        *self.0.borrow_mut() += text;
+        Ok(())
+    }
+}
+
+struct Slot<'a> {
+    builder: &'a Builder,
+    advice: Advice,
+}
+
+impl fmt::Display for Slot<'_> {
+    fn fmt(&self, _: &mut fmt::Formatter<'_>) -> fmt::Result {
+        *self.builder.0.borrow_mut() += &self.advice;
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::command;
+
+    #[test]
+    fn commands_get_the_options_but_text_that_looks_like_one_does_not() {
+        let name = "`fabkube x`";
+        let inner = advice!("run {} {} times", command::apply(), 2);
+        let advice = advice!("{{{name}}} and {}: {}.", name, inner);
+
+        let selection = Selection::default().with("-e", &["a"]);
+        assert_eq!(
+            advice.text(&selection),
+            "{`fabkube x`} and `fabkube x`: run `fabkube apply -e a` 2 times."
+        );
+    }
+}

@@ -1,0 +1,174 @@
+//! Commands that messages suggest. Some delete data, so each is printed with the options that
+//! select the user's project and cluster.
+
+use std::ffi::OsStr;
+use std::fmt;
+
+/// A command to suggest in an [`crate::advice::Advice`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Command {
+    kind: Kind,
+    arguments: String,
+    /// The name of the user's option that it must not get.
+    omitted: Option<&'static str>,
+}
+
+/// Decides which options a command gets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Kind {
+    Offline,
+    OnCluster,
+    Kubectl,
+    Pipe,
+}
+
+/// A command of fabkube that has no option `--context`.
+pub fn fabkube(arguments: impl Into<String>) -> Command {
+    Command::new(Kind::Offline, arguments.into())
+}
+
+/// A command of fabkube that has the option `--context`.
+pub fn on_cluster(arguments: impl Into<String>) -> Command {
+    Command::new(Kind::OnCluster, arguments.into())
+}
+
+/// A command of fabkube whose output goes to `kubectl apply`.
+pub fn pipe(arguments: impl Into<String>) -> Command {
+    Command::new(Kind::Pipe, arguments.into())
+}
+
+/// A command of kubectl.
+pub fn kubectl(arguments: impl Into<String>) -> Command {
+    Command::new(Kind::Kubectl, arguments.into())
+}
+
+/// A command of kubectl in a namespace.
+pub fn kubectl_in(namespace: &str, arguments: &str) -> Command {
+    kubectl(format!("-n {namespace} {arguments}"))
+}
+
+/// `fabkube apply`.
+pub fn apply() -> Command {
+    on_cluster("apply")
+}
+
+/// `fabkube status`.
+pub fn status() -> Command {
+    on_cluster("status")
+}
+
+/// `fabkube logs` for a node, a chaincode or an org.
+pub fn logs(name: &str) -> Command {
+    on_cluster(format!("logs {name}"))
+}
+
+impl Command {
+    fn new(kind: Kind, arguments: String) -> Self {
+        Self {
+            kind,
+            arguments,
+            omitted: None,
+        }
+    }
+
+    /// Leaves out one of the user's options, such as `-n` if the arguments name another namespace.
+    pub fn without(mut self, option: &'static str) -> Self {
+        self.omitted = Some(option);
+        self
+    }
+
+    /// The command for a shell.
+    pub(crate) fn line(&self, selection: &Selection) -> String {
+        let arguments = &self.arguments;
+        let project: String = selection
+            .options
+            .iter()
+            .filter(|option| Some(option.name) != self.omitted)
+            .map(ToString::to_string)
+            .collect();
+        let context = match &selection.context {
+            Some(name) => format!(" --context {}", quoted(name)),
+            None => String::new(),
+        };
+        match self.kind {
+            Kind::Offline => format!("fabkube {arguments}{project}"),
+            Kind::OnCluster => format!("fabkube {arguments}{context}{project}"),
+            Kind::Kubectl => format!("kubectl{context} {arguments}"),
+            Kind::Pipe => format!("fabkube {arguments}{project} | kubectl{context} apply -f -"),
+        }
+    }
+}
+
+/// The options with which the user has selected a project and a cluster. By default, there are
+/// none.
+#[derive(Clone, Debug, Default)]
+pub struct Selection {
+    options: Vec<ProjectOption>,
+    /// The context in the kubeconfig; `None` means the current one.
+    pub context: Option<String>,
+}
+
+impl Selection {
+    /// Adds an option that selects the project, once for each of its values.
+    pub fn with(mut self, name: &'static str, values: &[impl AsRef<OsStr>]) -> Self {
+        for value in values {
+            let value = value.as_ref().to_string_lossy().into_owned();
+            self.options.push(ProjectOption { name, value });
+        }
+        self
+    }
+
+    /// The options of the project for a shell, each after a space.
+    pub fn project_options(&self) -> String {
+        self.options.iter().map(ToString::to_string).collect()
+    }
+}
+
+#[derive(Clone, Debug)]
+struct ProjectOption {
+    name: &'static str,
+    value: String,
+}
+
+/// Displays it for a shell, after a space.
+impl fmt::Display for ProjectOption {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, " {} {}", self.name, quoted(&self.value))
+    }
+}
+
+/// A text as one word of a shell.
+pub fn quoted(text: &str) -> String {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=,:@".contains(c);
+    if text.chars().all(is_plain) {
+        text.to_owned()
+    } else {
+        format!("'{}'", text.replace('\'', r"'\''"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_program_gets_the_options_that_it_knows() {
+        let mut selection = Selection::default().with("-C", &["a b"]).with("-n", &["c"]);
+        selection.context = Some("d".to_owned());
+        for (command, line) in [
+            (fabkube("check"), "fabkube check -C 'a b' -n c"),
+            (apply(), "fabkube apply --context d -C 'a b' -n c"),
+            (kubectl("get pods"), "kubectl --context d get pods"),
+            (
+                pipe("render"),
+                "fabkube render -C 'a b' -n c | kubectl --context d apply -f -",
+            ),
+            (
+                fabkube("show -n e").without("-n"),
+                "fabkube show -n e -C 'a b'",
+            ),
+        ] {
+            assert_eq!(command.line(&selection), line);
+        }
+    }
+}

@@ -1,0 +1,141 @@
+//! Commands that messages suggest get the options with which the user has selected the network.
+
+use crate::support::{Project, files, has_extension, root};
+use std::collections::BTreeSet;
+
+/// Commands that need no options, or that a sentence only names.
+const ALWAYS_LITERAL: &[&str] = &[
+    "fabkube explain",
+    "fabkube init",
+    "fabkube templates list",
+    "fabkube values",
+    "kubectl apply`",
+    "kubectl config",
+];
+
+/// The other commands that may be plain text, with the end of the path of their file.
+const LITERAL: &[(&str, &str)] = &[
+    // Other people run these, in their own projects.
+    ("cli/import.rs", "fabkube export`"),
+    ("cli/live/apply/proposals.rs", "fabkube apply --proposal"),
+    ("cli/live/apply/proposals.rs", "fabkube channel sign"),
+    ("deploy/proposals.rs", "fabkube apply`"),
+    ("ledger/disagreement.rs", "fabkube status`"),
+    ("party/import.rs", "fabkube export"),
+    ("party/organization.rs", "fabkube export`"),
+    ("party/trust.rs", "fabkube export`"),
+    // These are in files, in manifests or in the Job's log, which no option may change.
+    ("cli/live/agent.rs", ""),
+    ("inspect/summary/update.rs", "fabkube plan --proposal"),
+    ("output/directory.rs", "fabkube plan`"),
+    ("pipeline/jobs/document.rs", ""),
+    ("render/ejected.rs", "fabkube check`"),
+    ("status/activity.rs", "fabkube apply`"),
+    // These follow a change to the project's folder.
+    ("cli/init.rs", "fabkube chaincode invoke"),
+    ("cli/init.rs", "fabkube ui`"),
+    // These say what a command does or has done, and ask nobody to run it.
+    ("bench/limit.rs", "fabkube bench`"),
+    ("cli/live/user.rs", "fabkube apply` would"),
+    ("input/pivt.rs", ""),
+    ("party/external_access.rs", "kubectl get services"),
+    ("reach/external_nodes.rs", "fabkube import` prints"),
+    ("status/chaincodes.rs", "kubectl apply --prune`"),
+    ("status/workloads.rs", "fabkube connect --debug`"),
+    ("ui/server.rs", "fabkube ui`"),
+];
+
+/// A file of the program without its comments and tests, on one line.
+struct Source {
+    path: String,
+    code: String,
+}
+
+fn sources() -> Vec<Source> {
+    let mut sources = Vec::new();
+    for dir in ["src", "crates"] {
+        for (path, bytes) in files(&root().join(dir)) {
+            let path = path.to_string_lossy().into_owned();
+            if !has_extension(&path, "rs") || path.contains("test") || path.contains("simulation") {
+                continue;
+            }
+            let text = String::from_utf8(bytes).unwrap();
+            let code = text.split("mod tests {").next().unwrap();
+            let code = code
+                .lines()
+                .map(str::trim)
+                .filter(|line| !line.starts_with("//"))
+                .map(|line| line.trim_end_matches('\\'))
+                .collect();
+            sources.push(Source { path, code });
+        }
+    }
+    sources
+}
+
+#[test]
+fn no_message_has_a_command_as_plain_text() {
+    let mut wrong = Vec::new();
+    let mut unused: BTreeSet<_> = LITERAL.iter().collect();
+    for Source { path, code } in sources() {
+        for (at, _) in code.match_indices('`') {
+            let rest = &code[at + 1..];
+            if !rest.starts_with("fabkube ") && !rest.starts_with("kubectl ")
+                || ALWAYS_LITERAL.iter().any(|start| rest.starts_with(start))
+            {
+                continue;
+            }
+            let exception = LITERAL
+                .iter()
+                .find(|(file, start)| path.ends_with(file) && rest.starts_with(start));
+            match exception {
+                Some(exception) => drop(unused.remove(exception)),
+                None => wrong.push(format!("{path}: {rest:.40}")),
+            }
+        }
+    }
+    assert!(
+        wrong.is_empty(),
+        "write these with `advice!` and `command`, so that they get the user's options: {wrong:#?}"
+    );
+    assert!(unused.is_empty(), "needless exceptions: {unused:#?}");
+}
+
+#[test]
+fn exactly_the_commands_that_know_a_context_get_one() {
+    let project = Project::empty();
+    let code: String = sources().into_iter().map(|source| source.code).collect();
+    let code = code.replace("(format!(", "(");
+    for (call, has_context) in [("command::fabkube(\"", false), ("on_cluster(\"", true)] {
+        let names: BTreeSet<_> = code.split(call).skip(1).map(subcommand).collect();
+        assert!(names.len() > 10);
+        for name in names {
+            let help = project.stdout(format!("{name} --help").trim());
+            assert_eq!(help.contains("--context <"), has_context, "{call}{name}");
+        }
+    }
+}
+
+/// The words at the start of a literal that name a command, such as `crypto renew`.
+fn subcommand(literal: &str) -> String {
+    let words = literal.split('"').next().unwrap().split(' ');
+    let names = words.take_while(|word| word.chars().all(|c| c.is_ascii_lowercase()));
+    names.collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn a_remedy_has_the_options_that_select_the_project() {
+    let project = Project::sample();
+    project.write("environments/a/values.yaml", "");
+    project.write("environments/b/values.yaml", "");
+    let command = ["crypto", "verify", "-C", "..", "-e", "b", "-n", "c"];
+    let said = project.run_in("environments", &command).wrong().stderr;
+    assert_contains!(said, "`fabkube crypto generate -C .. -e b -n c`");
+}
+
+#[test]
+fn a_name_that_looks_like_a_command_is_not_rewritten() {
+    let project = Project::sample();
+    project.write("environments/a/values.yaml", "fabkube apply: 1\n");
+    assert_contains!(project.refusal("render -e a"), "key `fabkube apply`");
+}
