@@ -7,9 +7,10 @@ mod shared;
 
 use fabkube_generate::desired::Desired;
 use fabkube_live::deploy::{self, Options};
-use fabkube_live::observed::{self, Compared, Ledger, Object, Pod};
-use fabkube_live::{Observed, plan};
-use fabkube_model::{Problems, Project};
+use fabkube_live::reconcile::observed::{self, Compared, Ledger, Object, Pod};
+use fabkube_live::reconcile::{Observed, plan};
+use fabkube_model::diag::Problems;
+use fabkube_model::project::Project;
 use fabric_proto::configtx::Config;
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -92,7 +93,7 @@ fn outdated(desired: &Desired) -> Observed {
         height: 1,
         comparison: Some(Ok(Compared {
             sequence: 0,
-            current: fabkube_generate::Current::new(&channel.name, Config::default()),
+            current: fabkube_generate::channel::Current::new(&channel.name, Config::default()),
             comparison,
         })),
         ..Default::default()

@@ -1,7 +1,8 @@
 //! What the targets share.
 
 use fabkube_live::deploy::{self, AppliedBy, Options, Prepared};
-use fabkube_model::{Problems, Project};
+use fabkube_model::diag::Problems;
+use fabkube_model::project::Project;
 use std::path::Path;
 
 /// The network of `samples`, with the keys and the block of its fixture.

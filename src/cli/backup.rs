@@ -2,7 +2,8 @@
 
 use super::live;
 use super::project_args::ProjectArgs;
-use fabkube_generate::{Recipient, pipeline};
+use fabkube_generate::crypto::Recipient;
+use fabkube_generate::pipeline;
 use fabkube_model::advice;
 
 #[derive(Debug, clap::Subcommand)]

@@ -4,9 +4,10 @@ use super::formats::{self, Format};
 use super::print;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
-use fabkube_generate::Manifest;
 use fabkube_generate::pipeline::{self, RenderedObjects};
-use fabkube_model::{Problem, Problems, Project, Stop};
+use fabkube_generate::render::Manifest;
+use fabkube_model::diag::{Problem, Problems, Stop};
+use fabkube_model::project::Project;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {

@@ -9,7 +9,7 @@ pub(super) fn timeout(text: &str) -> Result<Duration, &'static str> {
     if !text.ends_with(['s', 'm', 'h']) {
         return Err(EXPECTED);
     }
-    match fabkube_model::duration(text).map(u64::try_from) {
+    match fabkube_model::network::duration(text).map(u64::try_from) {
         Ok(Ok(nanoseconds @ 1_000_000_000..)) => Ok(Duration::from_nanos(nanoseconds)),
         _ => Err(EXPECTED),
     }

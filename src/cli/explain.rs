@@ -2,7 +2,7 @@
 
 use super::terminal::{self, Text};
 use super::{print, report};
-use fabkube_model::{Code, Stop, near};
+use fabkube_model::diag::{Code, Stop, near};
 use include_dir::{Dir, include_dir};
 
 /// The guides are in the program, so that messages can name them wherever it is installed.

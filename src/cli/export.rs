@@ -2,8 +2,10 @@
 
 use super::project_args::ProjectArgs;
 use super::{given_file, report, terminal};
-use fabkube_generate::{ExportOptions, ExternalAccess, Machines, Readers, Services, pipeline};
-use fabkube_model::{Problems, Stop, names};
+use fabkube_generate::party::{ExportOptions, ExternalAccess, Machines, Readers, Services};
+use fabkube_generate::pipeline;
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::names;
 use std::io::Write;
 use std::net::IpAddr;
 use std::path::PathBuf;

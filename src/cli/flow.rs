@@ -4,9 +4,10 @@ use super::duration;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use clap::Subcommand;
-use fabkube_generate::{Manifest, output, pipeline};
+use fabkube_generate::render::Manifest;
+use fabkube_generate::{output, pipeline};
 use fabkube_model::advice;
-use fabkube_model::agent::Flow;
+use fabkube_model::network::agent::Flow;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -52,7 +53,10 @@ impl Command {
         };
         let flow = Flow {
             chaincodes,
-            mark: options.run.clone().unwrap_or_else(fabkube_model::timestamp),
+            mark: options
+                .run
+                .clone()
+                .unwrap_or_else(fabkube_model::words::timestamp),
             timeout: options.timeout.as_secs(),
         };
         let (network, objects) = project.reported(|problems| {
@@ -82,7 +86,7 @@ fn log(object: &Manifest) -> Option<String> {
 
 /// Checks a suffix for the names of Workflows.
 fn mark(text: &str) -> Result<String, String> {
-    fabkube_model::names::check_dns_label(text)?;
+    fabkube_model::network::names::check_dns_label(text)?;
     if text.len() > 32 {
         Err("it has more than 32 characters".to_owned())
     } else {

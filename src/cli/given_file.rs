@@ -1,7 +1,7 @@
 //! Reads a file that is named on the command line; `-` is stdin.
 
+use fabkube_model::diag::{Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, NamedPath};
-use fabkube_model::{Place, Problem, Problems, Stop};
 use std::io::Read;
 
 pub(super) struct GivenFile {

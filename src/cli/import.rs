@@ -3,9 +3,10 @@
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::{given_file, print, report};
-use fabkube_generate::PartyFile;
+use fabkube_generate::party::PartyFile;
 use fabkube_generate::pipeline::{self, Imported};
-use fabkube_model::{Problems, Stop, advice, command};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::{advice, command};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]

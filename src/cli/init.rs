@@ -3,14 +3,15 @@
 use super::project_args::{ProjectArgs, select_dir};
 use super::report::{self, Reporter};
 use clap::ValueEnum;
+use fabkube_model::advice;
 use fabkube_model::advice::Advice;
-use fabkube_model::choices::DatabaseKind;
-use fabkube_model::command::Selection;
+use fabkube_model::command::{self, Selection};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir, Mode, NamedPath};
+use fabkube_model::input::choices::DatabaseKind;
+use fabkube_model::input::sources::misplaced;
 use fabkube_model::scaffold::sample::{self, Sample};
 use fabkube_model::scaffold::{self, Chaincode, Channel, Choices, Consensus, NewFile, Origin};
-use fabkube_model::sources::misplaced;
-use fabkube_model::{Code, Place, Problem, Problems, Stop, advice, command};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -83,7 +84,7 @@ enum DatabaseArg {
 
 fn channel(text: &str) -> Result<Channel, String> {
     let (name, orgs) = text.split_once('=').unwrap_or((text, ""));
-    fabkube_model::check_channel_name(name)?;
+    fabkube_model::network::check_channel_name(name)?;
     Ok(Channel {
         name: name.to_owned(),
         orgs: listed(orgs),

@@ -37,8 +37,10 @@ mod terminal;
 
 use anyhow::Context;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
-use fabkube_model::values::DEFAULTS;
-use fabkube_model::{Problem, Problems, Stop, advice, clock, fs, schema};
+use fabkube_model::diag::{Problem, Problems, Stop};
+use fabkube_model::input::schema;
+use fabkube_model::input::values::DEFAULTS;
+use fabkube_model::{advice, clock, fs};
 use project_args::ProjectArgs;
 use report::{Advised, Reporter};
 use std::io;

@@ -1,7 +1,7 @@
 //! Checks the file that `-o` names: it must not be stdout, and must not exist.
 
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::{self, NamedPath};
-use fabkube_model::{Code, Problem, Problems, Stop};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]

@@ -3,10 +3,12 @@
 use super::print;
 use super::project_args::ProjectArgs;
 use clap::ValueEnum;
-use fabkube_generate::{Profile, pipeline};
-use fabkube_model::{
-    Code, Network, Org, OrgKind, Place, Problem, Problems, Project, Stop, names_or,
-};
+use fabkube_generate::pipeline;
+use fabkube_generate::profile::Profile;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::network::{Network, Org, OrgKind};
+use fabkube_model::project::Project;
+use fabkube_model::words::names_or;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {

@@ -3,11 +3,11 @@
 use super::message_args::MessageArgs;
 use super::report::Reporter;
 use fabkube_model::command::Selection;
+use fabkube_model::diag::{Problems, Severity, Stop};
 use fabkube_model::fs::NamedPath;
+use fabkube_model::input::{environments, find};
+use fabkube_model::project::{Assignment, ChannelChoice, Project};
 use fabkube_model::yaml::SetKind;
-use fabkube_model::{
-    Assignment, ChannelChoice, Problems, Project, Severity, Stop, environments, find,
-};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]

@@ -6,14 +6,17 @@ use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use super::{print, report, terminal};
 use clap::ValueEnum;
+use fabkube_generate::crypto::PrivateKeys;
+use fabkube_generate::output;
 use fabkube_generate::pipeline::{self, Generated, Mode, Options, Saved, Stores};
-use fabkube_generate::{Manifest, PrivateKeys, SecretsMode, output};
+use fabkube_generate::render::{Manifest, SecretsMode};
 use fabkube_model::advice::Advice;
+use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop};
 use fabkube_model::fs::Dir;
 use fabkube_model::lock::LockPolicy;
-use fabkube_model::{
-    Code, Network, Problem, Problems, Project, Severity, Stop, Workload, advice, command,
-};
+use fabkube_model::network::{Network, Workload};
+use fabkube_model::project::Project;
+use fabkube_model::{advice, command};
 use glob::Pattern;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -304,7 +307,10 @@ impl Args {
         let mut entries = String::new();
         if self.secrets == SecretsArg::Store {
             for secret in &objects {
-                entries += &fabkube_generate::secret_store_entry(secret, &network.external_secrets);
+                entries += &fabkube_generate::render::secret_store_entry(
+                    secret,
+                    &network.external_secrets,
+                );
             }
         }
         // The program ends soon, and freeing a large network takes time. The keys are still

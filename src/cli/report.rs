@@ -3,9 +3,12 @@
 use super::terminal::{self, Text, one_line};
 use anstyle::AnsiColor;
 use fabkube_generate::pipeline::Additions;
+use fabkube_model::advice;
 use fabkube_model::advice::Advice;
 use fabkube_model::command::Selection;
-use fabkube_model::{Code, Problem, Problems, Project, Severity, Stop, advice, count};
+use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop};
+use fabkube_model::project::Project;
+use fabkube_model::words::count;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -4,12 +4,16 @@ use super::project_args::ProjectArgs;
 use super::terminal::{self, Text};
 use super::{print, report};
 use clap::ValueEnum;
-use fabkube_generate::Masking;
 use fabkube_generate::pipeline::{self, Options};
-use fabkube_model::{
+use fabkube_generate::render::Masking;
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::{
     Addressing, Channel, Consensus, CreatedBy, ExposedBy, Exposure, HostPort, Kafka, Namespace,
-    Network, Node, Org, OrgKind, Problems, Project, Role, Stop, Tls, count, first, yaml,
+    Network, Node, Org, OrgKind, Role, Tls,
 };
+use fabkube_model::project::Project;
+use fabkube_model::words::{count, first_few};
+use fabkube_model::yaml;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 
@@ -64,10 +68,10 @@ fn variables(project: &Project, problems: &mut Problems) -> Result<Value, Stop> 
     if !ports.is_empty() {
         report::line(format!(
             "note: `render` has not allocated these node ports yet and may choose others: {}",
-            first(NAMED, ports.iter())
+            first_few(NAMED, ports.iter())
         ));
     }
-    let builder = fabkube_generate::ScopeBuilder::new(
+    let builder = fabkube_generate::render::ScopeBuilder::new(
         &generated.network,
         &generated.material,
         Masking::TypeNames,

@@ -1,7 +1,8 @@
 //! `--templates`: the user's own templates beside the built-in ones.
 
-use fabkube_generate::Templates;
-use fabkube_model::{Problems, Project, Stop};
+use fabkube_generate::render::Templates;
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::project::Project;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, Default, clap::Args)]
@@ -20,7 +21,7 @@ impl TemplateArgs {
         problems: &mut Problems,
     ) -> Result<Templates, Stop> {
         let templates = self.read(project, problems)?;
-        fabkube_generate::check_templates(&templates, problems)?;
+        fabkube_generate::render::check_templates(&templates, problems)?;
         templates.warn_of_outdated(problems);
         Ok(templates)
     }

@@ -5,9 +5,11 @@ use super::project_args::ProjectArgs;
 use super::report::{self, Reporter};
 use super::template_args::TemplateArgs;
 use clap::Subcommand;
-use fabkube_generate::{Origin, Template, Templates};
+use fabkube_generate::render::{Origin, Template, Templates};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Mode};
-use fabkube_model::{Code, Problem, Problems, Project, Stop, advice, command};
+use fabkube_model::project::Project;
+use fabkube_model::{advice, command};
 use glob::Pattern;
 use std::path::{Path, PathBuf};
 

@@ -2,7 +2,8 @@
 
 use crate::support::Project;
 use fabkube_live::deploy;
-use fabkube_model::{Problems, names};
+use fabkube_model::diag::Problems;
+use fabkube_model::network::names;
 use serde_json::{Value, json};
 use std::fmt::Display;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -289,7 +290,7 @@ fn history_lists_runs_with_their_changes() {
 #[test]
 fn administrators_can_sign_in_the_run_that_generates_their_keys() {
     let project = Project::sample();
-    let options = deploy::Options::new(fabkube_model::Project::in_dir(project.path()));
+    let options = deploy::Options::new(fabkube_model::project::Project::in_dir(project.path()));
     let prepared = deploy::prepare(options, &mut Problems::new()).unwrap();
     assert!(!project.join("crypto-config").exists());
     assert_eq!(prepared.deployment.administrators.len(), 3);

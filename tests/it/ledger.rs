@@ -5,7 +5,7 @@ use crate::support::root;
 use fabkube_live::ledger::{
     Error, Failure, Index, Ledger, Selection, Source, Summary, Transaction,
 };
-use fabkube_model::Silent;
+use fabkube_model::diag::Silent;
 use fabkube_model::fs::Dir;
 use fabric_proto::common::{Block, Envelope};
 use fabric_proto::configtx::Config;

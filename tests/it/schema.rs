@@ -2,11 +2,11 @@
 
 use crate::support::{Project, files, read, root};
 use fabkube_generate::pipeline;
-use fabkube_model::choices::*;
-use fabkube_model::schema::schema;
-use fabkube_model::values::DEFAULTS;
+use fabkube_model::diag::{Code, Problems};
+use fabkube_model::input::choices::*;
+use fabkube_model::input::schema::schema;
+use fabkube_model::input::values::DEFAULTS;
 use fabkube_model::yaml::Variants;
-use fabkube_model::{Code, Problems};
 use serde_json::Value;
 
 fn value(text: &str) -> Value {
@@ -186,7 +186,7 @@ fn problems(values: &str) -> Vec<Code> {
     folder.write("values.yaml", values);
     let mut problems = Problems::new();
     let _ = pipeline::network(
-        &fabkube_model::Project::in_dir(folder.path()),
+        &fabkube_model::project::Project::in_dir(folder.path()),
         &mut problems,
     );
     problems.iter().map(|problem| problem.code).collect()

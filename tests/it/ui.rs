@@ -3,13 +3,16 @@
 use crate::ledger::{Recorded, ledger};
 use crate::support::forgery::{Forgery, field, peer, put};
 use crate::support::{Project, root, set_clock};
-use fabkube_generate::{Graph, Lane, NodeBox, OrgBox};
-use fabkube_live::observed::Definition;
-use fabkube_live::{
-    Cause, CertificateRow, ChaincodeStatus, ChannelStatus, Finding, Health, HistoryEntry,
-    LedgerStatus, Monitor, NodeStatus, PlanText, Quorum, Severity, Site, Status, UiServer,
+use fabkube_generate::graph::{Graph, Lane, NodeBox, OrgBox};
+use fabkube_live::reconcile::history::Entry as HistoryEntry;
+use fabkube_live::reconcile::observed::Definition;
+use fabkube_live::reconcile::status::{
+    Cause, ChaincodeStatus, ChannelStatus, Finding, Health, LedgerStatus, NodeStatus, Quorum,
+    Severity, Status,
 };
-use fabkube_model::{Role, clock};
+use fabkube_live::ui::{CertificateRow, Monitor, PlanText, Server as UiServer, Site};
+use fabkube_model::clock;
+use fabkube_model::network::Role;
 use serde_json::json;
 use std::io::{BufRead, BufReader};
 use std::path::Path;

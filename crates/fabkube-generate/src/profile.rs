@@ -7,12 +7,14 @@
 //! peers and a list of orderers in every channel.
 
 use crate::crypto::PublicMaterial;
-use fabkube_model::addresses::port;
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::slashed;
-use fabkube_model::{
-    Channel, Code, Forward, HostPort, LOCALHOST, Listener, Network, Node, Org, Problem, Problems,
-    Role, Stop, Tls, first, yaml,
+use fabkube_model::network::addresses::port;
+use fabkube_model::network::{
+    Channel, Forward, HostPort, LOCALHOST, Listener, Network, Node, Org, Role, Tls,
 };
+use fabkube_model::words::first_few;
+use fabkube_model::yaml;
 use serde_json::{Map, Value, json};
 
 /// A profile that can be written as YAML or JSON.
@@ -142,7 +144,7 @@ fn report(nodes: &[&Node], why: &str, problems: &mut Problems) {
     let names = nodes.iter().map(|node| format!("`{}`", node.common_name));
     let message = format!(
         "applications outside the cluster cannot reach {}: {why}",
-        first(NAMED, names)
+        first_few(NAMED, names)
     );
     let places = nodes.iter().map(|node| {
         node.exposure

@@ -1,11 +1,11 @@
 //! Transactions that create or update a channel (fabric `internal/peer/channel/create.go`,
 //! sanityCheckAndSignConfigTx).
 
-use crate::{Result, Transaction};
-use fabric_proto::Signer;
+use crate::Result;
+use crate::proposal::Transaction;
 use fabric_proto::common::{HEADER_TYPE_CONFIG_UPDATE, Header, Payload};
 use fabric_proto::configtx::{ConfigSignature, ConfigUpdateEnvelope};
-use fabric_proto::signer::{channel_header, signature_header, signed};
+use fabric_proto::signer::{Signer, channel_header, signature_header, signed};
 use prost::Message;
 use sha2::{Digest, Sha256};
 

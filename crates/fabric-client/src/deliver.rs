@@ -2,10 +2,11 @@
 
 use crate::grpc::{self, Grpc};
 use crate::{Error, Result};
+use fabric_proto::block::{BlockHashes, ValidationCode};
 use fabric_proto::common::{Block, ChannelHeader, Empty, Header, Payload};
+use fabric_proto::error::required;
 use fabric_proto::rpc::blocks::{DeliverResponse, SeekInfo, SeekPosition, SeekSpecified};
-use fabric_proto::signer::{channel_header, signature_header, signed};
-use fabric_proto::{BlockHashes, Signer, ValidationCode, required};
+use fabric_proto::signer::{Signer, channel_header, signature_header, signed};
 use futures_util::stream::{self, BoxStream};
 use prost::Message;
 use std::sync::Arc;

@@ -1,7 +1,8 @@
 //! How to reach one port of a node.
 
 use crate::{Error, Result};
-use fabric_proto::{TlsIdentity, pem};
+use fabric_proto::pem;
+use fabric_proto::signer::TlsIdentity;
 use futures_util::future::BoxFuture;
 use sha2::{Digest, Sha256};
 use std::net::SocketAddr;

@@ -12,7 +12,7 @@ pub type Result<T> = std::result::Result<T, Error>;
 /// Why a call failed. Texts come from the node, and may contain any character.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    /// The [`crate::Dialer`] could not try to connect. This says nothing about the node.
+    /// The [`crate::endpoint::Dialer`] could not try to connect. This says nothing about the node.
     #[error("{0}")]
     NoRoute(String),
     /// The connection failed or broke. The node may have received the request.

@@ -1,6 +1,7 @@
 //! gRPC calls with deadlines, on a connection that is replaced after a failure.
 
-use crate::{Endpoint, Error, Result};
+use crate::endpoint::Endpoint;
+use crate::{Error, Result};
 use hyper::http::uri::PathAndQuery;
 use hyper_util::rt::TokioIo;
 use prost::Message;

@@ -1,6 +1,7 @@
 //! HTTP requests with deadlines.
 
-use crate::{Endpoint, Error, Result};
+use crate::endpoint::Endpoint;
+use crate::{Error, Result};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Bytes;
 use hyper::client::conn::http1::{self, SendRequest};

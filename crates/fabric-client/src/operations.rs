@@ -1,7 +1,8 @@
 //! The operations port of a node: version, health and metrics.
 
+use crate::Result;
+use crate::endpoint::Endpoint;
 use crate::http::Http;
-use crate::{Endpoint, Result};
 use hyper::StatusCode;
 use serde::Deserialize;
 use std::collections::BTreeMap;

@@ -1,10 +1,12 @@
 //! The gRPC port of an orderer.
 
+use crate::deliver::Blocks;
+use crate::endpoint::Endpoint;
 use crate::grpc::Grpc;
-use crate::{Blocks, Endpoint, Error, Result};
-use fabric_proto::Signer;
+use crate::{Error, Result};
 use fabric_proto::common::Envelope;
 use fabric_proto::rpc::blocks::BroadcastResponse;
+use fabric_proto::signer::Signer;
 use std::sync::Arc;
 
 /// A client of an orderer. Clones share the connection.

@@ -1,8 +1,9 @@
 //! The channel participation API at an orderer's admin port, from Fabric 2.3 on (fabric
 //! `orderer/common/channelparticipation/restapi.go`).
 
+use crate::Result;
+use crate::endpoint::Endpoint;
 use crate::http::Http;
-use crate::{Endpoint, Result};
 use hyper::Request;
 use serde::Deserialize;
 use sha2::{Digest, Sha256};

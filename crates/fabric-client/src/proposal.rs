@@ -5,14 +5,16 @@ use fabric_proto::block::{endorsed_action, outcome};
 use fabric_proto::common::{
     ChannelHeader, Envelope, HEADER_TYPE_ENDORSER_TRANSACTION, Header, Payload,
 };
+use fabric_proto::effects::Effects;
+use fabric_proto::error::required;
 use fabric_proto::msp::SerializedIdentity;
 use fabric_proto::peer::{
     self, ChaincodeActionPayload, ChaincodeEndorsedAction, ChaincodeHeaderExtension, ChaincodeId,
     ChaincodeInput, ChaincodeInvocationSpec, ChaincodeProposalPayload, ChaincodeSpec, Endorsement,
     TransactionAction,
 };
-use fabric_proto::signer::{channel_header, signature_header, signed};
-use fabric_proto::{Effects, Signer, required, rpc};
+use fabric_proto::rpc;
+use fabric_proto::signer::{Signer, channel_header, signature_header, signed};
 use prost::Message;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};

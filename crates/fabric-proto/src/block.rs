@@ -1,10 +1,12 @@
 //! Reads the transactions and the configuration in blocks.
 
+use crate::Result;
 use crate::common::{
     Block, ChannelHeader, Envelope, HEADER_TYPE_CONFIG, HEADER_TYPE_ENDORSER_TRANSACTION,
     LastConfig, Metadata, OrdererBlockMetadata, Payload, SignatureHeader,
 };
 use crate::configtx::{Config, ConfigEnvelope, ConfigUpdateEnvelope};
+use crate::effects::{Effects, Height};
 use crate::error::required;
 use crate::lenient::decode;
 use crate::msp::SerializedIdentity;
@@ -12,7 +14,6 @@ use crate::peer::{
     ChaincodeAction, ChaincodeActionPayload, ChaincodeEvent, ChaincodeInvocationSpec,
     ChaincodeProposalPayload, ProposalResponsePayload, Transaction,
 };
-use crate::{Effects, Height, Result};
 use prost::Message;
 use prost::encoding::decode_varint;
 use sha2::{Digest, Sha256};

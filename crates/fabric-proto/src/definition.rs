@@ -1,6 +1,6 @@
 //! The definition of a chaincode, as the state of its channel stores it.
 
-use crate::StateKey;
+use crate::effects::StateKey;
 use crate::peer::{ApplicationPolicy, ChaincodeSpec};
 use crate::policies::SignaturePolicyEnvelope;
 use crate::rpc::lifecycle::{

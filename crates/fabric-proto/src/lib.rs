@@ -5,9 +5,9 @@
 //! `protolator/protoext` defines which bytes contain another message.
 
 pub mod block;
-mod definition;
-mod effects;
-mod error;
+pub mod definition;
+pub mod effects;
+pub mod error;
 mod lenient;
 pub mod signer;
 pub mod common;
@@ -26,8 +26,4 @@ pub mod schema;
 pub mod smartbft;
 pub mod wire;
 
-pub use block::{BlockHashes, BlockTransaction, ValidationCode, last_stored_block};
-pub use definition::{Instantiation, StoredDefinition};
-pub use effects::{Effects, Height, RangeRead, Read, StateKey, Update, Write, key_policy};
-pub use error::{Error, Result, required};
-pub use signer::{Signer, TlsIdentity};
+pub use error::{Error, Result};

@@ -3,8 +3,8 @@
 #![no_main]
 
 use fabkube_fuzz::SAMPLE;
-use fabkube_generate::BackupKey;
-use fabkube_live::{BackupIndex, IndexFile, Volume, restore_targets};
+use fabkube_generate::crypto::BackupKey;
+use fabkube_live::reconcile::backup::{Index as BackupIndex, IndexFile, Volume, targets as restore_targets};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let key = BackupKey::random();

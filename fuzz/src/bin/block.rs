@@ -3,8 +3,8 @@
 #![no_main]
 
 use fabkube_fuzz::SAMPLE;
-use fabkube_generate::{Current, Inspection};
-use fabkube_model::{Place, Problems};
+use fabkube_generate::channel::{Current, Inspection};
+use fabkube_model::diag::{Place, Problems};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let problems = &mut Problems::new();
@@ -12,7 +12,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     if let Ok(inspection) = Inspection::from_bytes(bytes, &place, None, None, problems) {
         let _ = (inspection.json(), inspection.summary());
     }
-    if let Ok(block) = fabkube_generate::first_block(bytes) {
+    if let Ok(block) = fabkube_generate::channel::first_block(bytes) {
         let _ = (block.msps(), block.foreign_policies("Org1MSP"));
         drop(block.in_words());
     }

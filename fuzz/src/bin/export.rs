@@ -3,9 +3,10 @@
 #![no_main]
 
 use fabkube_fuzz::{SAMPLE, project};
-use fabkube_generate::{LocalState, PartyFile};
+use fabkube_generate::party::{LocalState, PartyFile};
 use fabkube_model::lock::Lock;
-use fabkube_model::{Problems, Store};
+use fabkube_model::diag::Problems;
+use fabkube_model::store::Store;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let file = PartyFile {
@@ -20,7 +21,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
             blocks: &Store::open(&project().artifacts_store()).expect("a folder without links"),
             trusted: &[],
         };
-        if let Ok(mut import) = fabkube_generate::read_import(&[file], local, &mut Problems::new())
+        if let Ok(mut import) = fabkube_generate::party::read(&[file], local, &mut Problems::new())
         {
             import.remember(&mut Lock::default());
             import.for_configtx();

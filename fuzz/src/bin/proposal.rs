@@ -3,8 +3,8 @@
 #![no_main]
 
 use fabkube_fuzz::SAMPLE;
-use fabkube_generate::{Current, Signable, Standing};
-use fabkube_model::{Place, Problems};
+use fabkube_generate::channel::{Current, Signable, Standing};
+use fabkube_model::diag::{Place, Problems};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let problems = &mut Problems::new();

@@ -2,8 +2,8 @@
 
 #![no_main]
 
-use fabkube_model::Problems;
-use fabkube_model::configtx::ConfigTx;
+use fabkube_model::diag::Problems;
+use fabkube_model::input::configtx::ConfigTx;
 use fabkube_model::yaml::{self, Dialect, Rules};
 use std::path::Path;
 

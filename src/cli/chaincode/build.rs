@@ -3,9 +3,11 @@
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, progress, report, terminal};
-use fabkube_generate::image::{Builder, Failure};
+use fabkube_generate::chaincode::image::{Builder, Failure};
 use fabkube_generate::pipeline;
-use fabkube_model::{ChaincodeServer, Stop, kubeconfig};
+use fabkube_model::diag::Stop;
+use fabkube_model::input::kubeconfig;
+use fabkube_model::network::ChaincodeServer;
 use std::collections::BTreeMap;
 
 #[derive(Debug, clap::Args)]

@@ -4,8 +4,9 @@ use crate::cli::output::check_output;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use fabkube_generate::pipeline::{self, WantedPackages};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Mode};
-use fabkube_model::{Code, Problem, Problems, Project, Stop};
+use fabkube_model::project::Project;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]

@@ -1,6 +1,6 @@
 //! The options that select a channel.
 
-use fabkube_model::ChannelChoice;
+use fabkube_model::project::ChannelChoice;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Choice {

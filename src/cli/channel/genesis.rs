@@ -6,7 +6,9 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::pipeline::{self, Options, Saved};
-use fabkube_model::{Problems, Project, Stop, advice, command};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::project::Project;
+use fabkube_model::{advice, command};
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]

@@ -2,10 +2,11 @@
 
 use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
-use fabkube_generate::Inspection;
+use fabkube_generate::channel::Inspection;
+use fabkube_model::diag::{Place, Problems, Stop};
 use fabkube_model::fs::NamedPath;
+use fabkube_model::network::FabricVersion;
 use fabkube_model::yaml::Spanned;
-use fabkube_model::{FabricVersion, Place, Problems, Stop};
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
@@ -48,7 +49,7 @@ fn version(project: &ProjectArgs, problems: &mut Problems) -> Result<Option<Fabr
         text.clone(),
         Place::option(&format!("--fabric-version {text}")),
     );
-    fabkube_model::named_version(&wanted, problems)
+    fabkube_model::network::named_version(&wanted, problems)
         .map(Some)
         .ok_or(Stop::Reported)
 }

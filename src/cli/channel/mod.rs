@@ -12,8 +12,8 @@ mod update;
 use super::live;
 use super::project_args::ProjectArgs;
 use clap::Subcommand;
-use fabkube_generate::AddressForm;
-use fabkube_model::Stop;
+use fabkube_generate::channel::AddressForm;
+use fabkube_model::diag::Stop;
 use fabkube_model::fs::{self, Mode, NamedPath};
 
 #[derive(Debug, Subcommand)]

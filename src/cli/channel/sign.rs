@@ -1,10 +1,13 @@
 //! `fabkube channel sign`: signatures of administrators for a config update.
 
 use crate::cli::project_args::ProjectArgs;
+use fabkube_generate::channel::{Signable, Wrapping};
+use fabkube_generate::crypto::SigningIdentity;
 use fabkube_generate::pipeline::{self, Signers};
-use fabkube_generate::{Signable, SigningIdentity, Wrapping};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Mode};
-use fabkube_model::{ChannelChoice, Code, Place, Problem, Problems, Stop, Store};
+use fabkube_model::project::ChannelChoice;
+use fabkube_model::store::Store;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -109,7 +112,7 @@ impl Sign {
         match (&self.msp_dir, &self.msp_id) {
             (Some(dir), Some(id)) => {
                 let store = Store::with_keys(&project.named(dir))?;
-                fabkube_generate::warn_of_committable_keys(&store, problems);
+                fabkube_generate::crypto::warn_of_committable_keys(&store, problems);
                 Ok(Signers {
                     identities: SigningIdentity::read(&store, id, problems)?,
                     msp_ids: vec![id.clone()],

@@ -5,7 +5,8 @@ use crate::cli::output::{Output, check_output};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::pipeline;
-use fabkube_model::{Problems, Project, Stop};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::project::Project;
 use std::path::Path;
 
 #[derive(Debug, clap::Args)]

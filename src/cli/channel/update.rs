@@ -5,10 +5,11 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use clap::ValueEnum;
+use fabkube_generate::channel::{ConsensusState, Current, Form};
 use fabkube_generate::pipeline::{self, ChannelUpdates, Options};
-use fabkube_generate::{ConsensusState, Current, Form};
+use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs::{self, Mode, NamedPath};
-use fabkube_model::{ChannelChoice, Problems, Stop};
+use fabkube_model::project::ChannelChoice;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -56,7 +57,7 @@ impl From<State> for ConsensusState {
 /// The current channel, and its updates in order.
 struct Changes {
     current: Current,
-    updates: Vec<fabkube_generate::Update>,
+    updates: Vec<fabkube_generate::channel::Update>,
 }
 
 impl Update {
@@ -126,7 +127,7 @@ impl Update {
         current: &Current,
         form: Form,
         problems: &mut Problems,
-    ) -> Result<Vec<fabkube_generate::Update>, Stop> {
+    ) -> Result<Vec<fabkube_generate::channel::Update>, Stop> {
         let mut project = project.project(Some(self.choice(current)));
         project.hosts = super::hosts(self.as_written);
         let progress = Bar::new();
@@ -157,7 +158,7 @@ impl Update {
 }
 
 /// Writes each update to a new file.
-fn write(output: &NamedPath, updates: &[fabkube_generate::Update]) -> anyhow::Result<()> {
+fn write(output: &NamedPath, updates: &[fabkube_generate::channel::Update]) -> anyhow::Result<()> {
     let mut written = Vec::new();
     for (file, update) in names(output, updates.len()).iter().zip(updates) {
         fs::named::write_new(file, &update.bytes, Mode::Public)?;

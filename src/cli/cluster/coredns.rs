@@ -2,8 +2,10 @@
 
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
-use fabkube_generate::{DnsNames, Outside, pipeline};
-use fabkube_model::{advice, first};
+use fabkube_generate::cluster_config::{DnsNames, Outside};
+use fabkube_generate::pipeline;
+use fabkube_model::advice;
+use fabkube_model::words::first_few;
 use std::collections::BTreeSet;
 
 #[derive(Debug, clap::Args)]
@@ -23,7 +25,7 @@ impl Coredns {
             Outside::Left
         };
         let hosts = DnsNames::new(&network, outside);
-        let lines = fabkube_generate::dns_rewrites(&network, &hosts);
+        let lines = fabkube_generate::cluster_config::rewrites(&network, &hosts);
         if !lines.is_empty() {
             print(format!("{}\n", lines.join("\n")))?;
         }
@@ -59,7 +61,7 @@ const NAMED: usize = 10;
 
 fn note(which: &str, hosts: &BTreeSet<String>, remedy: &str) {
     if !hosts.is_empty() {
-        let hosts = first(NAMED, hosts.iter());
+        let hosts = first_few(NAMED, hosts.iter());
         report::line(format!("note: no rules for hosts {which}: {hosts}{remedy}"));
     }
 }

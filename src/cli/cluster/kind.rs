@@ -4,8 +4,9 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use clap::ValueEnum;
 use clap::builder::PossibleValue;
-use fabkube_generate::Proxy;
-use fabkube_model::{Code, Place, Problems, Stop, advice};
+use fabkube_generate::cluster_config::Proxy;
+use fabkube_model::advice;
+use fabkube_model::diag::{Code, Place, Problems, Stop};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Kind {
@@ -73,8 +74,8 @@ impl Kind {
     }
 
     fn text(&self, project: &ProjectArgs, problems: &mut Problems) -> Result<String, Stop> {
-        let values = fabkube_model::load_values(&project.project(None), problems)?;
-        let domain = fabkube_model::cluster_domain(&values, problems);
+        let values = fabkube_model::input::load_values(&project.project(None), problems)?;
+        let domain = fabkube_model::network::cluster_domain(&values, problems);
         let scheduler = self.scheduler.and_then(|given| given.to_possible_value());
         let scheduler = scheduler.as_ref().map(PossibleValue::get_name);
         let proxy = match self.proxy_mode {
@@ -90,7 +91,7 @@ impl Kind {
             let help = "remove `--scheduler`, or use `--proxy-mode ipvs`";
             problems.report_at(Code::InvalidSetting, &Place::option(&option), message, help);
         }
-        let kind = fabkube_generate::Kind {
+        let kind = fabkube_generate::cluster_config::Kind {
             workers: usize::from(self.workers),
             proxy,
             domain: &domain,

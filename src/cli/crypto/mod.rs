@@ -14,8 +14,8 @@ use super::project_args::ProjectArgs;
 use super::report;
 use clap::Subcommand;
 use fabkube_generate::pipeline::{self, Mode, Options};
-use fabkube_model::count;
 use fabkube_model::lock::LockPolicy;
+use fabkube_model::words::count;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {

@@ -4,10 +4,14 @@ use super::revoke;
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use fabkube_generate::{
-    Holder, NewAuthorities, NewAuthority, NewKeys, OldNames, RenewalChoice, Renewed, pipeline,
+use fabkube_generate::crypto::{
+    Choice as RenewalChoice, Holder, NewAuthorities, NewAuthority, NewKeys, OldNames, Renewed,
 };
-use fabkube_model::{Code, Period, Problem, advice, command, count};
+use fabkube_generate::pipeline;
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::Period;
+use fabkube_model::words::count;
+use fabkube_model::{advice, command};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {

@@ -4,7 +4,9 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::pipeline::{self, Saved};
-use fabkube_model::{Project, advice, command, first};
+use fabkube_model::project::Project;
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -41,7 +43,7 @@ pub(in crate::cli) fn report_new_network(project: &Project, saved: &Saved, args:
     };
     let orgs = &saved.additions.replaced_cas;
     if !orgs.is_empty() {
-        let orgs = first(5, orgs.iter());
+        let orgs = first_few(5, orgs.iter());
         report::line(format!("generated new self-signed CAs for {orgs}"));
     }
     for channel in &saved.additions.kept_blocks {

@@ -4,8 +4,10 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use crate::cli::terminal::one_line;
-use fabkube_generate::{Revoked, pipeline};
-use fabkube_model::{advice, command, count};
+use fabkube_generate::crypto::Revoked;
+use fabkube_generate::pipeline;
+use fabkube_model::words::count;
+use fabkube_model::{advice, command};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {

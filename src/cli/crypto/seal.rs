@@ -3,9 +3,12 @@
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{report, terminal};
-use fabkube_generate::{Audience, Identities, Recipient, Sealed, Unsealed, pipeline};
+use fabkube_generate::crypto::{Audience, Identities, Recipient, Sealed, Unsealed};
+use fabkube_generate::pipeline;
+use fabkube_model::advice;
+use fabkube_model::diag::{Code, Place, Problem, Stop};
 use fabkube_model::fs::{self, SecretBytes};
-use fabkube_model::{Code, Place, Problem, Stop, advice, count};
+use fabkube_model::words::count;
 use std::path::PathBuf;
 
 /// The variable with the content of an identity file.

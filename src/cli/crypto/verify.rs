@@ -2,8 +2,9 @@
 
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use fabkube_generate::{PrivateKeys, pipeline};
-use fabkube_model::count;
+use fabkube_generate::crypto::PrivateKeys;
+use fabkube_generate::pipeline;
+use fabkube_model::words::count;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {

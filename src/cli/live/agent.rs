@@ -8,10 +8,15 @@ use crate::cli::terminal::one_line;
 use crate::cli::{Exit, duration};
 use fabkube_generate::desired::Key;
 use fabkube_live::cluster::{self, Backoff, Cluster, EventKind};
-use fabkube_live::{Agent, Ending, Loaded, RunKind, deploy, older};
-use fabkube_model::agent::PORT;
-use fabkube_model::backup::Store;
-use fabkube_model::{Code, names};
+use fabkube_live::deploy;
+use fabkube_live::engine::{Agent, Loaded};
+use fabkube_live::reconcile::history::Command as RunKind;
+use fabkube_live::reconcile::older;
+use fabkube_live::reconcile::progress::Ending;
+use fabkube_model::diag::Code;
+use fabkube_model::network::agent::PORT;
+use fabkube_model::network::backup::Store;
+use fabkube_model::network::names;
 use std::net::{Ipv4Addr, Ipv6Addr, ToSocketAddrs};
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -112,7 +117,7 @@ impl Args {
     async fn load(&self, cluster: &Cluster) -> anyhow::Result<Loaded> {
         let backoff = Backoff::new(TIME_TO_ARRIVE);
         loop {
-            match fabkube_live::load_agent(cluster, &self.bundle, &self.checksum).await {
+            match fabkube_live::engine::load(cluster, &self.bundle, &self.checksum).await {
                 Ok(loaded) => return Ok(loaded),
                 Err(_) if backoff.pause().await => {}
                 Err(message) => {
@@ -182,7 +187,7 @@ async fn run_job(loaded: Loaded, project: &ProjectArgs) -> anyhow::Result<()> {
         None => return Err(Exit(TRY_AGAIN).into()),
     };
 
-    let reason = one_line(&fabkube_live::run_summary(&ending).1.unwrap_or_default());
+    let reason = one_line(&fabkube_live::engine::summary(&ending).1.unwrap_or_default());
     let remedy = match &ending {
         Ending::Refused(plan)
             if plan

@@ -9,8 +9,9 @@ use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, print, report};
 use fabkube_generate::desired::Desired;
 use fabkube_live::deploy::{AppliedBy, BackupAccess, Backups, Error};
-use fabkube_live::{BackupIndex, BackupStore};
-use fabkube_model::{count, timestamp};
+use fabkube_live::engine::backup::Store as BackupStore;
+use fabkube_live::reconcile::backup::Index as BackupIndex;
+use fabkube_model::words::{count, timestamp};
 use indicatif::HumanBytes;
 use std::time::Duration;
 

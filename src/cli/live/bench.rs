@@ -10,8 +10,12 @@ use crate::cli::table::Table;
 use crate::cli::terminal::one_line;
 use crate::cli::{duration, print, report};
 use anyhow::bail;
-use fabkube_live::{Argument, Bench, BenchKind, BenchReport, Latency, Load, Pace};
-use fabkube_model::{Code, Problem, Progress, Stop, count};
+use fabkube_live::bench::{
+    Argument, Kind as BenchKind, Latency, Load, Pace, Report as BenchReport,
+};
+use fabkube_live::engine::Bench;
+use fabkube_model::diag::{Code, Problem, Progress, Stop};
+use fabkube_model::words::count;
 use fabric_client::Error;
 use std::convert::Infallible;
 use std::num::NonZeroU32;

@@ -8,8 +8,13 @@ use crate::cli::terminal::{Text, one_line};
 use crate::cli::{Exit, report};
 use anyhow::anyhow;
 use fabkube_live::deploy::{Error, Waiting};
-use fabkube_live::{Action, BackupError, Ending, Plan, Wait};
-use fabkube_model::{Problem, Stop, advice, command, count, first};
+use fabkube_live::engine::backup::Error as BackupError;
+use fabkube_live::reconcile::Plan;
+use fabkube_live::reconcile::action::{Action, Wait};
+use fabkube_live::reconcile::progress::Ending;
+use fabkube_model::diag::{Problem, Stop};
+use fabkube_model::words::{count, first_few};
+use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -77,7 +82,7 @@ fn wait_for_others(plan: &Plan, waiting: &[Waiting], args: &ProjectArgs) -> anyh
 
     let mut others: BTreeSet<_> = steps.iter().flat_map(|step| &step.others).collect();
     others.extend(waiting.iter().flat_map(|proposal| &proposal.missing));
-    let others = one_line(&first(10, others.iter()));
+    let others = one_line(&first_few(10, others.iter()));
     let mut text = Text::from(format!("waiting for {others}:\n"));
     text.push(text::steps(&steps));
     for line in &help {
@@ -106,7 +111,7 @@ fn explain_ending(ending: Ending, args: &ProjectArgs, timeout: Duration) -> anyh
         Ending::Failed { .. } | Ending::Ineffective(_) => Advised(advice!(
             "a step keeps failing: {}\n  \
              help: {} shows what works; correct the cause, and apply again",
-            one_line(&fabkube_live::run_summary(&ending).1.unwrap_or_default()),
+            one_line(&fabkube_live::engine::summary(&ending).1.unwrap_or_default()),
             command::status()
         ))
         .into(),

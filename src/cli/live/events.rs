@@ -5,7 +5,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use fabric_proto::ValidationCode;
+use fabric_proto::block::ValidationCode;
 use fabric_proto::common::Block;
 use serde_json::json;
 

@@ -5,9 +5,11 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::Reporter;
 use crate::cli::terminal::one_line;
-use fabkube_live::Caller;
-use fabkube_model::{Code, Problem, Stop, advice, command, first, near};
-use fabric_client::Invocation;
+use fabkube_live::engine::Caller;
+use fabkube_model::diag::{Code, Problem, Stop, near};
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
+use fabric_client::proposal::Invocation;
 use std::time::Duration;
 
 /// The most lines of a stack trace, and the most differences between endorsers.
@@ -51,7 +53,7 @@ pub(super) async fn disagreement(
     for difference in found.differences.iter().take(MOST_DIFFERENCES) {
         text += &format!("  {}:\n", one_line(&difference.subject));
         for side in &difference.sides {
-            let peers = first(4, side.peers.iter());
+            let peers = first_few(4, side.peers.iter());
             text += &format!("    {peers}: {}\n", one_line(&side.value));
         }
     }
@@ -108,7 +110,7 @@ pub(super) fn check_function(
     let help = format!(
         "{}its functions are {}",
         suggestion.unwrap_or_default(),
-        first(50, known.iter())
+        first_few(50, known.iter())
     );
     let message = format!("the chaincode `{chaincode}` has no function `{function}`");
     let problem = Problem::new(Code::UnknownName, message).help(one_line(&help));

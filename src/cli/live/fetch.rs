@@ -4,10 +4,11 @@ use crate::cli::live::live_args::CallerArgs;
 use crate::cli::output::check_output;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
-use fabkube_generate::Inspection;
+use fabkube_generate::channel::Inspection;
+use fabkube_model::diag::Place;
 use fabkube_model::fs::{self, Mode};
-use fabkube_model::{Place, guard};
-use fabric_client::Position;
+use fabkube_model::guard;
+use fabric_client::deliver::Position;
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]

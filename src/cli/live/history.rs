@@ -8,9 +8,9 @@ use crate::cli::table::Table;
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{print, report};
 use fabkube_generate::desired::Desired;
-use fabkube_live::HistoryEntry;
 use fabkube_live::cluster::{self, Cluster};
-use fabkube_model::minute;
+use fabkube_live::reconcile::history::Entry as HistoryEntry;
+use fabkube_model::words::minute;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {

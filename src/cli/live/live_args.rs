@@ -5,13 +5,15 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::{Advised, Reporter};
 use crate::cli::terminal::{Text, one_line};
 use crate::cli::{Exit, report};
-use fabkube_generate::Wallet;
+use fabkube_generate::crypto::Wallet;
 use fabkube_generate::desired::Desired;
 use fabkube_generate::pipeline::{self, WantedCaller};
 use fabkube_live::cluster::{self, Cluster};
+use fabkube_live::engine::{Caller, Live};
 use fabkube_live::ledger::Failure;
-use fabkube_live::{Caller, Live};
-use fabkube_model::{Network, Severity, Stop, advice, command};
+use fabkube_model::diag::{Severity, Stop};
+use fabkube_model::network::Network;
+use fabkube_model::{advice, command};
 use fabric_client::Error;
 
 #[derive(Debug, clap::Args)]

@@ -6,9 +6,10 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal;
 use anyhow::bail;
 use fabkube_live::cluster::{Logs, Pods};
-use fabkube_model::{
-    Code, Content, Network, Org, Place, Problem, Stop, Workload, advice, command, names, names_or,
-};
+use fabkube_model::diag::{Code, Place, Problem, Stop};
+use fabkube_model::network::{Content, Network, Org, Workload, names};
+use fabkube_model::words::names_or;
+use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 

@@ -2,7 +2,7 @@
 
 use crate::cli::progress::Bar;
 use crate::cli::report::Reporter;
-use fabkube_live::BackupProgress;
+use fabkube_live::engine::backup::Progress as BackupProgress;
 use fabkube_model::advice::Advice;
 use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
 

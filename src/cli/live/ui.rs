@@ -6,16 +6,19 @@ use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use anyhow::Context;
+use fabkube_generate::crypto::Wallet;
+use fabkube_generate::graph::Graph;
 use fabkube_generate::pipeline::WantedCaller;
-use fabkube_generate::{Graph, Wallet};
 use fabkube_live::cluster::{self, Cluster};
 use fabkube_live::deploy::{self, Target};
-use fabkube_live::{
-    Caller, CertificateRow, HistoryEntry, Live, Monitor, Peers, PlanText, Site, Status, UiServer,
-};
+use fabkube_live::engine::{Caller, Live, Peers};
+use fabkube_live::reconcile::history::Entry as HistoryEntry;
+use fabkube_live::reconcile::status::Status;
+use fabkube_live::ui::{CertificateRow, Monitor, PlanText, Server as UiServer, Site};
 use fabkube_model::fs::{self, Mode, NamedPath};
-use fabkube_model::watch::Watch;
-use fabkube_model::{Network, advice, command};
+use fabkube_model::input::watch::Watch;
+use fabkube_model::network::Network;
+use fabkube_model::{advice, command};
 use std::process::{Command, Stdio};
 use std::rc::Rc;
 use std::time::Duration;

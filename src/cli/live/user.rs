@@ -9,8 +9,14 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{print, report};
 use fabkube_live::deploy::{Message, Question, Target, User};
-use fabkube_live::{Consent, Event, Plan, Step};
-use fabkube_model::{ChaincodeServer, Code, Problem, Stop, advice, command, count};
+use fabkube_live::engine::Event;
+use fabkube_live::reconcile::Plan;
+use fabkube_live::reconcile::action::Step;
+use fabkube_live::reconcile::progress::Consent;
+use fabkube_model::diag::{Code, Problem, Stop};
+use fabkube_model::network::ChaincodeServer;
+use fabkube_model::words::count;
+use fabkube_model::{advice, command};
 use std::io::{self, IsTerminal};
 use std::time::Duration;
 use tokio::task::spawn_blocking;
@@ -208,7 +214,7 @@ impl User for Terminal<'_> {
         move |event| printer.show(event)
     }
 
-    fn copy_progress(&self) -> impl fabkube_live::BackupProgress {
+    fn copy_progress(&self) -> impl fabkube_live::engine::backup::Progress {
         Bytes::new(self.args.reporter.clone())
     }
 }

@@ -3,7 +3,7 @@
 
 use crate::support::{Project, block};
 use fabkube_generate::{desired, pipeline};
-use fabkube_model::Problems;
+use fabkube_model::diag::Problems;
 
 const SYSTEM_CHANNEL: &str = "network:\n  genesisProfile: SystemChannelGenesis\n  \
                               systemChannelID: ordering\n  channels:\n    - name: mychannel\n";
@@ -199,7 +199,7 @@ fn peers_do_not_join_a_channel_because_their_org_is_listed_under_orderer() {
         "- *OrdererOrg\n        - *Org1\n        - *Org2",
     );
     folder.append("network.yaml", "      orgs: [Org1]\n");
-    let project = fabkube_model::Project::in_dir(folder.path());
+    let project = fabkube_model::project::Project::in_dir(folder.path());
     let network = pipeline::network(&project, &mut Problems::new()).unwrap();
     let members = |name: &str| -> Vec<&str> {
         let channel = network.channels.iter().find(|channel| channel.name == name);

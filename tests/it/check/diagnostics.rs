@@ -3,7 +3,7 @@
 //! the reports.
 
 use crate::support::{Project, Ran, blessing, files, read, root, unlines};
-use fabkube_model::Code;
+use fabkube_model::diag::Code;
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
 

@@ -2,7 +2,7 @@
 //! covers invalid input.
 
 use crate::support::{Project, Ran, read, root};
-use fabkube_model::Code;
+use fabkube_model::diag::Code;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;

@@ -1,8 +1,9 @@
 //! The scenario's steps for both lifecycles, transactions and the gateway.
 
 use super::{ADMINS, CHANNEL, PEERS, Scenario, USERS, store};
-use fabric_client::{Invocation, Position, Transaction};
-use fabric_proto::Instantiation;
+use fabric_client::deliver::Position;
+use fabric_client::proposal::{Invocation, Transaction};
+use fabric_proto::definition::Instantiation;
 use fabric_proto::msp::{MspPrincipal, MspRole};
 use fabric_proto::peer::{ChaincodeId, ChaincodeInput, ChaincodeSpec};
 use fabric_proto::policies::{NOutOf, SignaturePolicy, SignaturePolicyEnvelope};

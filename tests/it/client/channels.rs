@@ -1,7 +1,11 @@
 //! The scenario's steps for channels, blocks, snapshots and the operations port.
 
 use super::{ADMINS, Anybody, CHANNEL, ORDERER, PEERS, Scenario, USERS, store};
-use fabric_client::{Operations, Orderer, Participation, Peer, Position};
+use fabric_client::deliver::Position;
+use fabric_client::operations::Operations;
+use fabric_client::orderer::Orderer;
+use fabric_client::participation::Participation;
+use fabric_client::peer::Peer;
 use fabric_proto::common::Envelope;
 use prost::Message;
 use std::sync::Arc;

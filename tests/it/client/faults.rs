@@ -2,8 +2,11 @@
 
 use super::Anybody;
 use super::tape::{Tape, served_by};
-use fabric_client::{Connection, Endpoint, Error, Operations, Peer, Tls};
-use fabric_proto::TlsIdentity;
+use fabric_client::Error;
+use fabric_client::endpoint::{Connection, Endpoint, Tls};
+use fabric_client::operations::Operations;
+use fabric_client::peer::Peer;
+use fabric_proto::signer::TlsIdentity;
 use rcgen::{CertificateParams, PublicKeyData, SigningKey};
 use ring::signature::{Ed25519KeyPair, KeyPair};
 use std::sync::Arc;

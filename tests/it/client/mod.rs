@@ -6,9 +6,13 @@ mod channels;
 mod faults;
 pub mod tape;
 
-use fabric_client::{Endpoint, Invocation, Orderer, Peer, Result, Transaction};
-use fabric_proto::Signer;
+use fabric_client::Result;
+use fabric_client::endpoint::Endpoint;
+use fabric_client::orderer::Orderer;
+use fabric_client::peer::Peer;
+use fabric_client::proposal::{Invocation, Transaction};
 use fabric_proto::msp::SerializedIdentity;
+use fabric_proto::signer::Signer;
 use std::cell::RefCell;
 use std::fmt::Debug;
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 //! Records the responses of real nodes and replays them in the same order.
 
-use fabric_client::{Connection, Dialer, Endpoint};
+use fabric_client::endpoint::{Connection, Dialer, Endpoint};
 use fabric_proto::common::Envelope;
 use fabric_proto::peer::{ChaincodeInvocationSpec, ChaincodeProposalPayload};
 use fabric_proto::rpc::peer::Proposal;

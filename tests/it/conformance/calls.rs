@@ -11,9 +11,11 @@ use crate::client::{Nodes, Scenario, USERS, VERSIONS};
 use crate::crypto::authorities::{ED25519, Key, P384, openssl};
 use crate::support::objects::IntOrString;
 use crate::support::{Project, blessing, root};
-use fabkube_generate::{Credentials, Wallet};
-use fabric_client::{Endpoint, Error, Peer, Tls};
-use fabric_proto::Signer;
+use fabkube_generate::crypto::{Credentials, Wallet};
+use fabric_client::Error;
+use fabric_client::endpoint::{Endpoint, Tls};
+use fabric_client::peer::Peer;
+use fabric_proto::signer::Signer;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -160,9 +162,9 @@ impl Network {
 
         replace_keys(&project, USERS[1], P384);
         replace_keys(&project, USERS[2], ED25519);
-        let files = fabkube_model::Project::in_dir(project.path());
+        let files = fabkube_model::project::Project::in_dir(project.path());
         let (_, wallets) =
-            fabkube_generate::pipeline::wallets(&files, &mut fabkube_model::Problems::new())
+            fabkube_generate::pipeline::wallets(&files, &mut fabkube_model::diag::Problems::new())
                 .unwrap();
 
         for pod in &mut cluster.pods {

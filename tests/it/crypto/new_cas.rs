@@ -3,7 +3,7 @@
 use crate::support::Project;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use fabkube_generate::{Certificate, MspFolder, Revocations, stage_in_cluster};
+use fabkube_generate::crypto::{Certificate, MspFolder, Revocations, stage_in_cluster};
 use fabkube_model::lock::RotationStage;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,8 +2,9 @@
 
 use super::certificates::run_unprivileged;
 use crate::support::{Project, Ran, read, root};
+use fabkube_model::diag::{Code, Problems};
 use fabkube_model::fs::NamedPath;
-use fabkube_model::{Code, Problems, Store};
+use fabkube_model::store::Store;
 use std::collections::BTreeMap;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
@@ -329,7 +330,7 @@ fn checks_of_plain_and_of_sealed_keys_warn_if_the_repository_is_unreadable() {
     seal(&project).ok();
     let store = Store::open(&NamedPath::without_project(project.join("crypto-config"))).unwrap();
     let mut problems = Problems::new();
-    fabkube_generate::warn_of_unsealed(&store, &mut problems).unwrap();
+    fabkube_generate::crypto::warn_of_unsealed(&store, &mut problems).unwrap();
     let codes: Vec<_> = problems.iter().map(|problem| problem.code).collect();
     assert_eq!(codes, [Code::UnreadableRepository]);
 }

@@ -4,9 +4,11 @@
 use super::refused;
 use crate::support::forgery::{field, pair};
 use crate::support::{Project, root};
+use fabkube_generate::channel::first_block;
 use fabkube_generate::pipeline::{self, Options};
-use fabkube_generate::{Manifest, SecretsMode, Templates, first_block};
-use fabkube_model::{Problems, Stop, yaml};
+use fabkube_generate::render::{Manifest, SecretsMode, Templates};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::yaml;
 use fabric_proto::common::{Block, Envelope, Payload};
 use fabric_proto::configtx::{ConfigEnvelope, ConfigGroup, value_schema};
 use fabric_proto::schema::{Declared, Field, Held, Kind, Label, Major, Schema, SchemaOf};
@@ -92,7 +94,7 @@ fn without_digests(text: &str) -> String {
 
 /// The words in the redacted manifests.
 fn review(project: &Project) -> Result<String, Stop> {
-    let project = fabkube_model::Project::in_dir(project.path());
+    let project = fabkube_model::project::Project::in_dir(project.path());
     let problems = &mut Problems::new();
     let network = pipeline::network(&project, problems)?;
     let options = Options::for_review(&project);

@@ -3,7 +3,7 @@
 use super::{CA_KEY, link, refused};
 use crate::support::{Project, Ran, files, program, read, root, unlines, words};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_generate::{Certificate, key_fingerprint};
+use fabkube_generate::crypto::{Certificate, key_fingerprint};
 use fabkube_model::guard::{holds_key, is_certified};
 use std::process::Command;
 

@@ -3,13 +3,12 @@
 use crate::ledger::{Recorded, history, ledger_of, state};
 use crate::support::Project;
 use crate::support::forgery::{Forgery, Impostor, field, pair, peer, put};
-use fabkube_generate::SigningIdentity;
+use fabkube_generate::crypto::SigningIdentity;
 use fabkube_live::ledger::{Identity, Index, Ledger, Transaction};
-use fabkube_model::Silent;
-use fabric_proto::Signer;
+use fabkube_model::diag::Silent;
 use fabric_proto::common::{Block, Envelope};
 use fabric_proto::configtx::ConfigSignature;
-use fabric_proto::signer::channel_header;
+use fabric_proto::signer::{Signer, channel_header};
 use prost::Message;
 
 const PARTNER: &str = "Org2MSP/peer0.org2.example.com";

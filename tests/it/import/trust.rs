@@ -2,9 +2,9 @@
 
 use crate::support::{Project, Ran, copy_tree, root};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use fabkube_generate::{Current, Review, Signable, Standing};
+use fabkube_generate::channel::{Current, Review, Signable, Standing};
 use fabkube_live::deploy::{self, Options};
-use fabkube_model::{Place, Problems};
+use fabkube_model::diag::{Place, Problems};
 use fabric_proto::common::{Block, Envelope, Payload};
 use fabric_proto::configtx::ConfigEnvelope;
 use fabric_proto::msp::MspConfig;
@@ -370,7 +370,7 @@ fn a_signer_who_only_names_the_ca_does_not_count() {
 
 /// Whether a proposal differs from a company's files in a consenter.
 fn consenter_deviates(project: &Project, block: &[u8], update: &[u8]) -> bool {
-    let options = Options::new(fabkube_model::Project::in_dir(project.path()));
+    let options = Options::new(fabkube_model::project::Project::in_dir(project.path()));
     let prepared = deploy::prepare(options, &mut Problems::new()).unwrap();
     let current = Current::from_bytes(block, Place::default(), &mut Problems::new()).unwrap();
     let files = prepared.deployment.payload.configs.get("trade");

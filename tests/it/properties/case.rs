@@ -3,9 +3,10 @@
 use crate::generated;
 use crate::support::cluster::Cluster;
 use crate::support::{Project, unlines};
+use fabkube_generate::cluster_config::{DnsNames, Outside, rewrites as dns_rewrites};
 use fabkube_generate::pipeline::{self, Build, Mode, Options};
-use fabkube_generate::{DnsNames, Manifest, Outside, SecretsMode, Templates, dns_rewrites};
-use fabkube_model::Problems;
+use fabkube_generate::render::{Manifest, SecretsMode, Templates};
+use fabkube_model::diag::Problems;
 use rayon::prelude::*;
 
 /// The number of random networks.
@@ -154,6 +155,6 @@ pub fn objects(build: &Build, secrets: SecretsMode) -> Vec<Manifest> {
 }
 
 /// The folder as the library's `Project`.
-pub fn in_folder(folder: &Project) -> fabkube_model::Project {
-    fabkube_model::Project::in_dir(folder.path())
+pub fn in_folder(folder: &Project) -> fabkube_model::project::Project {
+    fabkube_model::project::Project::in_dir(folder.path())
 }

@@ -12,8 +12,9 @@ mod selectors;
 use crate::generated;
 use crate::support::Project;
 use case::{for_all, in_folder};
-use fabkube_generate::{Templates, pipeline};
-use fabkube_model::{Problems, Stop};
+use fabkube_generate::pipeline;
+use fabkube_generate::render::Templates;
+use fabkube_model::diag::{Problems, Stop};
 use rayon::prelude::*;
 
 #[test]

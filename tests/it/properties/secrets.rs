@@ -2,7 +2,7 @@
 
 use super::case::{Case, make, objects};
 use fabkube_generate::pipeline::{Build, Mode};
-use fabkube_generate::{Manifest, SecretsMode};
+use fabkube_generate::render::{Manifest, SecretsMode};
 use std::collections::BTreeSet;
 
 /// Text that every PEM private key contains.

@@ -198,7 +198,8 @@ fn assert_nothing_lost(
             let now = *new
                 .get(path.as_path())
                 .unwrap_or_else(|| panic!("{name} is missing"));
-            let [old_key, new_key] = [bytes.as_slice(), now].map(fabkube_generate::key_fingerprint);
+            let [old_key, new_key] =
+                [bytes.as_slice(), now].map(fabkube_generate::crypto::key_fingerprint);
             assert_eq!(old_key.unwrap(), new_key.unwrap(), "{name}");
             // A copy may come from a killed run that never replaced the holder's own certificate.
             let has_backup = contents.contains(bytes.as_slice());

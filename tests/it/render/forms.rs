@@ -2,8 +2,8 @@
 
 use crate::support::Project;
 use fabkube_generate::pipeline::{self, Mode, Options};
-use fabkube_generate::{SecretsMode, Templates};
-use fabkube_model::Problems;
+use fabkube_generate::render::{SecretsMode, Templates};
+use fabkube_model::diag::Problems;
 
 const REDACT: &str = "render --secrets redact";
 
@@ -61,7 +61,7 @@ fn apply_creates_only_objects_that_reviewers_see() {
     );
     let reviewed = project.stdout(REDACT);
 
-    let files = fabkube_model::Project::in_dir(project.path());
+    let files = fabkube_model::project::Project::in_dir(project.path());
     let problems = &mut Problems::new();
     let templates = Templates::of_project(&files, problems).unwrap();
     let network = pipeline::network(&files, problems).unwrap();

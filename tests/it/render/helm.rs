@@ -1,7 +1,7 @@
 //! What users of Helm charts expect: a folder `templates/`, and labels for all objects.
 
 use crate::support::{Project, copy_tree, root};
-use fabkube_model::watch::Watch;
+use fabkube_model::input::watch::Watch;
 use fabkube_model::yaml;
 
 const ACCOUNT: &str = "peer/serviceaccount.yaml.j2";
@@ -34,7 +34,7 @@ fn a_new_template_ends_a_watch() {
     let mut watch = Watch::with_templates(fabkube_model::fs::testing::plain_path(
         project.join("templates"),
     ));
-    watch.restart(&fabkube_model::Project::in_dir(project.path()));
+    watch.restart(&fabkube_model::project::Project::in_dir(project.path()));
     project.write("templates/peer/.a.yaml.j2.swp", "");
     assert_eq!(watch.change(), None);
     project.write("templates/peer/a.yaml.j2", "");

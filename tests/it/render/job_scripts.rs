@@ -518,8 +518,8 @@ fn a_cluster_domain_that_does_not_resolve_stops_the_job_with_jq() {
 #[test]
 #[ignore = "needs jq"]
 fn no_controller_prunes_the_record_with_jq() {
-    let record = Job::deployed().answer(&fabkube_model::names::digests("p", "mychannel"));
-    for (key, text) in fabkube_model::names::KEEP {
+    let record = Job::deployed().answer(&fabkube_model::network::names::digests("p", "mychannel"));
+    for (key, text) in fabkube_model::network::names::KEEP {
         assert_eq!(record["metadata"]["annotations"][key], text);
     }
 }

@@ -4,9 +4,9 @@
 use crate::render::values::{self, expect, with_values};
 use crate::support::{Project, read, root};
 use fabkube_generate::pipeline;
-use fabkube_model::schema::schema;
-use fabkube_model::values::DEFAULTS_NAME;
-use fabkube_model::{Problems, Severity};
+use fabkube_model::diag::{Problems, Severity};
+use fabkube_model::input::schema::schema;
+use fabkube_model::input::values::DEFAULTS_NAME;
 use rayon::prelude::*;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -27,7 +27,7 @@ fn resolved(sample: &str, values: &str, more: &str) -> Resolved {
     };
     folder.write("values.yaml", values);
     folder.write("more.yaml", more);
-    let mut project = fabkube_model::Project::in_dir(folder.path());
+    let mut project = fabkube_model::project::Project::in_dir(folder.path());
     project.values = vec![folder.path().join("more.yaml")];
     let mut problems = Problems::new();
     let network = pipeline::network(&project, &mut problems).ok();

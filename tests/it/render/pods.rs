@@ -3,8 +3,9 @@
 use crate::render::values::{expect, with_values};
 use crate::support::{Project, read, root};
 use fabkube_generate::pipeline;
+use fabkube_model::diag::{Code, Problems};
+use fabkube_model::project::Assignment;
 use fabkube_model::yaml::SetKind;
-use fabkube_model::{Assignment, Code, Problems};
 use rayon::prelude::*;
 use std::collections::BTreeSet;
 
@@ -377,7 +378,7 @@ fn built_in_pod_names_are_reserved() {
     assert!(settings.len() > 60, "{settings:#?}");
     let folder = Project::sample();
     settings.into_par_iter().for_each(|setting| {
-        let mut project = fabkube_model::Project::in_dir(folder.path());
+        let mut project = fabkube_model::project::Project::in_dir(folder.path());
         project.assignments = vec![Assignment {
             kind: SetKind::Typed,
             text: setting.clone(),

@@ -1,9 +1,12 @@
 //! The diff of a redacted folder shows every edit, briefly and in words.
 
 use crate::support::{Project, read, root};
+use fabkube_generate::channel::Wanted;
+use fabkube_generate::crypto::Wallet;
 use fabkube_generate::pipeline::{self, Build, Mode, Options};
-use fabkube_generate::{Manifest, SecretsMode, Templates, Wallet, Wanted};
-use fabkube_model::{JoinBy, Problems, Stop};
+use fabkube_generate::render::{Manifest, SecretsMode, Templates};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::JoinBy;
 use serde_yaml::Value;
 
 const RENDER: &str = "render --output-dir manifests --secrets redact";
@@ -109,7 +112,7 @@ fn a_folder_to_deploy_from_has_no_digest_of_the_whole() {
 }
 
 fn generate(project: &Project) -> Result<Build, Stop> {
-    let project = fabkube_model::Project::in_dir(project.path());
+    let project = fabkube_model::project::Project::in_dir(project.path());
     let problems = &mut Problems::new();
     let network = pipeline::network(&project, problems)?;
     let options = Options::new(&project, Mode::Plan);

@@ -1,14 +1,13 @@
 //! Builds transactions byte by byte, as a dishonest partner can.
 
 use crate::support::Project;
-use fabkube_generate::SigningIdentity;
-use fabkube_model::Problems;
-use fabkube_model::Store;
+use fabkube_generate::crypto::SigningIdentity;
+use fabkube_model::diag::Problems;
 use fabkube_model::fs::NamedPath;
-use fabric_proto::Signer;
+use fabkube_model::store::Store;
 use fabric_proto::common::{Block, BlockData, BlockHeader, BlockMetadata, Envelope};
 use fabric_proto::msp::SerializedIdentity;
-use fabric_proto::signer::{channel_header, signature_header};
+use fabric_proto::signer::{Signer, channel_header, signature_header};
 use prost::Message;
 use prost::encoding::encode_varint;
 use sha2::{Digest, Sha256};

@@ -3,7 +3,7 @@
 //! A package's ID is the hash of these bytes, and channels store IDs. So the gzip is written here,
 //! without compression: the output of a compression library can change with its releases.
 
-use fabkube_model::Stop;
+use fabkube_model::diag::Stop;
 use std::path::Path;
 
 /// The mode of every file, as Fabric's own packager writes it; its platforms for Java and Node

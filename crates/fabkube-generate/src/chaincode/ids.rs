@@ -2,8 +2,9 @@
 
 use super::{pack, source};
 use crate::crypto::TlsChains;
+use fabkube_model::diag::{Code, Problems, Stop};
 use fabkube_model::lock::{self, Lock, ServerLock};
-use fabkube_model::{ChaincodeServer, Code, Content, Network, Org, Problems, Stop};
+use fabkube_model::network::{ChaincodeServer, Content, Network, Org};
 use std::collections::BTreeMap;
 
 /// How many hex digits of a package ID become the revision.

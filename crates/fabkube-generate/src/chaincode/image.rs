@@ -1,8 +1,9 @@
 //! Builds the image of a chaincode with the user's tools, and brings it to the cluster.
 
-use fabkube_model::addresses::port;
 use fabkube_model::fs::NamedPath;
-use fabkube_model::{Build, ChaincodeServer, sources};
+use fabkube_model::input::sources;
+use fabkube_model::network::addresses::port;
+use fabkube_model::network::{Build, ChaincodeServer};
 use std::io;
 use std::path::Path;
 use std::process::{Command, Stdio};

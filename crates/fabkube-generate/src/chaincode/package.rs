@@ -4,7 +4,8 @@ use super::archive::Archive;
 use super::source;
 use crate::channel;
 use crate::crypto::TlsChains;
-use fabkube_model::{Chaincode, Content, Install, Lifecycle, Problems, ServerTls, Stop};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::{Chaincode, Content, Install, Lifecycle, ServerTls};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 

@@ -1,7 +1,7 @@
 //! Reads files that users name.
 
+use fabkube_model::diag::{Code, Place, Problems, Stop};
 use fabkube_model::fs::{self, NamedPath};
-use fabkube_model::{Code, Place, Problems, Stop};
 
 /// The result of reading a file; `None` also if it is a folder.
 pub(super) fn if_file(read: Result<Option<Vec<u8>>, fs::Error>) -> Result<Option<Vec<u8>>, Stop> {

@@ -8,11 +8,12 @@ use super::{AddressForm, Encoding};
 use crate::crypto::{
     Certificate, MemberCerts, MspFolder, OrgCerts, PublicMaterial, Revocations, TlsCerts,
 };
+use fabkube_model::diag::{Code, Problems};
 use fabkube_model::fs::testing::plain_path;
-use fabkube_model::{
-    ApplicationConfig, Code, Consensus, Consenter, FabricVersion, Network, OrdererConfig, Org,
-    Problems, Role, Store,
+use fabkube_model::network::{
+    ApplicationConfig, Consensus, Consenter, FabricVersion, Network, OrdererConfig, Org, Role,
 };
+use fabkube_model::store::Store;
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::smartbft::Consenter as KnownConsenter;
 use std::path::{Path, PathBuf};

@@ -5,11 +5,10 @@ use super::{
     RetiredCa, RunLimits, Security, Volume, Workload,
 };
 use crate::crypto::{self, Usage, Wallet};
-use fabkube_model::{
-    Consensus, Content, CreatedBy, Lifecycle, Listener, Network, OrgId, ServicePort, StateDatabase,
-    Storage, Tls, backup, names,
+use fabkube_model::network::{
+    Consensus, Content, CreatedBy, Defined, Lifecycle, Listener, Network, OrgId, ServicePort,
+    StateDatabase, Storage, Tls, backup, defined, names,
 };
-use fabkube_model::{Defined, defined};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl Desired {
@@ -72,7 +71,7 @@ impl Desired {
     }
 }
 
-fn org(org: &fabkube_model::Org, name: &str, wallet: &Wallet) -> Org {
+fn org(org: &fabkube_model::network::Org, name: &str, wallet: &Wallet) -> Org {
     Org {
         name: name.to_owned(),
         msp_id: org.msp_id.clone(),
@@ -123,7 +122,11 @@ fn workloads(network: &Network, org_names: &[String], volumes: &[Volume]) -> Vec
     all
 }
 
-fn workload(workload: &fabkube_model::Workload, org: &str, stateful_pods: usize) -> Workload {
+fn workload(
+    workload: &fabkube_model::network::Workload,
+    org: &str,
+    stateful_pods: usize,
+) -> Workload {
     let component = workload.labels.get(names::COMPONENT);
     Workload {
         key: workload.into(),
@@ -190,7 +193,7 @@ fn former_ca(former: &crypto::RetiredCa) -> (String, RetiredCa) {
 }
 
 /// See [`Org::users`].
-fn users(org: &fabkube_model::Org) -> impl Iterator<Item = String> {
+fn users(org: &fabkube_model::network::Org) -> impl Iterator<Item = String> {
     let generated = org.users.iter().map(|user| user.common_name.clone());
     let authorities = org.fabric_ca.iter();
     generated.chain(authorities.map(|ca| format!("the users of {}", ca.name)))
@@ -229,12 +232,12 @@ fn partner_namespaces(network: &Network) -> BTreeSet<String> {
 }
 
 /// Whether the nodes of an org have a channel's ledger.
-pub fn joins(network: &Network, org: OrgId, channel: &fabkube_model::Channel) -> bool {
+pub fn joins(network: &Network, org: OrgId, channel: &fabkube_model::network::Channel) -> bool {
     // A peer org can be listed under `Orderer` too, but that gives its peers no ledger.
-    if network.org(org).kind == fabkube_model::OrgKind::Peer {
+    if network.org(org).kind == fabkube_model::network::OrgKind::Peer {
         return channel.members.contains(&org);
     }
-    let orders = |channel: &fabkube_model::Channel| channel.config.is_ordered_by(org);
+    let orders = |channel: &fabkube_model::network::Channel| channel.config.is_ordered_by(org);
     let mut system = network
         .channels
         .iter()
@@ -244,7 +247,7 @@ pub fn joins(network: &Network, org: OrgId, channel: &fabkube_model::Channel) ->
 }
 
 fn volumes(network: &Network) -> Vec<Volume> {
-    let volume = |workload: &fabkube_model::Workload, name, storage: &Storage| Volume {
+    let volume = |workload: &fabkube_model::network::Workload, name, storage: &Storage| Volume {
         workload: workload.into(),
         name,
         storage: storage.clone(),
@@ -260,7 +263,7 @@ fn volumes(network: &Network) -> Vec<Volume> {
         .collect()
 }
 
-fn unique_name(network: &Network, org: &fabkube_model::Org) -> String {
+fn unique_name(network: &Network, org: &fabkube_model::network::Org) -> String {
     let is_ambiguous = network
         .orgs
         .iter()
@@ -273,7 +276,11 @@ fn unique_name(network: &Network, org: &fabkube_model::Org) -> String {
 }
 
 /// `None` if fabkube does not call this port.
-fn port(network: &Network, node: &fabkube_model::Node, port: &fabkube_model::Port) -> Option<Port> {
+fn port(
+    network: &Network,
+    node: &fabkube_model::network::Node,
+    port: &fabkube_model::network::Port,
+) -> Option<Port> {
     let security = match port.name {
         Listener::Operations if node.operations.tls.is_none() => Security::Plain,
         Listener::Operations if node.operations.client_secret().is_some() => Security::Tls,
@@ -290,7 +297,12 @@ fn port(network: &Network, node: &fabkube_model::Node, port: &fabkube_model::Por
     })
 }
 
-fn node(network: &Network, node: &fabkube_model::Node, org: &str, wallet: &Wallet) -> Node {
+fn node(
+    network: &Network,
+    node: &fabkube_model::network::Node,
+    org: &str,
+    wallet: &Wallet,
+) -> Node {
     let channels = network
         .channels
         .iter()

@@ -4,7 +4,8 @@
 use super::{Desired, Digests, Genesis};
 use crate::channel::{Current, Wanted};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::{CreatedBy, Place, Problems, Stop};
+use fabkube_model::diag::{Place, Problems, Stop};
+use fabkube_model::network::CreatedBy;
 use fabric_proto::common::Block;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -6,7 +6,7 @@
 use super::{Chaincode, Channel, Desired, Payload, digest};
 use crate::channel::definition_digest;
 use crate::channel::definition_json;
-use fabkube_model::Role;
+use fabkube_model::network::Role;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -50,7 +50,7 @@ impl Digests {
             &digest(artifact.map_or(&[], Vec::as_slice)),
         );
 
-        if channel.created_by == fabkube_model::CreatedBy::Transaction {
+        if channel.created_by == fabkube_model::network::CreatedBy::Transaction {
             // The transaction is not stored, and follows the files.
             all.add("identity of the first block", "");
         }

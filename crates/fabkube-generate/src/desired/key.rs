@@ -62,8 +62,8 @@ impl Key {
     }
 }
 
-impl From<&fabkube_model::Workload> for Key {
-    fn from(workload: &fabkube_model::Workload) -> Self {
+impl From<&fabkube_model::network::Workload> for Key {
+    fn from(workload: &fabkube_model::network::Workload) -> Self {
         Self::new(&workload.namespace, &workload.name)
     }
 }

@@ -18,9 +18,9 @@ pub use mark::Mark;
 
 use crate::channel::Comparison;
 use crate::crypto::EntryRole;
-use fabkube_model::{
-    CreatedBy, FabricVersion, JoinBy, Language, Lifecycle, Listener, Place, Problem, Role, Storage,
-    names,
+use fabkube_model::diag::{Place, Problem};
+use fabkube_model::network::{
+    CreatedBy, FabricVersion, JoinBy, Language, Lifecycle, Listener, Role, Storage, names,
 };
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::{Deserialize, Serialize};
@@ -335,7 +335,7 @@ pub struct Chaincode {
     pub language: Option<Language>,
     /// The arguments of its first call.
     pub init_arguments: Vec<String>,
-    /// See [`fabkube_model::Chaincode::upgrade_arguments`].
+    /// See [`fabkube_model::network::Chaincode::upgrade_arguments`].
     pub upgrade_arguments: Option<Vec<String>>,
     /// The MSP IDs of the orgs whose peers run it.
     pub orgs: Vec<String>,

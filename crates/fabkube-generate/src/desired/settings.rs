@@ -1,6 +1,6 @@
 //! Shows whether the manifest of a workload was applied, even if other tools have added to it.
 
-use fabkube_model::names;
+use fabkube_model::network::names;
 use fabkube_model::yaml::Value;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;

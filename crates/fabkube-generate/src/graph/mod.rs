@@ -3,7 +3,9 @@
 
 mod svg;
 
-use fabkube_model::{Channel, Consensus, Exposure, Listener, MemberOrg, MspSource, Network, Org};
+use fabkube_model::network::{
+    Channel, Consensus, Exposure, Listener, MemberOrg, MspSource, Network, Org,
+};
 
 pub use svg::svg;
 

@@ -3,8 +3,9 @@
 use super::directory::{KUSTOMIZATION, files, kustomization, obsolete, read_text, read_to_compare};
 use super::stream::document;
 use crate::render::{Manifest, REDACTED, SecretsMode};
+use fabkube_model::conflict::Conflict;
 use fabkube_model::fs::{self, Dir};
-use fabkube_model::{Conflict, guard};
+use fabkube_model::guard;
 use similar::TextDiff;
 use std::path::Path;
 

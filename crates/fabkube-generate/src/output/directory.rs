@@ -3,8 +3,10 @@
 
 use super::stream::{MARK, document};
 use crate::render::{Manifest, SecretsMode};
+use fabkube_model::conflict::Conflict;
+use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::{self, Dir, Mode, NamedPath};
-use fabkube_model::{Code, Conflict, Problem, Stop, names};
+use fabkube_model::network::names;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

@@ -3,8 +3,8 @@
 
 use super::directory::{files, read_text};
 use crate::render::Manifest;
+use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::{self, Dir, Mode};
-use fabkube_model::{Code, Problem, Stop};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 

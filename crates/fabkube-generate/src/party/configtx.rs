@@ -2,7 +2,7 @@
 //! copy.
 
 use super::organization::{Organization, PartyNode};
-use fabkube_model::OrgKind;
+use fabkube_model::network::OrgKind;
 
 /// An entry of `Organizations`, and for an ordering organization also its consenters.
 pub(super) fn entry(organization: &Organization) -> String {

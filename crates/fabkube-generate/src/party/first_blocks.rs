@@ -5,8 +5,9 @@ use super::import::LocalState;
 use super::organization::Organization;
 use super::{PartyChannel, trust};
 use crate::channel::{self, FirstBlock};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::lock;
 use fabkube_model::yaml::Spanned;
-use fabkube_model::{Code, Place, Problem, Problems, Stop, lock};
 use std::collections::BTreeSet;
 
 /// Reads a genesis block, and checks that it belongs to the named channel.

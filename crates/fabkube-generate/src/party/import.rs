@@ -9,13 +9,15 @@ use crate::channel::{self, FirstBlock};
 use crate::crypto;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, alike_msp_ids};
 use fabkube_model::fs::{Mode, NewFile};
+use fabkube_model::input::{STRICT, given};
 use fabkube_model::lock::{self, ChannelLock, Lock};
+use fabkube_model::network::{Channel, Network};
+use fabkube_model::store::Store;
+use fabkube_model::words::count;
 use fabkube_model::yaml::{self, Dialect, Spanned};
-use fabkube_model::{
-    Channel, Code, Network, Place, Problem, Problems, STRICT, Stop, Store, advice, alike_msp_ids,
-    command, count, given, guard,
-};
+use fabkube_model::{advice, command, guard};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 

@@ -18,11 +18,12 @@ use crate::channel::{self, ChannelBlock};
 use crate::crypto::{MspFolder, PublicMaterial};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use fabkube_model::yaml::{self, Spanned};
-use fabkube_model::{
-    Code, ExternalNode, HostPort, Listener, Network, Node, Org, Place, Problem, Problems, Role,
-    Stop, advice, command, guard, is_inner,
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::network::{
+    ExternalNode, HostPort, Listener, Network, Node, Org, Role, is_inner,
 };
+use fabkube_model::yaml::{self, Spanned};
+use fabkube_model::{advice, command, guard};
 use organization::{Organization, PartyNode, role_name};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -1,9 +1,11 @@
 //! The description of an organization in a party's file, and its checks.
 
 use crate::crypto::{self, MspFolder};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::lock::ExternalNodeLock;
+use fabkube_model::network::{HostPort, Network, OrgKind, Role};
+use fabkube_model::store::Store;
 use fabkube_model::yaml::Spanned;
-use fabkube_model::{Code, HostPort, Network, OrgKind, Problem, Problems, Role, Stop, Store};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -2,10 +2,11 @@
 //! redirect their connections to itself.
 
 use super::organization::Organization;
-use fabkube_model::addresses::{plain, port};
+use fabkube_model::diag::{Code, Problems};
 use fabkube_model::lock::{self, Lock};
+use fabkube_model::network::addresses::{plain, port};
+use fabkube_model::network::{HostPort, Listener, Network};
 use fabkube_model::yaml::Spanned;
-use fabkube_model::{Code, HostPort, Listener, Network, Problems};
 use std::path::{Path, PathBuf};
 
 /// A known node.

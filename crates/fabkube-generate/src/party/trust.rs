@@ -5,8 +5,10 @@ use super::import::LocalState;
 use super::organization::Organization;
 use crate::channel::FirstBlock;
 use crate::crypto::{MspFolder, Trusted};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::lock;
+use fabkube_model::network::OrgKind;
 use fabkube_model::yaml::Spanned;
-use fabkube_model::{Code, OrgKind, Problem, Problems, Stop, lock};
 
 /// The MSP folders that this party has for an MSP ID: of its own orgs, of those in configtx.yaml,
 /// and of `imported` ones.

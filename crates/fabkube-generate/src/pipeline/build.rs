@@ -6,7 +6,8 @@ use crate::channel::Faults;
 use crate::crypto::{self, Wallet};
 use crate::desired::{Bundle, digest};
 use crate::render::{self, Manifest, Object, Renderer, SecretsMode, Templates};
-use fabkube_model::{Network, Problem, Problems, Severity, Stop};
+use fabkube_model::diag::{Problem, Problems, Severity, Stop};
+use fabkube_model::network::Network;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The result of [`build`]. To keep it, save [`Generated::stores`].

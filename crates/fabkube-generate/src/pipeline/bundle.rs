@@ -6,7 +6,9 @@ use crate::channel::{self, AddressForm, Encoding, Faults, Signable, Wanted};
 use crate::crypto::{Material, OwnCertificates, RetiredCa, Revocations, Wallet};
 use crate::desired::{Bundle, Desired, Key, Payload, WorkloadSettings, digest};
 use crate::render::{Manifest, Object};
-use fabkube_model::{CreatedBy, Network, OrgId, Problem, Problems, Severity, Stop, guard};
+use fabkube_model::diag::{Problem, Problems, Severity, Stop};
+use fabkube_model::guard;
+use fabkube_model::network::{CreatedBy, Network, OrgId};
 use std::collections::BTreeMap;
 
 /// The channels and chaincodes of a network, in Fabric's formats.

@@ -3,10 +3,11 @@
 use super::{lock_file, network};
 use crate::crypto::{self, Credentials, Wallet};
 use crate::desired::joins;
-use fabkube_model::{
-    Channel, Code, CreatedBy, Network, Org, OrgId, OrgKind, Place, Problem, Problems, Project,
-    Stop, advice, command, names_or,
-};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::network::{Channel, CreatedBy, Network, Org, OrgId, OrgKind};
+use fabkube_model::project::Project;
+use fabkube_model::words::names_or;
+use fabkube_model::{advice, command};
 use std::sync::Arc;
 
 /// The network of a project, and the wallets of its orgs.

@@ -3,8 +3,12 @@
 use super::{Options, Saved, generate, load, lock_file};
 use crate::channel;
 use crate::crypto::{self, BackupKey, PrivateKeys};
+use fabkube_model::diag::{Problems, Progress, Silent, Stop};
+use fabkube_model::fs;
 use fabkube_model::lock::Lock;
-use fabkube_model::{Network, Org, Problems, Progress, Project, Silent, Stage, Stop, Store, fs};
+use fabkube_model::network::{Network, Org, Stage};
+use fabkube_model::project::Project;
+use fabkube_model::store::Store;
 
 /// Who can sign here, and whom the project knows.
 pub struct Signers {

@@ -5,7 +5,10 @@ use super::lock_file::{self, needs_ports};
 use super::{Options, Stores, generate};
 use crate::channel::{self, AddressForm, Encoding, LocalParts};
 use crate::crypto::Material;
-use fabkube_model::{Code, Network, Problem, Problems, Project, Stage, Stop, advice, command};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::network::{Network, Stage};
+use fabkube_model::project::Project;
+use fabkube_model::{advice, command};
 
 /// The updates of one channel, in the order of sending, and the unsaved keys in them.
 pub struct ChannelUpdates {
@@ -27,13 +30,18 @@ pub fn organization(
     wanted: WantedOrg<'_>,
     problems: &mut Problems,
 ) -> Result<String, Stop> {
-    let mut inputs = fabkube_model::load_inputs(project, problems)?;
+    let mut inputs = fabkube_model::input::load(project, problems)?;
     let mut lock = lock_file::load(project, problems)?;
     let network = resolve(project, &inputs, &mut lock, Stage::Keys, problems)?;
     // Without a channel, there is nothing to guess its hosts from.
     inputs.hosts = AddressForm::AsWritten;
-    let org =
-        fabkube_model::resolve_organization(&inputs, &lock, wanted.name, wanted.profile, problems)?;
+    let org = fabkube_model::network::organization(
+        &inputs,
+        &lock,
+        wanted.name,
+        wanted.profile,
+        problems,
+    )?;
     needs_ports(project, &network, problems)?;
     channel::organization(
         &network,

@@ -4,7 +4,9 @@ use super::caller::wrong_option;
 use super::generate::stored_material;
 use crate::chaincode::{self, PackageIds};
 use crate::crypto;
-use fabkube_model::{LOCALHOST, Network, OrgId, Problems, Project, Role, Stop};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::{LOCALHOST, Network, OrgId, Role};
+use fabkube_model::project::Project;
 use std::path::PathBuf;
 
 /// `--org` and `--user`.

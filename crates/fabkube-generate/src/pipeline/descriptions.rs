@@ -6,9 +6,9 @@ use super::bundle::{BundleContent, Packed};
 use crate::channel::{ChannelBlock, first_block};
 use crate::desired;
 use crate::render::Descriptions;
+use fabkube_model::diag::Stop;
+use fabkube_model::network::{Defined, Endorsement, Network, defined, names};
 use fabkube_model::yaml::{self, Mapping, Value};
-use fabkube_model::{Defined, defined};
-use fabkube_model::{Endorsement, Network, Stop, names};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -4,12 +4,13 @@
 use super::lock_file;
 use crate::crypto;
 use crate::render::Manifest;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir};
+use fabkube_model::input::environments;
 use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::{
-    Code, HostPort, Network, Place, Problem, Problems, Project, Stage, StateDatabase, Stop,
-    addresses, advice, backup, command, environments,
-};
+use fabkube_model::network::{HostPort, Network, Stage, StateDatabase, addresses, backup};
+use fabkube_model::project::Project;
+use fabkube_model::{advice, command};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
@@ -107,8 +108,9 @@ impl Footprint {
     fn read(project: &Project) -> Self {
         let lock = lock_file::load(project, &mut Problems::new()).unwrap_or_default();
         let ignored = &mut Problems::new();
-        let network = fabkube_model::load_inputs(project, ignored)
-            .and_then(|inputs| fabkube_model::resolve(&inputs, &lock, Stage::Keys, ignored));
+        let network = fabkube_model::input::load(project, ignored).and_then(|inputs| {
+            fabkube_model::network::resolve(&inputs, &lock, Stage::Keys, ignored)
+        });
         let mut footprint = Self::new(project, network.ok().as_ref(), &lock);
         footprint
             .namespaces

@@ -2,11 +2,12 @@
 
 use super::{Options, Saved, Stores, bundle, generate, load, lock_file};
 use crate::channel::{self, Encoding};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::Mode;
 use fabkube_model::lock::ChannelLock;
-use fabkube_model::{
-    Channel, Code, Network, Problem, Problems, Stage, Stop, Store, advice, command,
-};
+use fabkube_model::network::{Channel, Network, Stage};
+use fabkube_model::store::Store;
+use fabkube_model::{advice, command};
 use std::path::PathBuf;
 
 /// Generates and saves the missing blocks of all channels, or of the one that the project selects.

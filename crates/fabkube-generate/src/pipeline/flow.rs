@@ -4,8 +4,12 @@ use super::{Build, Mode, Options, build_despite_faults, lock_file};
 use crate::crypto::PrivateKeys;
 use crate::desired::digest;
 use crate::render::{self, Manifest, Renderer, SecretsMode, Templates};
-use fabkube_model::agent::{Flow, missing_image};
-use fabkube_model::{Code, Network, Place, Problem, Problems, Project, Stop, command, names_or};
+use fabkube_model::command;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::network::Network;
+use fabkube_model::network::agent::{Flow, missing_image};
+use fabkube_model::project::Project;
+use fabkube_model::words::names_or;
 
 /// The network, and the objects of a flow, with the administrators' Secrets unless `apply` creates
 /// these anyway. A flow generates no keys and no blocks, because the network already has them.

@@ -4,7 +4,9 @@ use super::{Mode, Options, Stores, lock_file, namespace, new_network};
 use crate::chaincode::{self, PackageIds};
 use crate::channel::{self, AddressForm, Artifacts, History};
 use crate::crypto::{self, Material, TlsChains};
-use fabkube_model::{Code, Network, Problem, Problems, Project, Silent, Stage, Stop};
+use fabkube_model::diag::{Code, Problem, Problems, Silent, Stop};
+use fabkube_model::network::{Network, Stage};
+use fabkube_model::project::Project;
 
 /// A network with its keys, blocks and package IDs.
 pub struct Generated {

@@ -1,10 +1,12 @@
 //! Reports files that a clone of the project needs, but that git ignores.
 
 use crate::render::{Origin, Templates};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir};
-use fabkube_model::{
-    Code, CreatedBy, MspSource, Network, Place, Problem, Problems, Project, Stop, count, sources,
-};
+use fabkube_model::input::sources;
+use fabkube_model::network::{CreatedBy, MspSource, Network};
+use fabkube_model::project::Project;
+use fabkube_model::words::count;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 

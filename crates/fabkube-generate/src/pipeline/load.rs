@@ -3,11 +3,13 @@
 use super::Options;
 use super::environments::check_isolation;
 use crate::{chaincode, channel, crypto};
+use fabkube_model::diag::{Code, Place, Problems, Stop};
 use fabkube_model::fs::Dir;
+use fabkube_model::input::Inputs;
 use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::{
-    Addressing, ChannelChoice, Code, Inputs, Network, Place, Problems, Project, Stage, Stop, Store,
-};
+use fabkube_model::network::{Addressing, Network, Stage};
+use fabkube_model::project::{ChannelChoice, Project};
+use fabkube_model::store::Store;
 
 /// The network that a project describes.
 pub fn network(project: &Project, problems: &mut Problems) -> Result<Network, Stop> {
@@ -44,7 +46,7 @@ pub(super) fn read(
 ) -> Result<Network, Stop> {
     let mut of_lock = Problems::new();
     let (inputs, lock) = rayon::join(
-        || fabkube_model::load_inputs(project, problems),
+        || fabkube_model::input::load(project, problems),
         || Lock::load(&project.lock_file(), policy, &mut of_lock),
     );
     let inputs = inputs?;
@@ -77,12 +79,12 @@ pub(super) fn resolve(
     problems: &mut Problems,
 ) -> Result<Network, Stop> {
     if !lock.orgs.is_empty() {
-        return fabkube_model::resolve(inputs, lock, stage, problems);
+        return fabkube_model::network::resolve(inputs, lock, stage, problems);
     }
     let blocks = Store::open(&project.artifacts_store())?;
     lock.system_channel = channel::stored_system_channel(&blocks)?.unwrap_or_default();
     let mut found = Problems::new();
-    let network = fabkube_model::resolve(inputs, lock, stage, &mut found);
+    let network = fabkube_model::network::resolve(inputs, lock, stage, &mut found);
     let keys = Store::open(&project.crypto_store())?;
     if let Ok(network) = &network
         && network.addressing == Addressing::Service
@@ -90,7 +92,7 @@ pub(super) fn resolve(
     {
         lock.addressing = "domain".into();
         // This finds the same problems again.
-        return fabkube_model::resolve(inputs, lock, stage, problems);
+        return fabkube_model::network::resolve(inputs, lock, stage, problems);
     }
     problems.append(found);
     network

@@ -4,11 +4,11 @@
 use super::{Mode, Options, Stores};
 use crate::channel::AddressForm;
 use crate::crypto;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, start_again_or};
 use fabkube_model::lock::{Lock, LockPolicy, Replacements};
-use fabkube_model::{
-    Addressing, Code, CreatedBy, Network, Place, Problem, Problems, Project, Stop, advice, command,
-    start_again_or,
-};
+use fabkube_model::network::{Addressing, CreatedBy, Network};
+use fabkube_model::project::Project;
+use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 
 /// The lock file of a project; empty if it has none.

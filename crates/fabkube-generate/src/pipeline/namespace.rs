@@ -1,10 +1,11 @@
 //! Refuses first blocks that lead to the orderers of another namespace.
 
 use crate::channel::first_block;
-use fabkube_model::{
-    Channel, Code, HostPort, Network, Node, Place, Problem, Project, Role, Stop, Store, addresses,
-    advice, command, start_again_or,
-};
+use fabkube_model::diag::{Code, Place, Problem, Stop, start_again_or};
+use fabkube_model::network::{Channel, HostPort, Network, Node, Role, addresses};
+use fabkube_model::project::Project;
+use fabkube_model::store::Store;
+use fabkube_model::{advice, command};
 use std::path::PathBuf;
 
 /// An orderer that a block expects in another namespace.

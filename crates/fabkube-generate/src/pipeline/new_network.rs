@@ -4,11 +4,13 @@ use super::environments::check_isolation;
 use super::{Options, Stores, namespace};
 use crate::channel;
 use crate::crypto::{self, PrivateKeys, Replaced};
+use fabkube_model::diag::{Code, Problem, Problems, Progress, Stop};
 use fabkube_model::fs::{self, Dir, Mode};
 use fabkube_model::lock::{self, Lock, LockPolicy};
-use fabkube_model::{
-    Code, Network, Problem, Problems, Progress, Project, Stage, Stop, Store, advice, command,
-};
+use fabkube_model::network::{Network, Stage};
+use fabkube_model::project::Project;
+use fabkube_model::store::Store;
+use fabkube_model::{advice, command};
 use std::path::{Path, PathBuf};
 
 /// For a new network, takes out of the stores what it cannot use, in memory. The usual stages then

@@ -1,8 +1,9 @@
 //! What a command asks of a build.
 
 use crate::crypto::PrivateKeys;
+use fabkube_model::diag::{Progress, Silent};
 use fabkube_model::lock::{LockPolicy, Replacements};
-use fabkube_model::{Progress, Project, Silent};
+use fabkube_model::project::Project;
 
 /// What happens to missing keys, blocks and node ports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,9 +5,10 @@ use super::generate::stored_material;
 use super::network;
 use crate::chaincode::{self, Package};
 use crate::crypto::TlsChains;
-use fabkube_model::{
-    Chaincode, Code, Install, Network, Place, Problems, Project, Stop, names, names_or,
-};
+use fabkube_model::diag::{Code, Place, Problems, Stop};
+use fabkube_model::network::{Chaincode, Install, Network, names};
+use fabkube_model::project::Project;
+use fabkube_model::words::names_or;
 
 /// Selects install packages.
 #[derive(Clone, Copy, Debug)]

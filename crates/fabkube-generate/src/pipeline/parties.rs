@@ -4,8 +4,12 @@
 use super::{Options, generate, load, lock_file};
 use crate::channel;
 use crate::party::{self, Export, ExportOptions, Import, LocalState, PartyFile};
+use fabkube_model::diag::{Place, Problems, Progress, Silent, Stop};
+use fabkube_model::fs;
 use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::{Place, Problems, Progress, Project, Silent, Stage, Stop, Store, fs};
+use fabkube_model::network::Stage;
+use fabkube_model::project::Project;
+use fabkube_model::store::Store;
 use std::collections::BTreeMap;
 
 /// The file that other members need about the project's orgs, or about one org. Generates missing
@@ -43,14 +47,14 @@ pub fn import(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Imported, Stop> {
-    let inputs = fabkube_model::load_inputs(project, problems)?;
+    let inputs = fabkube_model::input::load(project, problems)?;
     let keys = Store::open(&project.crypto_store())?;
     let blocks = Store::open(&project.artifacts_store())?;
     // Before reading the lock file, because another run may be writing it.
     let _dir_lock = keys.lock_exclusive(progress)?;
     let mut known = lock_file::load(project, problems)?;
     let network = |lock: &Lock, problems: &mut Problems| {
-        fabkube_model::resolve(&inputs, lock, Stage::Keys, problems)
+        fabkube_model::network::resolve(&inputs, lock, Stage::Keys, problems)
     };
     // Without the known external nodes, because the imported files may correct them.
     let before = network(

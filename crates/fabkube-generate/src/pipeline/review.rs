@@ -3,7 +3,11 @@
 use super::{Generated, Options, build, network};
 use crate::render::{Manifest, SecretsMode, Templates};
 use crate::{crypto, output};
-use fabkube_model::{Content, Problems, Project, Stop, Store, fs};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::fs;
+use fabkube_model::network::Content;
+use fabkube_model::project::Project;
+use fabkube_model::store::Store;
 use std::collections::BTreeSet;
 
 /// Reports what `render` would, and whether a clone has the sealed keys to deploy. Returns the

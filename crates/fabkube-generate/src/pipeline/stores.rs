@@ -2,9 +2,10 @@
 
 use super::{Mode, Options};
 use crate::crypto::{self, PrivateKeys, Replaced};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Silent, Stop};
 use fabkube_model::fs::{self, DirLock, NamedPath};
 use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::{Code, Place, Problem, Problems, Silent, Stop, Store};
+use fabkube_model::store::Store;
 use std::path::{Path, PathBuf};
 
 /// Dropping it discards the changes, and [`Stores::save`] writes them.

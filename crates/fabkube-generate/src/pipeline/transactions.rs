@@ -4,8 +4,11 @@ use super::first_blocks::one;
 use super::load;
 use super::lock_file::needs_ports;
 use crate::channel::{self, ArtifactFile};
+use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs::Mode;
-use fabkube_model::{Channel, CreatedBy, Network, Problems, Project, Stage, Stop, Store};
+use fabkube_model::network::{Channel, CreatedBy, Network, Stage};
+use fabkube_model::project::Project;
+use fabkube_model::store::Store;
 use std::path::Path;
 
 /// The transaction that creates the only channel of this kind.

@@ -2,7 +2,8 @@
 //! when that has changed.
 
 use super::{Template, Templates, place};
-use fabkube_model::{Code, Problem, Problems, advice, command};
+use fabkube_model::diag::{Code, Problem, Problems};
+use fabkube_model::{advice, command};
 use sha2::{Digest, Sha256};
 
 /// Comes before `NAME@DIGEST` in the comment.

@@ -3,7 +3,9 @@
 
 use super::Manifest;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::{Code, ExternalSecrets, Problem, Problems, Stop, names, yaml};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::network::{ExternalSecrets, names};
+use fabkube_model::yaml;
 use serde_json::json;
 use sha2::{Digest, Sha256};
 

@@ -5,7 +5,7 @@
 //! They stay ordinary templates. A user's copy is parsed like any other, and in every test the
 //! engine checks that both ways give the same text.
 
-use fabkube_model::Memo;
+use fabkube_model::memo::Memo;
 use fabkube_model::yaml::{self, Value};
 
 /// The templates that write their final text, each with the field after its metadata.

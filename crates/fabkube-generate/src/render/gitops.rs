@@ -3,7 +3,7 @@
 
 use super::final_text::Document;
 use super::metadata::annotate;
-use fabkube_model::names;
+use fabkube_model::network::names;
 use fabkube_model::yaml::Value;
 
 /// Lets controllers delete only what runs once, and replace the Job. As with kubectl, all other

@@ -1,7 +1,8 @@
 //! A Kubernetes object with its name and namespace. Its text is canonical YAML.
 
+use fabkube_model::diag::Place;
+use fabkube_model::network::names;
 use fabkube_model::yaml::{self, Mapping, Value};
-use fabkube_model::{Place, names};
 use std::ops::Range;
 
 /// A Kubernetes object as text.

@@ -35,7 +35,9 @@ use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::Material;
 use engine::Engine;
-use fabkube_model::{Code, Network, Place, Problem, Problems, Stop, guard};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::guard;
+use fabkube_model::network::Network;
 use std::collections::BTreeMap;
 
 /// Begins the digest that replaces a secret value.

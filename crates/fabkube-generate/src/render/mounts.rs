@@ -2,7 +2,8 @@
 //! many settings and on the user's templates.
 
 use super::{Manifest, Object};
-use fabkube_model::{Code, Network, Problem, Problems};
+use fabkube_model::diag::{Code, Problem, Problems};
+use fabkube_model::network::Network;
 
 /// Reports each of the user's mounts once, for the first node that lacks its volume.
 pub(super) fn check(network: &Network, objects: &[Object], problems: &mut Problems) {

@@ -4,7 +4,7 @@ use super::Manifest;
 use super::final_text::Document;
 use super::secret_data::SecretData;
 use super::supplied::Supplied;
-use fabkube_model::Place;
+use fabkube_model::diag::Place;
 use fabkube_model::yaml::Value;
 use sha2::{Digest, Sha256};
 

@@ -3,7 +3,9 @@
 use super::redact::Redactor;
 use super::{Manifest, Object, external_secrets};
 use crate::crypto::PrivateKeys;
-use fabkube_model::{Code, Network, Problem, Problems, Stop, advice, command};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::network::Network;
+use fabkube_model::{advice, command};
 use rayon::prelude::*;
 
 /// `kubectl apply` can fail above this size, because it stores a copy in an annotation of at most

@@ -4,8 +4,9 @@
 use super::{Manifest, Object, REDACTED};
 use crate::crypto;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use fabkube_model::guard;
+use fabkube_model::memo::Memo;
 use fabkube_model::yaml::{Mapping, Value};
-use fabkube_model::{Memo, guard};
 use sha2::{Digest, Sha256};
 
 /// Redacts the objects of one network, most of whose Secrets have the same CAs.

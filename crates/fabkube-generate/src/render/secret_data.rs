@@ -3,8 +3,9 @@
 use super::supplied::{Supplied, has_encoded_placeholder, placeholders};
 use super::{Manifest, REDACTED};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use fabkube_model::diag::{Code, Problem};
 use fabkube_model::yaml::{Mapping, Value};
-use fabkube_model::{Code, Problem, advice, command};
+use fabkube_model::{advice, command};
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 

@@ -2,8 +2,10 @@
 //! renders them.
 
 use super::ScopeKind;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, is_almost};
 use fabkube_model::fs::{self, NamedPath};
-use fabkube_model::{Code, Place, Problem, Problems, Project, Stop, advice, command, is_almost};
+use fabkube_model::project::Project;
+use fabkube_model::{advice, command};
 use include_dir::{Dir, include_dir};
 use std::collections::BTreeMap;
 use std::fmt;

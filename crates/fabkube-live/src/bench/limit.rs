@@ -2,10 +2,10 @@
 //! where calls spend most of their time.
 
 use super::Tally;
-use fabkube_generate::Outline;
+use fabkube_generate::channel::Outline;
 use fabkube_model::advice::Advice;
 use fabkube_model::{advice, command};
-use fabric_client::Metrics;
+use fabric_client::operations::Metrics;
 use serde::Serialize;
 
 /// The shares of all calls from which refusals and conflicts are the limit.
@@ -249,7 +249,8 @@ fn times(tally: &Tally, evidence: &Evidence) -> Vec<(Cause, f64)> {
 
 /// The seconds that a mean transaction waits for the timeout of its block.
 fn batch_wait(tally: &Tally, evidence: &Evidence) -> f64 {
-    let timeout = fabkube_model::duration(&evidence.config.batch_timeout).unwrap_or(0) as f64 / 1e9;
+    let timeout =
+        fabkube_model::network::duration(&evidence.config.batch_timeout).unwrap_or(0) as f64 / 1e9;
     let blocks = tally.blocks.len() as f64;
     let full = u64::from(evidence.config.batch_size);
     let in_full_blocks: u64 = tally.blocks.values().filter(|size| **size >= full).sum();
@@ -270,8 +271,9 @@ fn ratio(part: f64, whole: f64) -> f64 {
 mod tests {
     use super::*;
     use crate::bench::Times;
-    use fabric_client::{Commit, Error};
-    use fabric_proto::ValidationCode;
+    use fabric_client::Error;
+    use fabric_client::deliver::Commit;
+    use fabric_proto::block::ValidationCode;
     use std::time::Duration;
 
     /// One call of 10 seconds.

@@ -129,8 +129,8 @@ fn milliseconds(microseconds: u64) -> f64 {
 mod tests {
     use super::*;
     use crate::bench::Times;
-    use fabric_client::Commit;
-    use fabric_proto::ValidationCode;
+    use fabric_client::deliver::Commit;
+    use fabric_proto::block::ValidationCode;
     use std::time::Duration;
 
     #[test]

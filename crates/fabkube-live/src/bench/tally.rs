@@ -1,7 +1,9 @@
 //! Counts the outcomes of calls while a benchmark runs.
 
-use fabric_client::{Commit, ConcurrencyLimit, Error};
-use fabric_proto::ValidationCode;
+use fabric_client::Error;
+use fabric_client::deliver::Commit;
+use fabric_client::error::ConcurrencyLimit;
+use fabric_proto::block::ValidationCode;
 use hdrhistogram::Histogram;
 use std::collections::BTreeMap;
 use std::time::Duration;

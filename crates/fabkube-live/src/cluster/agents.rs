@@ -3,7 +3,7 @@
 use super::manifests::collection;
 use super::{Cluster, Error, objects};
 use fabkube_generate::desired::{Key, digest};
-use fabkube_model::names;
+use fabkube_model::network::names;
 use kube::api::{GetParams, PostParams};
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};

@@ -6,7 +6,7 @@ use super::write::Mode;
 use super::{Cluster, Error, objects, unexpected};
 use crate::reconcile::observed::Claim;
 use fabkube_generate::desired::{Key, Mark, Volume};
-use fabkube_model::quantity;
+use fabkube_model::network::quantity;
 use kube::api::{ListParams, Patch, PatchParams};
 use serde::de::IgnoredAny;
 use serde_json::json;

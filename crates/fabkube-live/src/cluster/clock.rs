@@ -1,7 +1,9 @@
 //! Compares this machine's clock with that of the API server.
 
 use super::Cluster;
-use fabkube_model::{Code, Problem, clock, count};
+use fabkube_model::clock;
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::words::count;
 use http::header::DATE;
 use kube::client::Body;
 use time::format_description::well_known::Rfc2822;

@@ -2,7 +2,7 @@
 
 use super::labels::items;
 use super::manifests::LAST_APPLIED;
-use fabkube_model::names::MANIFEST_CHECKSUM;
+use fabkube_model::network::names::MANIFEST_CHECKSUM;
 use serde_json::Value;
 use std::collections::BTreeSet;
 

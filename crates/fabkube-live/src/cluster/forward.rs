@@ -1,7 +1,8 @@
 //! Connections to pods through the API server, without a local port.
 
 use super::Cluster;
-use fabric_client::{Connection, Dialer, Error};
+use fabric_client::Error;
+use fabric_client::endpoint::{Connection, Dialer};
 use futures_util::future::BoxFuture;
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;

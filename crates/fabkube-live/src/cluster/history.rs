@@ -6,7 +6,7 @@ use super::manifests::collection;
 use super::{Cluster, Error, objects, unexpected};
 use crate::reconcile::history::{Entry, Outcome};
 use fabkube_generate::desired::Key;
-use fabkube_model::names;
+use fabkube_model::network::names;
 use kube::api::{Patch, PatchParams};
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};

@@ -11,7 +11,7 @@ use super::{Cluster, Error, concurrently, diff, objects};
 use crate::reconcile::observed::{Changed, Object};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_generate::desired::ObjectKey;
-use fabkube_model::{names, quantity};
+use fabkube_model::network::{names, quantity};
 use kube::api::{ListParams, PostParams};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

@@ -5,7 +5,7 @@ use super::labels::{items, name_of};
 use super::manifests::collection;
 use super::{Backoff, Cluster, Error, objects};
 use fabkube_generate::desired::Key;
-use fabkube_model::names;
+use fabkube_model::network::names;
 use kube::api::{DeleteParams, ListParams};
 use serde::de::DeserializeOwned;
 use serde_json::Value;

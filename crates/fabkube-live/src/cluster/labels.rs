@@ -17,7 +17,7 @@ pub(super) const PART_OF: &str = "app.kubernetes.io/part-of";
 pub(super) const CLAIM_OWNER: &str = "fabkube/network";
 
 /// The component of records and other notes. They are never rendered or pruned.
-pub(super) const NOTE: &str = fabkube_model::names::RECORD;
+pub(super) const NOTE: &str = fabkube_model::network::names::RECORD;
 
 /// Selects the pods and flows of a network. On objects from git, Argo CD can replace [`NETWORK`].
 pub(super) fn selector(network: &str) -> String {

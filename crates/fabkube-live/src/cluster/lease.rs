@@ -2,7 +2,7 @@
 
 use super::manifests::collection;
 use super::{Backoff, Cluster, Error};
-use fabkube_model::names::LEASE as NAME;
+use fabkube_model::network::names::LEASE as NAME;
 use futures_util::future::{join_all, try_join_all};
 use kube::api::{DeleteParams, PostParams, Preconditions};
 use kube::core::Request;

@@ -3,7 +3,7 @@
 use super::manifests::collection;
 use super::{Cluster, Error, objects};
 use fabkube_generate::desired::Key;
-use fabkube_model::Labels;
+use fabkube_model::network::Labels;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{AsyncBufReadExt, StreamExt};
 use kube::api::{ListParams, LogParams};

@@ -1,9 +1,10 @@
 //! The rendered objects as Kubernetes' API takes them, and the paths of their kinds.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use fabkube_generate::crypto::RetiredKeys;
 use fabkube_generate::desired::{Key, Node, ObjectKey};
-use fabkube_generate::{Manifest, RetiredKeys};
-use fabkube_model::names;
+use fabkube_generate::render::Manifest;
+use fabkube_model::network::names;
 use kube::core::{ApiResource, GroupVersionKind, Request};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -169,7 +170,7 @@ pub(super) fn annotated(manifest: &Value) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabkube_generate::Templates;
+    use fabkube_generate::render::Templates;
 
     #[test]
     fn every_rendered_kind_is_pruned_or_exempt() {

@@ -456,7 +456,7 @@ fn login_error(error: &(dyn std::error::Error + 'static)) -> Error {
 
 /// Like kubectl, but unlike [`Kubeconfig::read`], this skips files that do not exist.
 fn kubeconfig() -> Result<Kubeconfig, KubeconfigError> {
-    fabkube_model::kubeconfig::files()
+    fabkube_model::input::kubeconfig::files()
         .iter()
         .try_fold(Kubeconfig::default(), |all, path| {
             all.merge(Kubeconfig::read_from(path)?)

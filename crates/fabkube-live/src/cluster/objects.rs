@@ -2,7 +2,7 @@
 //! compile a deserializer for every field of a pod.
 
 use fabkube_generate::desired::WorkloadSettings;
-use fabkube_model::{Labels, names};
+use fabkube_model::network::{Labels, names};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 

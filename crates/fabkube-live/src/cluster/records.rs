@@ -7,7 +7,7 @@ use super::{Cluster, Error, objects, unexpected};
 use crate::reconcile::observed::{Claim, Revision};
 use crate::reconcile::record::{Record, Signature};
 use fabkube_generate::desired::{Desired, Digests, Key};
-use fabkube_model::{check_channel_name, names};
+use fabkube_model::network::{check_channel_name, names};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams};
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};

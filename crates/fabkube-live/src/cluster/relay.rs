@@ -199,7 +199,7 @@ struct Call {
 
 impl Call {
     async fn carry(mut self, port: u16, report: &dyn Fn(RelayEvent)) {
-        let connected = TcpStream::connect((fabkube_model::LOCALHOST, port)).await;
+        let connected = TcpStream::connect((fabkube_model::network::LOCALHOST, port)).await;
         let (Ok(mut local), Some(mut input)) = (connected, self.process.stdin()) else {
             return report(RelayEvent::Refused);
         };

@@ -2,7 +2,7 @@
 
 use super::labels::{MANAGED_BY, MANAGER, NETWORK, PART_OF, is_kubectl, label, managers};
 use super::manifests::LAST_APPLIED;
-use fabkube_model::names;
+use fabkube_model::network::names;
 use serde_json::Value;
 use std::borrow::Cow;
 

@@ -3,7 +3,7 @@
 
 use super::manifests::collection;
 use super::{Cluster, REQUEST_DEADLINE, objects};
-use fabkube_model::Upstream;
+use fabkube_model::network::Upstream;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use kube::api::GetParams;

@@ -6,7 +6,7 @@ use super::manifests::collection;
 use super::{Backoff, Cluster, Error, objects};
 use crate::reconcile::observed::Revision;
 use fabkube_generate::desired::Key;
-use fabkube_model::names;
+use fabkube_model::network::names;
 use kube::api::{DeleteParams, GetParams, ListParams, Patch, PatchParams, PostParams};
 use kube::core::Request;
 use rand_core::{OsRng, RngCore};

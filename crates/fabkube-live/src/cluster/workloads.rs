@@ -6,7 +6,7 @@ use super::objects::{self, ContainerStatus, Event, PersistentVolumeClaim};
 use super::{CONCURRENCY, Cluster, Error, HELPER};
 use crate::reconcile::observed::{Pod, PodState, Revision, Workload};
 use fabkube_generate::desired::Key;
-use fabkube_model::names;
+use fabkube_model::network::names;
 use futures_util::{StreamExt, stream};
 use kube::api::ListParams;
 use std::collections::{BTreeMap, BTreeSet};

@@ -5,7 +5,7 @@ use super::manifests::{Manifests, annotated, collection};
 use super::tools::autoscaled;
 use super::{Backoff, Cluster, Error, REQUEST_DEADLINE, objects};
 use fabkube_generate::desired::{Key, ObjectKey};
-use fabkube_model::names;
+use fabkube_model::network::names;
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams, Preconditions};
 use kube::core::Request;
 use serde::de::IgnoredAny;

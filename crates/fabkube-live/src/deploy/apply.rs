@@ -10,7 +10,8 @@ use crate::reconcile::Plan;
 use crate::reconcile::action::Action;
 use crate::reconcile::history::{Command, Outcome};
 use crate::reconcile::progress::{Consent, Ending};
-use fabkube_generate::{Signable, pipeline};
+use fabkube_generate::channel::Signable;
+use fabkube_generate::pipeline;
 
 /// Shows the proposals of other companies, and returns the first plan that `apply` would carry
 /// out. Writes nothing.

@@ -6,9 +6,13 @@ use crate::cluster::{self, Cluster};
 use crate::engine::Live;
 use crate::engine::backup::{self, Run, Store};
 use crate::reconcile::backup::Index;
+use fabkube_generate::crypto::{BackupKey, Wallet};
 use fabkube_generate::desired::{Desired, Key, digest};
-use fabkube_generate::{BackupKey, Wallet, pipeline};
-use fabkube_model::{Code, Network, Problem, advice, backup as settings, command, timestamp};
+use fabkube_generate::pipeline;
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::{Network, backup as settings};
+use fabkube_model::words::timestamp;
+use fabkube_model::{advice, command};
 use std::collections::BTreeMap;
 
 /// What a command does with the store, which decides the keys that it needs.

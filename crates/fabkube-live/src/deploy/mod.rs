@@ -27,10 +27,12 @@ use crate::reconcile::action::Step;
 use crate::reconcile::backup::Index;
 use crate::reconcile::damage::Damage;
 use crate::reconcile::progress::{Consent, Ending};
+use fabkube_generate::channel::{Review, Signable};
 use fabkube_generate::pipeline::Additions;
-use fabkube_generate::{Review, Signable};
 use fabkube_model::advice::Advice;
-use fabkube_model::{ChaincodeServer, Problem, Problems, Project, Severity, Stop};
+use fabkube_model::diag::{Problem, Problems, Severity, Stop};
+use fabkube_model::network::ChaincodeServer;
+use fabkube_model::project::Project;
 use std::time::Duration;
 
 /// The person who runs a command. A method that fails has already said why.

@@ -2,15 +2,18 @@
 
 use crate::cluster::Manifests;
 use crate::engine::Deployment;
+use fabkube_generate::crypto::{Credentials, RetiredKeys, Wallet};
 use fabkube_generate::desired::{self, Bundle, Desired, Key, RunLimits, WorkloadSettings};
 use fabkube_generate::pipeline::{self, Build, Generated, add_checksums};
-use fabkube_generate::{Credentials, RetiredKeys, SecretsMode, Templates, Wallet};
+use fabkube_generate::render::{SecretsMode, Templates};
+use fabkube_model::clock;
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::Mode;
 use fabkube_model::lock::{Lock, Replacements};
-use fabkube_model::{
-    Code, CreatedBy, Network, Org, Problem, Problems, Project, Stop, Store, clock,
-};
-use fabric_proto::Signer;
+use fabkube_model::network::{CreatedBy, Network, Org};
+use fabkube_model::project::Project;
+use fabkube_model::store::Store;
+use fabric_proto::signer::Signer;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::rc::Rc;
@@ -106,7 +109,7 @@ pub fn prepare_despite_faults(
     assemble(build, options, problems)
 }
 
-/// The files as [`crate::Status::require_files`] needs them. Needs no private keys of nodes.
+/// The files as [`crate::reconcile::status::Status::require_files`] needs them. Needs no private keys of nodes.
 pub fn rendered(options: Options, problems: &mut Problems) -> Result<Desired, Stop> {
     let options = Options {
         is_frozen: true,
@@ -145,9 +148,9 @@ fn assemble(build: Build, options: Options, problems: &mut Problems) -> Result<P
         network, stores, ..
     } = &build.generated;
     let store = &stores.keys;
-    let keys = fabkube_generate::KeyRequest::new(network, store, &stores.old_lock);
-    let wallets = fabkube_generate::wallets(&keys, problems)?;
-    fabkube_generate::warn_of_unsealed(
+    let keys = fabkube_generate::crypto::Request::new(network, store, &stores.old_lock);
+    let wallets = fabkube_generate::crypto::wallets(&keys, problems)?;
+    fabkube_generate::crypto::warn_of_unsealed(
         &Store::with_keys(&options.project.crypto_store())?,
         problems,
     )?;
@@ -159,7 +162,7 @@ fn assemble(build: Build, options: Options, problems: &mut Problems) -> Result<P
     } = build.bundle(&wallets, problems)?;
     payload.add_blocks(&mut desired, problems)?;
     if desired.backup_key.is_none() {
-        desired.backup_key = fabkube_generate::backup_recipient(store)?;
+        desired.backup_key = fabkube_generate::crypto::backup_recipient(store)?;
     }
 
     let secrets = options.applied_by.secrets();
@@ -176,10 +179,12 @@ fn assemble(build: Build, options: Options, problems: &mut Problems) -> Result<P
     };
 
     let mut signers = signers(network, &wallets, only);
-    let mut administrators = fabkube_generate::administrators(&keys, problems)?;
-    administrators.extend(fabkube_generate::former_administrators(network, store)?);
+    let mut administrators = fabkube_generate::crypto::administrators(&keys, problems)?;
+    administrators.extend(fabkube_generate::crypto::former_administrators(
+        network, store,
+    )?);
     if only.is_none() {
-        let removed = fabkube_generate::removed_administrators(&keys);
+        let removed = fabkube_generate::crypto::removed_administrators(&keys);
         signers.extend(removed.iter().map(|admin| admin.msp_id().to_owned()));
         administrators.extend(removed);
     }
@@ -313,8 +318,8 @@ pub(super) fn save_block(project: &Project, channel: &str, block: &[u8]) -> Resu
     Ok(store.keep()?)
 }
 
-/// See [`fabkube_generate::former_keys`].
+/// See [`fabkube_generate::crypto::former_keys`].
 pub(super) fn former_keys(project: &Project, network: &Network) -> Result<Vec<RetiredKeys>, Stop> {
-    let store = fabkube_generate::open_keys(&project.crypto_store())?;
-    fabkube_generate::former_keys(network, &store)
+    let store = fabkube_generate::crypto::open_keys(&project.crypto_store())?;
+    fabkube_generate::crypto::former_keys(network, &store)
 }

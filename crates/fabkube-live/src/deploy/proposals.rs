@@ -6,9 +6,10 @@ use super::{Error, Message, User, quietly};
 use crate::engine::{Journal, Proposals};
 use crate::reconcile::Plan;
 use crate::reconcile::action::Wait;
-use fabkube_generate::{Change, Review, Signable, Standing};
+use fabkube_generate::channel::{Change, Review, Signable, Standing};
+use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::{self, Mode};
-use fabkube_model::{Code, Problem, Stop, first};
+use fabkube_model::words::first_few;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -106,7 +107,7 @@ pub(super) async fn sign(
         user.note(&format!(
             "submitted the proposal to `{}`, signed by {}",
             proposal.channel,
-            first(10, review.signers.keys())
+            first_few(10, review.signers.keys())
         ));
         return Ok(None);
     };

@@ -11,7 +11,8 @@ use crate::reconcile::backup::{self, Index};
 use crate::reconcile::history::Command;
 use crate::reconcile::progress::Ending;
 use fabkube_generate::desired::{CouchDb, Desired};
-use fabkube_model::{advice, command, first};
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 
 impl Backups {
@@ -50,7 +51,7 @@ impl Backups {
             user.note(&format!(
                 "note: the restore first deploys {}; to leave that to Helm, Kustomize, Argo CD or \
                  Flux, add `--skip-manifests`",
-                first(3, missing.iter().map(|key| &key.name))
+                first_few(3, missing.iter().map(|key| &key.name))
             ));
         }
 
@@ -139,7 +140,7 @@ async fn replace_old_keys(target: &Target, user: &impl User) -> Result<(), Error
 
 /// What a restore does and loses.
 fn loss(desired: &Desired, index: &Index, targets: &[backup::Target<'_>]) -> String {
-    let nodes = first(4, targets.iter().map(|target| &target.set.key.name));
+    let nodes = first_few(4, targets.iter().map(|target| &target.set.key.name));
     let mut text = format!("replace the data of {nodes} with that of {}", index.time());
     let mut restored = desired
         .nodes
@@ -153,5 +154,5 @@ fn loss(desired: &Desired, index: &Index, targets: &[backup::Target<'_>]) -> Str
     }
     let channels = index.channels.iter();
     let blocks = channels.map(|(name, saved)| format!("`{name}` from block {} on", saved.height));
-    format!("{text}, and lose {}", first(4, blocks))
+    format!("{text}, and lose {}", first_few(4, blocks))
 }

@@ -8,8 +8,8 @@ use super::target::Target;
 use super::{Error, User, quietly};
 use crate::cluster;
 use fabkube_generate::desired::Org;
-use fabkube_model::first;
 use fabkube_model::lock::{self, Replacements, RotationStage};
+use fabkube_model::words::first_few;
 
 /// The orgs that this run may change, each with its key in [`Replacements`].
 fn managed(target: &Target) -> impl Iterator<Item = (String, &Org)> {
@@ -49,7 +49,7 @@ impl Target {
                 secret => secret?,
             };
             let former = org.former.keys().cloned().collect();
-            match fabkube_generate::stage_in_cluster(
+            match fabkube_generate::crypto::stage_in_cluster(
                 &secret,
                 &(&org.authorities - &former),
                 &former,
@@ -96,7 +96,7 @@ impl Target {
         user.note(&format!(
             "note: replacing a CA, stage {what}. Stage 3 drops the old CA, and needs consent. From \
              stage 2 on, give applications the new certificates and keys of {}",
-            first(20, users.iter())
+            first_few(20, users.iter())
         ));
     }
 }

@@ -7,8 +7,10 @@ use crate::engine::{self, ClusterDriver, Journal, Run};
 use crate::reconcile::Plan;
 use crate::reconcile::history::{Command, Outcome};
 use crate::reconcile::progress::{Consent, Ending, Progress};
+use fabkube_model::diag::{Code, Problem};
 use fabkube_model::fs::Dir;
-use fabkube_model::{Code, Problem, Project, advice, command};
+use fabkube_model::project::Project;
+use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 use tokio::time::Instant;
 

@@ -8,11 +8,14 @@ use crate::reconcile::action::{Step, Wait};
 use crate::reconcile::history::{Command, Outcome};
 use crate::reconcile::progress::{Consent, Ending, Progress};
 use crate::reconcile::retry::RETRY_LIMIT;
+use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
 use fabkube_generate::desired::{Bundle, Key, Mode, Org, RunLimits, digest};
-use fabkube_generate::{Credentials, SigningIdentity, Wallet};
-use fabkube_model::agent::KEYS;
+use fabkube_model::diag::{Code, Problem, Problems};
 use fabkube_model::fs::NamedPath;
-use fabkube_model::{Code, Problem, Problems, Store, advice, command, first};
+use fabkube_model::network::agent::KEYS;
+use fabkube_model::store::Store;
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -371,7 +374,7 @@ impl Agent {
                 self.say(Reason::Retrying, message);
             }
             Event::Fault(finding) => {
-                let subjects = first(3, finding.subjects.iter());
+                let subjects = first_few(3, finding.subjects.iter());
                 let help = finding.help.without_options();
                 let message = format!("{subjects}: {}; {help}", finding.message);
                 self.say(Reason::PodFailure, message);
@@ -397,7 +400,7 @@ impl Agent {
         let mut reasons: BTreeSet<_> = plan.waits().map(|(_, reason)| reason.to_owned()).collect();
         for step in &plan.steps {
             if step.wait == Some(Wait::Others) {
-                let others = first(5, step.others.iter());
+                let others = first_few(5, step.others.iter());
                 reasons.insert(format!("{}: needs {others}", step.label()));
             }
         }
@@ -405,7 +408,7 @@ impl Agent {
             reasons.extend(plan.changes().map(Step::label));
         }
         if !reasons.is_empty() {
-            self.explain_wait(Reason::Waiting, vec![first(3, reasons.iter())]);
+            self.explain_wait(Reason::Waiting, vec![first_few(3, reasons.iter())]);
         }
     }
 

@@ -5,7 +5,7 @@ use crate::cluster::{Error, Found, Searched, concurrently};
 use crate::reconcile::observed::Inventory;
 use crate::reconcile::{self, Observed};
 use fabkube_generate::desired::{Desired, Key, ObjectKey};
-use fabkube_model::{Code, Problem};
+use fabkube_model::diag::{Code, Problem};
 use std::collections::BTreeSet;
 use std::time::Duration;
 

@@ -3,8 +3,8 @@
 use super::ledger::Caller;
 use crate::cluster::concurrently;
 use crate::ledger::{Answer, Disagreement};
-use fabkube_model::Role;
-use fabric_client::Invocation;
+use fabkube_model::network::Role;
+use fabric_client::proposal::Invocation;
 use serde_json::Value;
 use std::time::Duration;
 

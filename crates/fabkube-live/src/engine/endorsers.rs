@@ -3,10 +3,12 @@
 use super::ledger::{Caller, at};
 use super::transactions::Gateway;
 use crate::ledger::Failure;
+use fabkube_generate::channel::{commit_policy, endorsement_rule};
 use fabkube_generate::desired::Node;
-use fabkube_generate::{commit_policy, endorsement_rule};
-use fabkube_model::{Role, Rule};
-use fabric_client::{Endorsed, EndorserGroup, Error, Invocation, Peer, Proposal, Transaction};
+use fabkube_model::network::{Role, Rule};
+use fabric_client::Error;
+use fabric_client::peer::{EndorserGroup, Peer};
+use fabric_client::proposal::{Endorsed, Invocation, Proposal, Transaction};
 use fabric_proto::msp::SerializedIdentity;
 
 impl Caller {

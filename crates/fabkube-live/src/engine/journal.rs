@@ -4,7 +4,7 @@ use super::Live;
 use crate::reconcile::action::{Kind, Step};
 use crate::reconcile::history::{Command, Entry, Outcome};
 use crate::reconcile::progress::Ending;
-use fabkube_model::first;
+use fabkube_model::words::first_few;
 use std::cell::RefCell;
 use std::time::Duration;
 use time::OffsetDateTime;
@@ -140,7 +140,7 @@ impl Journal {
     fn lines(&self) -> Vec<String> {
         let changes = self.changes.borrow();
         let mut lines: Vec<_> = (changes.iter().take(MOST_CHANGES))
-            .map(|(title, subjects)| format!("{title}: {}", first(4, subjects.iter())))
+            .map(|(title, subjects)| format!("{title}: {}", first_few(4, subjects.iter())))
             .collect();
         if changes.len() > MOST_CHANGES {
             lines.push(format!("and {} more", changes.len() - MOST_CHANGES));
@@ -151,7 +151,11 @@ impl Journal {
 
 fn subject(step: &Step) -> String {
     if step.action.kind() == Kind::Update && !step.details.is_empty() {
-        format!("{} ({:.300})", step.subject, first(3, step.details.iter()))
+        format!(
+            "{} ({:.300})",
+            step.subject,
+            first_few(3, step.details.iter())
+        )
     } else {
         step.subject.clone()
     }
@@ -164,7 +168,7 @@ pub fn summary(ending: &Ending) -> (Outcome, Option<String>) {
         Ending::Refused(plan) => {
             let problems = plan.refusals.iter().chain(&plan.obstacles);
             let messages: Vec<_> = problems.map(|problem| &problem.message).collect();
-            (Outcome::Blocked, first(3, messages.iter()))
+            (Outcome::Blocked, first_few(3, messages.iter()))
         }
         Ending::Unconfirmed(_) => (Outcome::Blocked, "a new step needs consent".to_owned()),
         Ending::Others(plan) => {
@@ -172,14 +176,18 @@ pub fn summary(ending: &Ending) -> (Outcome, Option<String>) {
                 plan.steps.iter().flat_map(|step| &step.others).collect();
             (
                 Outcome::Waiting,
-                format!("needs {}", first(5, others.iter())),
+                format!("needs {}", first_few(5, others.iter())),
             )
         }
         Ending::Broken(findings) => {
             let lines = findings.iter().map(|finding| {
-                format!("{}: {}", first(3, finding.subjects.iter()), finding.message)
+                format!(
+                    "{}: {}",
+                    first_few(3, finding.subjects.iter()),
+                    finding.message
+                )
             });
-            (Outcome::Failed, first(3, lines))
+            (Outcome::Failed, first_few(3, lines))
         }
         Ending::Failed { step, reason } => (Outcome::Failed, format!("{}: {reason}", step.label())),
         Ending::Ineffective(step) => (
@@ -190,7 +198,7 @@ pub fn summary(ending: &Ending) -> (Outcome, Option<String>) {
             let waits: Vec<_> = plan.waits().map(|(_, reason)| reason).collect();
             let reason = match &waits[..] {
                 [] => "timed out".to_owned(),
-                waits => format!("timed out: {}", first(3, waits.iter())),
+                waits => format!("timed out: {}", first_few(3, waits.iter())),
             };
             (Outcome::Failed, reason)
         }

@@ -2,11 +2,13 @@
 
 use super::Live;
 use crate::ledger::Failure;
-use fabkube_generate::Credentials;
+use fabkube_generate::crypto::Credentials;
 use fabkube_generate::desired::Node;
 use fabkube_generate::pipeline::SelectedCaller;
-use fabkube_model::Role;
-use fabric_client::{Blocks, Error, Peer, Position};
+use fabkube_model::network::Role;
+use fabric_client::Error;
+use fabric_client::deliver::{Blocks, Position};
+use fabric_client::peer::Peer;
 use fabric_proto::common::Block;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;

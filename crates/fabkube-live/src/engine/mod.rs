@@ -2,7 +2,7 @@
 //! calls its chaincodes.
 
 mod agent;
-pub(crate) mod backup;
+pub mod backup;
 mod bench;
 mod converge;
 mod destroy;
@@ -40,10 +40,17 @@ use crate::cluster::{self, Cluster, Manifests, REQUEST_DEADLINE};
 use crate::reconcile::Observed;
 use crate::reconcile::action::Step;
 use crate::reconcile::record::Record;
+use fabkube_generate::channel::Wanted;
+use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
 use fabkube_generate::desired::{Desired, Key, Node, Org, Payload, Security};
-use fabkube_generate::{Credentials, SigningIdentity, Wallet, Wanted};
-use fabkube_model::{Listener, Role, addresses, clock, first};
-use fabric_client::{Blocks, Endpoint, Error, Orderer, Peer, Position, Result, Tls};
+use fabkube_model::clock;
+use fabkube_model::network::{Listener, Role, addresses};
+use fabkube_model::words::first_few;
+use fabric_client::deliver::{Blocks, Position};
+use fabric_client::endpoint::{Endpoint, Tls};
+use fabric_client::orderer::Orderer;
+use fabric_client::peer::Peer;
+use fabric_client::{Error, Result};
 use fabric_proto::configtx::Config;
 use futures_util::future::LocalBoxFuture;
 use std::cell::RefCell;
@@ -152,7 +159,7 @@ impl Live {
 
     /// Names the network, the context and the namespaces.
     pub fn heading(&self) -> String {
-        let namespaces = first(3, self.desired.managed_namespaces().iter());
+        let namespaces = first_few(3, self.desired.managed_namespaces().iter());
         format!(
             "network `{}` (context {}, namespace {namespaces})",
             self.desired.name, self.cluster.context

@@ -2,7 +2,9 @@
 
 use super::ledger::{Caller, at};
 use crate::ledger::{self, Failure, Source};
-use fabric_client::{Error, Peer, Position};
+use fabric_client::Error;
+use fabric_client::deliver::Position;
+use fabric_client::peer::Peer;
 use fabric_proto::common::Block;
 use fabric_proto::configtx::Config;
 use futures_util::StreamExt;

@@ -3,8 +3,11 @@
 use super::ledger::{Caller, POLL_PERIOD, Source, at};
 use crate::ledger::Failure;
 use fabkube_generate::desired::Node;
-use fabkube_model::Role;
-use fabric_client::{Commit, Error, Invocation, Peer, Transaction};
+use fabkube_model::network::Role;
+use fabric_client::Error;
+use fabric_client::deliver::Commit;
+use fabric_client::peer::Peer;
+use fabric_client::proposal::{Invocation, Transaction};
 use std::time::{Duration, Instant};
 
 /// How long peers of a new channel may take to find each other.

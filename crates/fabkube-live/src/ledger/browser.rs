@@ -8,11 +8,13 @@ use super::source::{Error, Source};
 use super::transaction::{Summary, Transaction};
 use super::value::Value;
 use super::{aside, policy};
+use fabkube_model::diag::Progress;
 use fabkube_model::fs::Dir;
-use fabkube_model::{Progress, first};
+use fabkube_model::words::first_few;
+use fabric_proto::block::{BlockTransaction, ValidationCode};
 use fabric_proto::common::Block;
 use fabric_proto::configtx::Config;
-use fabric_proto::{BlockTransaction, Height, ValidationCode};
+use fabric_proto::effects::Height;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -104,7 +106,7 @@ impl<S: Source> Ledger<S> {
             [only] => self.transaction(only.height, progress).await,
             all => Err(Error::Unknown(format!(
                 "several transactions begin with `{id}`: {}",
-                first(3, all.iter().map(|one| format!("{:.16}", one.id)))
+                first_few(3, all.iter().map(|one| format!("{:.16}", one.id)))
             ))),
         }
     }
@@ -170,10 +172,10 @@ impl<S: Source> Ledger<S> {
             && let Some(old) = &config.channel_group
             && let Some(new) = block.config().ok().and_then(|config| config.channel_group)
         {
-            let changes = fabkube_generate::changes_between(old, &new);
+            let changes = fabkube_generate::channel::between(old, &new);
             described.changes = changes
                 .iter()
-                .map(fabkube_generate::Change::as_in_plan)
+                .map(fabkube_generate::channel::Change::as_in_plan)
                 .collect();
         }
         match transaction.code {

@@ -8,7 +8,8 @@ use super::explanation::Explanation;
 use super::key::{self, Key};
 use super::transaction::Summary;
 use fabkube_model::{advice, command};
-use fabric_proto::{BlockTransaction, Height, RangeRead, StateKey, Update, ValidationCode, Write};
+use fabric_proto::block::{BlockTransaction, ValidationCode};
+use fabric_proto::effects::{Height, RangeRead, StateKey, Update, Write};
 use std::collections::BTreeMap;
 
 /// Only this many range queries are examined, because each is compared with each write.

@@ -5,7 +5,7 @@ use super::transaction::policy_text;
 use super::value::Value;
 use fabkube_model::advice::Advice;
 use fabkube_model::{advice, command};
-use fabric_proto::{Effects, Update};
+use fabric_proto::effects::{Effects, Update};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How many characters of a value are shown.
@@ -191,7 +191,7 @@ fn cause(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabric_proto::{Height, Read, StateKey};
+    use fabric_proto::effects::{Height, Read, StateKey};
 
     fn answer(peer: &str, block: u64, result: &str) -> Answer {
         let key = StateKey {

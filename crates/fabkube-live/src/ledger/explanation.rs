@@ -3,7 +3,7 @@
 use super::key::Key;
 use super::transaction::Summary;
 use fabkube_model::advice::Advice;
-use fabric_proto::ValidationCode;
+use fabric_proto::block::ValidationCode;
 use serde::Serialize;
 
 /// The reason for a validation code, with the facts that apply.

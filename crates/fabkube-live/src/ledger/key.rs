@@ -1,6 +1,6 @@
 //! Keys as people read and type them.
 
-use fabric_proto::StateKey;
+use fabric_proto::effects::StateKey;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 use std::fmt;

@@ -6,12 +6,14 @@ use super::index::Index;
 use super::key::Key;
 use super::source::Error;
 use super::transaction::Transaction;
-use fabkube_generate::{
+use fabkube_generate::channel::{
     Verdict, commit_policy, endorsement_rule, implicit_collection_policies, signature_rule,
 };
-use fabkube_model::{PrincipalRole, Rule, first};
+use fabkube_model::network::{PrincipalRole, Rule};
+use fabkube_model::words::first_few;
+use fabric_proto::block::BlockTransaction;
 use fabric_proto::configtx::Config;
-use fabric_proto::{BlockTransaction, StateKey, key_policy};
+use fabric_proto::effects::{StateKey, key_policy};
 use std::collections::BTreeSet;
 
 /// Only this many writes are examined. An invalid transaction can have millions.
@@ -152,5 +154,5 @@ fn endorsed(orgs: &[&str]) -> String {
         return "nobody endorsed it".to_owned();
     }
     let orgs: BTreeSet<_> = orgs.iter().collect();
-    format!("it was endorsed by {}", first(10, orgs.iter()))
+    format!("it was endorsed by {}", first_few(10, orgs.iter()))
 }

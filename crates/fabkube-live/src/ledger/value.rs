@@ -1,7 +1,7 @@
 //! Bytes in the form that people can read best.
 
 use fabkube_model::guard;
-use fabric_proto::StateKey;
+use fabric_proto::effects::StateKey;
 use serde::Serialize;
 use serde::de::IgnoredAny;
 

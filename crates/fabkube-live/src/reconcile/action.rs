@@ -2,7 +2,7 @@
 
 use super::hazard::Hazard;
 use super::record::Record;
-use fabkube_generate::Edit;
+use fabkube_generate::channel::Edit;
 use fabkube_generate::desired::{Digests, Key, Mark, ObjectKey};
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::Serialize;

@@ -1,8 +1,8 @@
 //! The reasons why a step needs consent.
 
-use fabkube_generate::SettingHazard;
+use fabkube_generate::channel::SettingHazard;
 use fabkube_generate::desired::digest;
-use fabkube_model::{count, first};
+use fabkube_model::words::{count, first_few};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -11,7 +11,7 @@ use std::fmt;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Harm {
     Setting(SettingHazard),
-    /// See [`fabkube_generate::Comparison::doubts`].
+    /// See [`fabkube_generate::channel::Comparison::doubts`].
     MayBreakChannel {
         reason: String,
     },
@@ -144,7 +144,7 @@ impl fmt::Display for Harm {
                 collection,
                 readers,
             } => {
-                let readers = first(5, readers.iter());
+                let readers = first_few(5, readers.iter());
                 write!(
                     f,
                     "gives {readers} all private data of `{collection}`, also older data"

@@ -1,20 +1,20 @@
 //! Compares the network in the files (`Desired`) with the one that runs ([`Observed`]). Both are
 //! plain data, and nothing here does I/O.
 
-pub(crate) mod action;
-pub(crate) mod backup;
+pub mod action;
+pub mod backup;
 pub(crate) mod damage;
 pub(crate) mod hazard;
-pub(crate) mod history;
+pub mod history;
 pub mod observed;
 pub mod older;
 mod owner;
 pub mod plan;
-pub(crate) mod progress;
+pub mod progress;
 mod quorum;
 pub(crate) mod record;
 pub(crate) mod retry;
-pub(crate) mod status;
+pub mod status;
 
 pub use observed::Observed;
 pub(crate) use plan::other_network;

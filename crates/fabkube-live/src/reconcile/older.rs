@@ -4,11 +4,12 @@
 use super::Observed;
 use super::observed::Inventory;
 use super::record::Retirement;
-use fabkube_generate::Revocations;
+use fabkube_generate::crypto::Revocations;
 use fabkube_generate::desired::{Desired, Key, Node, Org};
 use fabkube_model::advice::Advice;
+use fabkube_model::diag::{Code, Problem};
 use fabkube_model::lock::{CaRotation, RotationStage};
-use fabkube_model::{Code, Problem, advice, command};
+use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 
 /// The remedy for older files. Applying them would complete the harm.

@@ -2,9 +2,9 @@
 
 use super::Observed;
 use super::observed::{Ledger, PodState};
-use fabkube_generate::Membership;
+use fabkube_generate::channel::Membership;
 use fabkube_generate::desired::{Channel, Desired, Node};
-use fabkube_model::Role;
+use fabkube_model::network::Role;
 use fabric_client::Error;
 
 /// What is known about one consenter.

@@ -1,8 +1,8 @@
 //! What was last applied to a channel. With it, a plan tells changes of the files from changes that
 //! somebody else made. It is kept in the cluster, and contains no secrets.
 
+use fabkube_generate::channel::{Current, Edit, Wanted};
 use fabkube_generate::desired::{Desired, Node, Org, digest};
-use fabkube_generate::{Current, Edit, Wanted};
 use fabric_proto::configtx::ConfigSignature;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};

@@ -4,7 +4,7 @@
 use super::files::{PARTNER, org};
 use super::world::{Channel, World};
 use crate::reconcile::action::{Action, Call, Source};
-use fabkube_generate::{Edit, Part, SettingKey};
+use fabkube_generate::channel::{Edit, Part, SettingKey};
 use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::{BTreeMap, BTreeSet};
 

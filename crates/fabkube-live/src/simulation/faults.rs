@@ -12,7 +12,7 @@ use crate::reconcile::history::{Command, Entry, Outcome};
 use crate::reconcile::progress::{Consent, Ending, Progress};
 use crate::reconcile::status::{Cause, Health, Status};
 use fabkube_generate::desired::Mode;
-use fabkube_model::names;
+use fabkube_model::network::names;
 use rayon::prelude::*;
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -168,7 +168,7 @@ async fn status(fake: &Fake) -> Result<Status, String> {
 async fn back_up(fake: &Fake, stop: impl Future) -> Exit {
     let (live, _) = fake.process(Some(Mode::WithoutManifests));
     let mut store = Store::empty();
-    store.key = Some(fabkube_generate::BackupKey::random());
+    store.key = Some(fabkube_generate::crypto::BackupKey::random());
     let run = backup::Run::new(&live, &store, TIMEOUT, &());
     let saved = Box::pin(run.create("one", stop)).await;
     assert!(

@@ -1,12 +1,12 @@
 //! The files of a simulated network.
 
-use fabkube_generate::desired::{self, Desired, Genesis, Key, Mode, ObjectKey, RunLimits, digest};
-use fabkube_generate::{
+use fabkube_generate::channel::{
     Comparison, ConsensusState, Membership, Part, Setting, SettingKey, Settings,
 };
-use fabkube_model::{
-    CreatedBy, FabricVersion, JoinBy, Lifecycle, Place, Principal, PrincipalRole, Role, Rule,
-    Storage,
+use fabkube_generate::desired::{self, Desired, Genesis, Key, Mode, ObjectKey, RunLimits, digest};
+use fabkube_model::diag::Place;
+use fabkube_model::network::{
+    CreatedBy, FabricVersion, JoinBy, Lifecycle, Principal, PrincipalRole, Role, Rule, Storage,
 };
 use fabric_proto::msp::MspPrincipal;
 use fabric_proto::policies::SignaturePolicyEnvelope;

@@ -7,7 +7,7 @@ use super::world::{Volume, World};
 use crate::reconcile::Plan;
 use crate::reconcile::action::Wait;
 use crate::reconcile::progress::Ending;
-use fabkube_model::{Code, Problem};
+use fabkube_model::diag::{Code, Problem};
 use rayon::prelude::*;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};

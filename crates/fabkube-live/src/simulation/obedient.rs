@@ -7,7 +7,7 @@ use super::world::{Volume, World};
 use crate::reconcile::damage::{Cure, cures};
 use crate::reconcile::progress::Ending;
 use crate::reconcile::status::{Health, Status};
-use fabkube_model::Problem;
+use fabkube_model::diag::Problem;
 use time::OffsetDateTime;
 
 /// How the advice ends.

@@ -5,7 +5,7 @@ use super::runs::Runner;
 use super::world::World;
 use crate::reconcile::action::Step;
 use crate::reconcile::progress::Ending;
-use fabkube_model::Code;
+use fabkube_model::diag::Code;
 
 impl World {
     /// Applies the manifests with the first keys. Their Job must fail before it does anything.

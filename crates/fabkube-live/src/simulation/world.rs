@@ -6,7 +6,7 @@ use crate::reconcile::observed::{
 };
 use crate::reconcile::record::Record;
 use crate::reconcile::{Observed, Plan, plan};
-use fabkube_generate::Current;
+use fabkube_generate::channel::Current;
 use fabkube_generate::desired::{Desired, Key};
 use fabric_client::Error;
 use fabric_proto::configtx;

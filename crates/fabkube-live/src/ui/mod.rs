@@ -16,7 +16,8 @@ pub use server::Server;
 use crate::ledger::Ledger;
 use crate::reconcile::history::Entry;
 use crate::reconcile::status::Status;
-use fabkube_generate::{Graph, Usage};
+use fabkube_generate::crypto::Usage;
+use fabkube_generate::graph::Graph;
 use serde::Serialize;
 use time::OffsetDateTime;
 
@@ -68,7 +69,7 @@ pub struct CertificateRow {
 
 impl CertificateRow {
     /// `None` if the certificate does not exist.
-    pub fn new(entry: &fabkube_generate::CertificateEntry) -> Option<Self> {
+    pub fn new(entry: &fabkube_generate::crypto::Entry) -> Option<Self> {
         Some(Self {
             holder: entry.name.clone(),
             org: entry.org.clone(),

@@ -7,9 +7,10 @@ use crate::ledger::{
     BlockSummary, Error, Index, Key, Ledger, Selection, Source, Summary, Transaction, aside,
     parse_height,
 };
-use fabkube_generate::{Outline, endorsement_rule, signature_rule};
-use fabkube_model::{Silent, clock};
-use fabric_proto::Height;
+use fabkube_generate::channel::{Outline, endorsement_rule, signature_rule};
+use fabkube_model::clock;
+use fabkube_model::diag::Silent;
+use fabric_proto::effects::Height;
 use futures_util::future::join_all;
 use http::{StatusCode, Uri};
 use serde::Serialize;

@@ -2,7 +2,7 @@
 
 use super::{Monitor, Site};
 use crate::ledger::{Error, Index, Ledger, Source};
-use fabkube_model::{Progress, Silent};
+use fabkube_model::diag::{Progress, Silent};
 use futures_util::future::join_all;
 use serde::Serialize;
 use serde_json::{Value, json};

@@ -5,7 +5,6 @@ mod alike;
 mod codes;
 mod excerpt;
 mod near;
-mod numbers;
 mod place;
 mod refusal;
 
@@ -13,7 +12,6 @@ pub use alike::alike_msp_ids;
 pub use codes::Code;
 pub(crate) use near::distance;
 pub use near::{is_almost, near};
-pub use numbers::{count, first, minute, more, names_or, timestamp};
 pub use place::Place;
 
 use crate::advice::Advice;

@@ -98,7 +98,8 @@ pub(crate) use state_database::{CouchDb, ExternalCouchDb};
 pub(crate) use workload::PodTemplate;
 pub use workload::Workload;
 
-use crate::diag::{Code, Place, Problems, Stop, names_or};
+use crate::diag::{Code, Place, Problems, Stop};
+use crate::words::names_or;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

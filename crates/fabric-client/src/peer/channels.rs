@@ -1,6 +1,9 @@
 //! The system chaincodes for channels (`cscc`) and ledgers (`qscc`).
 
-use crate::{Error, Invocation, Peer, Position, Result};
+use crate::deliver::Position;
+use crate::peer::Peer;
+use crate::proposal::Invocation;
+use crate::{Error, Result};
 use fabric_proto::common::Block;
 use fabric_proto::configtx::Config;
 use fabric_proto::rpc::peer::{BlockchainInfo, ChannelQueryResponse};

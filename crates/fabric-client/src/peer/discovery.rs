@@ -1,8 +1,9 @@
 //! Service discovery: which peers can endorse for a chaincode.
 
-use crate::{Error, Peer, Result};
+use crate::peer::Peer;
+use crate::{Error, Result};
+use fabric_proto::error::required;
 use fabric_proto::msp::SerializedIdentity;
-use fabric_proto::required;
 use fabric_proto::rpc::discovery::{
     AuthInfo, ChaincodeCall, ChaincodeInterest, ChaincodeQuery, Query, Request, Response,
 };

@@ -2,12 +2,16 @@
 //! Without it, calls fail with [`crate::Error::Unsupported`]. So do calls that involve other nodes,
 //! in a network without TLS.
 
-use crate::{Commit, Peer, Proposal, Result, Transaction};
+use crate::Result;
+use crate::deliver::Commit;
+use crate::peer::Peer;
+use crate::proposal::{Proposal, Transaction};
+use fabric_proto::block::ValidationCode;
+use fabric_proto::error::required;
 use fabric_proto::rpc::gateway::{
     CommitStatusRequest, CommitStatusResponse, EndorseResponse, EvaluateResponse, Request,
 };
 use fabric_proto::signer::signed;
-use fabric_proto::{ValidationCode, required};
 use prost::Message;
 
 impl Peer {

@@ -1,7 +1,9 @@
 //! The chaincode lifecycle of Fabric 1.4 (`lscc`).
 
-use crate::{Error, Invocation, Peer, Result};
-use fabric_proto::Instantiation;
+use crate::peer::Peer;
+use crate::proposal::Invocation;
+use crate::{Error, Result};
+use fabric_proto::definition::Instantiation;
 use fabric_proto::peer::{ApplicationPolicy, ChaincodeDeploymentSpec};
 use fabric_proto::rpc::lifecycle::{CollectionConfigPackage, Definition};
 use fabric_proto::rpc::peer::{ChaincodeData, ChaincodeInfo, ChaincodeQueryResponse};

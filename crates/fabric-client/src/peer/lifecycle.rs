@@ -1,6 +1,8 @@
 //! The chaincode lifecycle of Fabric 2 and 3 (`_lifecycle`).
 
-use crate::{Error, Invocation, Peer, Result};
+use crate::peer::Peer;
+use crate::proposal::Invocation;
+use crate::{Error, Result};
 use fabric_proto::peer::ApplicationPolicy;
 use fabric_proto::rpc::lifecycle::{
     ApprovedResult, CheckCommitReadinessResult, CommittedResult, Definition, DefinitionQuery,

@@ -10,10 +10,14 @@ mod snapshots;
 pub use discovery::EndorserGroup;
 pub use lifecycle::{Approvals, Committed};
 
+use crate::deliver::{Blocks, Commit};
+use crate::endpoint::Endpoint;
 use crate::grpc::Grpc;
-use crate::{Blocks, Commit, Endorsed, Endpoint, Error, Invocation, Proposal, Result, Transaction};
+use crate::proposal::{Endorsed, Invocation, Proposal, Transaction};
+use crate::{Error, Result};
+use fabric_proto::error::required;
 use fabric_proto::rpc::peer::ProposalResponse;
-use fabric_proto::{Signer, required};
+use fabric_proto::signer::Signer;
 use prost::Message;
 use std::sync::Arc;
 use std::time::Duration;

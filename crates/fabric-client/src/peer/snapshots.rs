@@ -1,6 +1,8 @@
 //! Ledger snapshots, from Fabric 2.3 on. All calls need an administrator.
 
-use crate::{Invocation, Peer, Result};
+use crate::Result;
+use crate::peer::Peer;
+use crate::proposal::Invocation;
 use fabric_proto::common::Envelope;
 use fabric_proto::rpc::peer::{
     JoinBySnapshotStatus, QueryPendingSnapshotsResponse, SnapshotRequest,

@@ -10,8 +10,10 @@ use crate::cli::report::Reporter;
 use crate::cli::terminal::{ask, one_line};
 use crate::cli::{duration, report};
 use fabkube_generate::pipeline;
-use fabkube_live::{Live, Teardown, Volumes};
-use fabkube_model::{Code, Problem, advice, command, count, first};
+use fabkube_live::engine::{Live, Teardown, Volumes};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::words::{count, first_few};
+use fabkube_model::{advice, command};
 use std::path::Path;
 use std::time::Duration;
 
@@ -173,7 +175,7 @@ impl Args {
                 "warning: you may not list these kinds, so any such objects stay: {}\n  \
                  help: if somebody else has created them, ask that person to delete those with \
                  the label `{selector}`",
-                first(usize::MAX, teardown.hidden_kinds.iter())
+                first_few(usize::MAX, teardown.hidden_kinds.iter())
             ));
         }
         if !self.delete_volumes {

@@ -16,8 +16,9 @@ use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, report};
 use fabkube_generate::pipeline;
 use fabkube_live::deploy::{self, AppliedBy, Options, Prepared, Target};
-use fabkube_model::watch::Watch;
-use fabkube_model::{Problems, Project, Stop};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::input::watch::Watch;
+use fabkube_model::project::Project;
 use std::path::PathBuf;
 use std::time::Duration;
 

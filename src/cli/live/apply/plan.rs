@@ -9,8 +9,10 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::Advised;
 use clap::ValueEnum;
 use fabkube_live::deploy::{self, Target};
-use fabkube_live::{Effect, Plan};
-use fabkube_model::{Stop, advice, command};
+use fabkube_live::reconcile::Plan;
+use fabkube_live::reconcile::action::Effect;
+use fabkube_model::diag::Stop;
+use fabkube_model::{advice, command};
 use serde_json::json;
 
 #[derive(Debug, clap::Args)]

@@ -5,8 +5,9 @@ use crate::cli::live::status;
 use crate::cli::progress::spinner;
 use crate::cli::report::{self, Reporter};
 use crate::cli::terminal::one_line;
-use fabkube_live::{Event, Step};
-use fabkube_model::{first, more};
+use fabkube_live::engine::Event;
+use fabkube_live::reconcile::action::Step;
+use fabkube_model::words::{and_more, first_few};
 use indicatif::ProgressBar;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -56,7 +57,7 @@ impl Printer {
                 for group in text::groups(&visible, |one, other| {
                     (&one.title, &one.reason) == (&other.title, &other.reason)
                 }) {
-                    let subjects = first(4, group.iter().map(|step| &step.subject));
+                    let subjects = first_few(4, group.iter().map(|step| &step.subject));
                     let Step { title, reason, .. } = group[0];
                     let reason = if reason.is_empty() {
                         String::new()
@@ -94,7 +95,7 @@ impl Printer {
         let subject = subjects.first().unwrap_or(&"");
         let line = one_line(&format!(
             "waiting: {subject}{}: {reason}",
-            more(subjects.len(), 1)
+            and_more(subjects.len(), 1)
         ));
 
         let mut waiting = self.waiting.borrow_mut();

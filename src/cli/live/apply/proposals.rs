@@ -3,10 +3,11 @@
 use super::text::signer;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::one_line;
-use fabkube_generate::{Change, Review, Signable};
+use fabkube_generate::channel::{Change, Review, Signable};
 use fabkube_live::deploy::Waiting;
 use fabkube_model::advice::Advice;
-use fabkube_model::{advice, command, first};
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
 use std::path::PathBuf;
 
 /// Reads the files, and joins the signatures of those with the same update.
@@ -49,12 +50,12 @@ pub(crate) fn text(proposal: &Signable, review: &Review) -> String {
             .signers
             .iter()
             .map(|(id, keys)| signer(id, keys.len()));
-        format!("  signed by {}", first(usize::MAX, signers))
+        format!("  signed by {}", first_few(usize::MAX, signers))
     });
     lines.extend(review.missing().map(|missing| {
         format!(
             "  needs more signatures, from {}",
-            first(10, missing.iter())
+            first_few(10, missing.iter())
         )
     }));
     lines.extend(
@@ -75,7 +76,7 @@ pub(crate) fn help(waiting: &[Waiting]) -> Vec<Advice> {
         let file = proposal.file.display();
         let companies = &proposal.missing - &proposal.own;
         if !companies.is_empty() {
-            let others = one_line(&first(10, companies.iter()));
+            let others = one_line(&first_few(10, companies.iter()));
             lines.push(advice!(
                 "send `{file}` to {others}, who sign it with `fabkube apply --proposal {name}`"
             ));

@@ -8,7 +8,8 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::template_args::TemplateArgs;
 use fabkube_generate::desired::{Desired, Key};
 use fabkube_live::deploy::{self, Target};
-use fabkube_model::{Code, Place, Problem, Stop, names_or};
+use fabkube_model::diag::{Code, Place, Problem, Stop};
+use fabkube_model::words::names_or;
 use std::time::Duration;
 
 #[derive(Debug, clap::Args)]

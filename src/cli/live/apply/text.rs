@@ -3,8 +3,9 @@
 use crate::cli::report::{self, Reporter};
 use crate::cli::terminal::{self, Text, one_line};
 use anstyle::{AnsiColor, Style};
-use fabkube_live::{Action, Effect, Plan, Step};
-use fabkube_model::{count, first};
+use fabkube_live::reconcile::Plan;
+use fabkube_live::reconcile::action::{Action, Effect, Step};
+use fabkube_model::words::{count, first_few};
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
@@ -94,7 +95,7 @@ pub(crate) fn steps(steps: &[&Step]) -> Text {
         } else {
             usize::MAX
         };
-        let subjects = one_line(&first(most, group.iter().map(|step| &step.subject)));
+        let subjects = one_line(&first_few(most, group.iter().map(|step| &step.subject)));
         let title = format!("{sign} {}", one_line(&step.title));
         text.paint(color.on_default(), &title)
             .push(format!(": {subjects}\n"));
@@ -125,7 +126,7 @@ fn notes(step: &Step) -> Vec<String> {
     }
     for (intro, names) in [("signed by", &signers), ("needs", &others)] {
         if !names.is_empty() && *names != [step.subject.as_str()] {
-            notes.push(format!("{intro} {}", first(10, names.iter())));
+            notes.push(format!("{intro} {}", first_few(10, names.iter())));
         }
     }
     notes.extend(step.interrupts.then(|| "interrupts clients".to_owned()));

@@ -7,10 +7,11 @@ use crate::cli::report;
 use fabkube_generate::desired::Key;
 use fabkube_generate::pipeline::LocalUser;
 use fabkube_live::cluster::{Cluster, Relay, RelayEvent};
-use fabkube_model::addresses::port;
-use fabkube_model::{
-    ChaincodeServer, Code, LOCALHOST, Place, Problems, Stop, advice, command, names, names_or,
-};
+use fabkube_model::diag::{Code, Place, Problems, Stop};
+use fabkube_model::network::addresses::port;
+use fabkube_model::network::{ChaincodeServer, LOCALHOST, names};
+use fabkube_model::words::names_or;
+use fabkube_model::{advice, command};
 use futures_util::FutureExt;
 use futures_util::future::join_all;
 

@@ -13,7 +13,8 @@ use anyhow::{Context, bail};
 use debug::{Debugged, Wanted};
 use fabkube_generate::pipeline::WantedUser;
 use fabkube_live::cluster::{Cluster, Tunnel};
-use fabkube_model::{Forward, LOCALHOST, Network, advice, command};
+use fabkube_model::network::{Forward, LOCALHOST, Network};
+use fabkube_model::{advice, command};
 use futures_util::future::join_all;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -171,7 +172,7 @@ async fn listen(forwards: &mut [Forward]) -> anyhow::Result<Vec<TcpListener>> {
         listeners.push(listener);
     }
     if !taken.is_empty() {
-        let taken = fabkube_model::first(5, taken.iter());
+        let taken = fabkube_model::words::first_few(5, taken.iter());
         report::line(format!(
             "note: using other ports, because another program listens at {taken}"
         ));

@@ -2,7 +2,7 @@
 
 use fabkube_generate::pipeline::LocalUser;
 use fabkube_model::command::quoted;
-use fabkube_model::{Forward, LOCALHOST, Role, Tls};
+use fabkube_model::network::{Forward, LOCALHOST, Role, Tls};
 use std::path::Path;
 
 /// Groups of variables, each with the programs that read it.

@@ -5,9 +5,9 @@ use crate::cli::report::Reporter;
 use crate::cli::table::Table;
 use crate::cli::terminal::{self, one_line};
 use fabkube_live::ledger::{Change, Entry, Explanation, Summary, Transaction, Value};
-use fabkube_model::first;
 use fabkube_model::guard::cut;
-use fabric_proto::Height;
+use fabkube_model::words::first_few;
+use fabric_proto::effects::Height;
 
 /// How many characters of a value are shown: in a table, and in a transaction.
 const IN_TABLE: usize = 200;
@@ -119,7 +119,7 @@ pub(crate) fn explanation(explanation: &Explanation, reporter: &Reporter) -> Str
         lines.push(format!("the policy: {policy}"));
     }
     if !explanation.missing.is_empty() {
-        let missing = first(10, explanation.missing.iter());
+        let missing = first_few(10, explanation.missing.iter());
         lines.push(format!("not endorsed by: {missing}"));
     }
     lines.push(format!("help: {}", reporter.write(&explanation.help)));

@@ -4,9 +4,11 @@ use crate::cli::report::Reporter;
 use crate::cli::table::Table;
 use crate::cli::terminal::{self, Text, one_line};
 use anstyle::AnsiColor;
-use fabkube_live::observed::Definition;
-use fabkube_live::{Finding, Health, LedgerStatus, NodeStatus, Quorum, Severity, Status};
-use fabkube_model::{count, first};
+use fabkube_live::reconcile::observed::Definition;
+use fabkube_live::reconcile::status::{
+    Finding, Health, LedgerStatus, NodeStatus, Quorum, Severity, Status,
+};
+use fabkube_model::words::{count, first_few};
 use std::collections::BTreeMap;
 
 /// With more nodes, those in the same state share a row.
@@ -21,7 +23,7 @@ pub(super) fn text(status: &Status, context: &str, reporter: &Reporter) -> Text 
         Health::Unhealthy => paint(AnsiColor::Red, "not healthy"),
         Health::Unknown => paint(AnsiColor::Yellow, "only partly visible"),
     };
-    let namespaces = first(3, status.namespaces.iter());
+    let namespaces = first_few(3, status.namespaces.iter());
     let mut text = Text::from(format!("network `{}` is ", status.network));
     text.push(health)
         .push(format!(" (context {context}, namespace {namespaces})\n"));
@@ -41,7 +43,7 @@ pub(super) fn text(status: &Status, context: &str, reporter: &Reporter) -> Text 
 pub(crate) fn headline(finding: &Finding) -> String {
     one_line(&format!(
         "{}: {}",
-        first(4, finding.subjects.iter()),
+        first_few(4, finding.subjects.iter()),
         finding.message
     ))
 }
@@ -100,7 +102,7 @@ fn nodes(status: &Status) -> Table {
 
     let mut table = Table::new(&["NODE", "READY", "VERSION", "RESTARTS", "OUTDATED", "HEIGHT"]);
     for (nodes, cells) in rows {
-        let names = first(2, nodes.iter().map(|node| &node.name));
+        let names = first_few(2, nodes.iter().map(|node| &node.name));
         table.row(&[&[names], &cells[..]].concat());
     }
     table
@@ -111,7 +113,7 @@ fn heights(ledgers: &[(&str, &LedgerStatus)]) -> String {
         Some(lag @ 1..) => format!("{channel} {} ({lag} behind)", cell(ledger.height)),
         _ => format!("{channel} {}", cell(ledger.height)),
     });
-    first(MOST_CHANNELS, heights)
+    first_few(MOST_CHANNELS, heights)
 }
 
 fn lags(ledgers: &[(&str, &LedgerStatus)]) -> String {
@@ -201,7 +203,7 @@ fn paint(color: AnsiColor, word: &str) -> Text {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabkube_model::Role;
+    use fabkube_model::network::Role;
 
     #[test]
     fn a_large_network_shows_only_unusual_nodes_separately() {

@@ -3,7 +3,7 @@
 use super::{CHECK, ORG, clone, commit, git, repository};
 use crate::support::{Project, Ran, words};
 use fabkube_model::fs::{Dir, NamedPath};
-use fabkube_model::sources::{Filter, Folder};
+use fabkube_model::input::sources::{Filter, Folder};
 
 const REVIEW: &str = "render --output-dir manifests --secrets redact";
 const REAL: &str = "render --output-dir manifests";

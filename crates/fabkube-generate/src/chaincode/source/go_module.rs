@@ -1,8 +1,8 @@
 //! Finds the Go module of a chaincode.
 
-use fabkube_model::Stop;
+use fabkube_model::diag::Stop;
 use fabkube_model::fs::{Dir, slashed};
-use fabkube_model::sources::Folder;
+use fabkube_model::input::sources::Folder;
 use std::path::Path;
 
 /// A Go module, or a folder that counts as one.

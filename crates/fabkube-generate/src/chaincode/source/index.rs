@@ -1,6 +1,6 @@
 //! Checks a CouchDB index. Peers only log that they could not create one, and queries stay slow.
 
-use fabkube_model::{Code, Place, Problems};
+use fabkube_model::diag::{Code, Place, Problems};
 use serde_json::Value;
 use std::path::Path;
 

@@ -4,9 +4,10 @@
 mod go_module;
 mod index;
 
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{Dir, is_in_key_tree, slashed};
-use fabkube_model::sources::{Filter, Folder};
-use fabkube_model::{Code, Language, Lifecycle, Place, Problem, Problems, Stop};
+use fabkube_model::input::sources::{Filter, Folder};
+use fabkube_model::network::{Language, Lifecycle};
 use go_module::{module, unnamed};
 use std::path::{Path, PathBuf};
 

@@ -3,7 +3,7 @@
 use super::consensus::{BFT, ETCDRAFT, KAFKA, consenters, of_channel};
 use super::orgs::{all_orgs, msp_of};
 use crate::crypto::{MspFolder, Revocations, key_fingerprint};
-use fabkube_model::Role;
+use fabkube_model::network::Role;
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::peer::AnchorPeers;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,7 +1,7 @@
 //! Finds the orgs in a configuration, with their MSPs and CAs.
 
 use crate::crypto::{MspFolder, key_fingerprint};
-use fabkube_model::{MemberOrg, MspVersion};
+use fabkube_model::network::{MemberOrg, MspVersion};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::configuration::Capabilities;
 use fabric_proto::msp::{FabricMspConfig, IdemixMspConfig, MSP_IDEMIX, MspConfig};

@@ -2,7 +2,7 @@
 //! and prints the policies of configtx.yaml.
 
 use super::orgs::msp_id_of;
-use fabkube_model::{Endorsement, ImplicitRule, Principal, PrincipalRole, Rule};
+use fabkube_model::network::{Endorsement, ImplicitRule, Principal, PrincipalRole, Rule};
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::msp::{
     MspPrincipal, MspRole, PRINCIPAL_IDENTITY, PRINCIPAL_ROLE, SerializedIdentity,
@@ -17,9 +17,9 @@ use prost::Message;
 use std::collections::BTreeMap;
 
 /// Encodes a policy of configtx.yaml.
-pub(crate) fn new_policy(policy: &fabkube_model::Policy) -> Policy {
+pub(crate) fn new_policy(policy: &fabkube_model::network::Policy) -> Policy {
     match policy {
-        fabkube_model::Policy::ImplicitMeta { rule, sub_policy } => {
+        fabkube_model::network::Policy::ImplicitMeta { rule, sub_policy } => {
             let value = ImplicitMetaPolicy {
                 sub_policy: sub_policy.clone(),
                 rule: *rule as i32,
@@ -29,7 +29,7 @@ pub(crate) fn new_policy(policy: &fabkube_model::Policy) -> Policy {
                 value: value.encode_to_vec(),
             }
         }
-        fabkube_model::Policy::Signature(rule) => of_signatures(&signature_policy(rule)),
+        fabkube_model::network::Policy::Signature(rule) => of_signatures(&signature_policy(rule)),
     }
 }
 
@@ -50,13 +50,14 @@ pub fn endorsement(endorsement: Option<&Endorsement>) -> Vec<u8> {
 pub(crate) fn application_policy(endorsement: Option<&Endorsement>) -> ApplicationPolicy {
     let mut policy = ApplicationPolicy::default();
     match endorsement {
-        Some(Endorsement::Signature(fabkube_model::Policy::Signature(rule))) => {
+        Some(Endorsement::Signature(fabkube_model::network::Policy::Signature(rule))) => {
             policy.signature_policy = Some(signature_policy(rule));
         }
         Some(Endorsement::Channel(path)) => {
             policy.channel_config_policy_reference = Some(path.clone());
         }
-        Some(Endorsement::Signature(fabkube_model::Policy::ImplicitMeta { .. })) | None => {
+        Some(Endorsement::Signature(fabkube_model::network::Policy::ImplicitMeta { .. }))
+        | None => {
             policy.channel_config_policy_reference =
                 Some("/Channel/Application/Endorsement".to_owned());
         }
@@ -152,19 +153,19 @@ fn new_rule(rule: &Rule, identities: &mut Vec<MspPrincipal>) -> SignaturePolicy 
 
 /// Decodes a policy. `None` if configtx.yaml has no notation for its type or for one of its
 /// principals.
-pub(crate) fn read_policy(policy: &Policy) -> Option<fabkube_model::Policy> {
+pub(crate) fn read_policy(policy: &Policy) -> Option<fabkube_model::network::Policy> {
     match policy.r#type {
         POLICY_IMPLICIT_META => {
             let ImplicitMetaPolicy { sub_policy, rule } =
                 ImplicitMetaPolicy::decode(policy.value.as_slice()).ok()?;
             let rules = [ImplicitRule::Any, ImplicitRule::All, ImplicitRule::Majority];
             let rule = rules.into_iter().find(|known| *known as i32 == rule)?;
-            Some(fabkube_model::Policy::ImplicitMeta { rule, sub_policy })
+            Some(fabkube_model::network::Policy::ImplicitMeta { rule, sub_policy })
         }
         POLICY_SIGNATURE => {
             let envelope = SignaturePolicyEnvelope::decode(policy.value.as_slice()).ok()?;
             read_rule(&envelope.rule?, &|i| read_role(envelope.identities.get(i)?))
-                .map(fabkube_model::Policy::Signature)
+                .map(fabkube_model::network::Policy::Signature)
         }
         _ => None,
     }
@@ -190,7 +191,7 @@ pub(crate) fn find<'a>(
 /// cannot be read needs no signature, so that orderers decide.
 pub(crate) fn required(root: &ConfigGroup, path: &[&str], name: &str) -> Rule {
     resolve(root, path, name, &|policy| match read_policy(policy) {
-        Some(fabkube_model::Policy::Signature(rule)) => rule,
+        Some(fabkube_model::network::Policy::Signature(rule)) => rule,
         _ => Rule::of_policies(0, Vec::new()),
     })
 }
@@ -206,7 +207,7 @@ pub(crate) fn resolve<P>(
         return Rule::never();
     };
     let implicit = (policy.r#type == POLICY_IMPLICIT_META).then_some(policy);
-    let Some(fabkube_model::Policy::ImplicitMeta { rule, sub_policy }) =
+    let Some(fabkube_model::network::Policy::ImplicitMeta { rule, sub_policy }) =
         implicit.and_then(read_policy)
     else {
         return read(policy);
@@ -332,7 +333,7 @@ mod tests {
     use super::*;
     use crate::channel::AddressForm;
     use crate::channel::testing::group;
-    use fabkube_model::sample::raft_two_orgs;
+    use fabkube_model::network::sample::raft_two_orgs;
 
     fn described(rule: &SignaturePolicy) -> String {
         let Some(NOutOf { n, rules }) = &rule.n_out_of else {
@@ -346,7 +347,7 @@ mod tests {
 
     /// The rule with the indices of its identities, and the MSPs of the identities in order.
     fn encoded(rule: &str) -> (String, String) {
-        let policy = new_policy(&fabkube_model::Policy::parse("Signature", rule).unwrap());
+        let policy = new_policy(&fabkube_model::network::Policy::parse("Signature", rule).unwrap());
         assert_eq!(policy.r#type, 1);
         let envelope = SignaturePolicyEnvelope::decode(policy.value.as_slice()).unwrap();
 
@@ -389,7 +390,7 @@ mod tests {
             ("Signature", signature),
             ("Signature", "OR('A.admin')"),
         ] {
-            let policy = fabkube_model::Policy::parse(kind, rule).unwrap();
+            let policy = fabkube_model::network::Policy::parse(kind, rule).unwrap();
             assert_eq!(read_policy(&new_policy(&policy)), Some(policy));
         }
         for value in [
@@ -418,8 +419,9 @@ mod tests {
 
     #[test]
     fn identity_index_zero_is_still_encoded() {
-        let policy =
-            new_policy(&fabkube_model::Policy::parse("Signature", "OR('A.member')").unwrap());
+        let policy = new_policy(
+            &fabkube_model::network::Policy::parse("Signature", "OR('A.member')").unwrap(),
+        );
         assert_eq!(
             hex::encode(policy.value),
             "120812060801120208001a0512030a0141"
@@ -428,13 +430,16 @@ mod tests {
 
     #[test]
     fn implicit_meta_policy_omits_the_default_rule() {
-        let any = new_policy(&fabkube_model::Policy::parse("ImplicitMeta", "ANY Readers").unwrap());
+        let any = new_policy(
+            &fabkube_model::network::Policy::parse("ImplicitMeta", "ANY Readers").unwrap(),
+        );
         assert_eq!(
             (any.r#type, hex::encode(any.value)),
             (3, "0a0752656164657273".into())
         );
-        let majority =
-            new_policy(&fabkube_model::Policy::parse("ImplicitMeta", "MAJORITY Admins").unwrap());
+        let majority = new_policy(
+            &fabkube_model::network::Policy::parse("ImplicitMeta", "MAJORITY Admins").unwrap(),
+        );
         assert_eq!(hex::encode(majority.value), "0a0641646d696e731002");
     }
 
@@ -475,7 +480,7 @@ mod tests {
     #[test]
     fn nothing_satisfies_a_policy_that_refers_to_itself() {
         let mut root = group(&raft_two_orgs(), AddressForm::AsWritten);
-        let policy = new_policy(&fabkube_model::Policy::ImplicitMeta {
+        let policy = new_policy(&fabkube_model::network::Policy::ImplicitMeta {
             rule: ImplicitRule::Any,
             sub_policy: "/Channel/Admins".into(),
         });

@@ -2,7 +2,7 @@
 
 use super::orgs::{all_orgs, msp_of, msp_version};
 use crate::crypto::{Certificate, ChannelMsp, KeyKind};
-use fabric_proto::BlockTransaction;
+use fabric_proto::block::BlockTransaction;
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::configuration::Capabilities;
 use fabric_proto::msp::SerializedIdentity;

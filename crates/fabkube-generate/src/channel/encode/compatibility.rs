@@ -2,11 +2,13 @@
 //! MSPs, and whether external consenters can be reached. `network` checks policies and numbers.
 
 use crate::crypto::{Certificate, MspFolder, OuConfig};
-use fabkube_model::{
-    Channel, Code, Consenter, MemberOrg, MspVersion, Network, NodeOus, Org, OrgKind, Policy,
-    PrincipalRole, Problem, Problems, Rule, Stop, Store, advice, command, start_again_or,
-    take_definitions,
+use fabkube_model::diag::{Code, Problem, Problems, Stop, start_again_or};
+use fabkube_model::network::{
+    Channel, Consenter, MemberOrg, MspVersion, Network, NodeOus, Org, OrgKind, Policy,
+    PrincipalRole, Rule, take_definitions,
 };
+use fabkube_model::store::Store;
+use fabkube_model::{advice, command};
 use fabric_proto::msp::MspConfig;
 use std::path::Path;
 

@@ -5,11 +5,10 @@ use super::input::Encoding;
 use crate::channel::config::consensus::{BFT, ETCDRAFT, KAFKA, as_in_bft};
 use crate::channel::file::if_file;
 use crate::crypto::{key_fingerprint, only_certificates};
+use fabkube_model::diag::{Code, Place, Problems, Stop};
 use fabkube_model::fs::{self, Dir};
-use fabkube_model::{
-    BftConsenter, BftOptions, CertificateSource, Code, Consensus, Consenter, Place, Problems, Stop,
-    advice, command,
-};
+use fabkube_model::network::{BftConsenter, BftOptions, CertificateSource, Consensus, Consenter};
+use fabkube_model::{advice, command};
 use fabric_proto::orderer::{ConsensusType, RaftConsenter, RaftMetadata, RaftOptions};
 use fabric_proto::smartbft::{self, Orderers};
 use prost::Message;
@@ -99,7 +98,7 @@ fn certificate(
     }
 }
 
-fn raft_options(options: &fabkube_model::RaftOptions) -> RaftOptions {
+fn raft_options(options: &fabkube_model::network::RaftOptions) -> RaftOptions {
     RaftOptions {
         tick_interval: options.tick_interval.clone(),
         election_tick: options.election_tick,

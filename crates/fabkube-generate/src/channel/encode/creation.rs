@@ -5,7 +5,8 @@ use super::groups;
 use super::input::AddressForm;
 use crate::channel::config::block::{now, transaction};
 use crate::channel::config::delta::config_update;
-use fabkube_model::{Channel, Code, MemberOrg, Network, Problem, Problems, Severity, Stop};
+use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop};
+use fabkube_model::network::{Channel, MemberOrg, Network};
 use fabric_proto::common::{ChannelHeader, Envelope, Payload, Timestamp};
 use fabric_proto::configtx::{
     ConfigGroup, ConfigPolicy, ConfigUpdate, ConfigUpdateEnvelope, ConfigValue,

@@ -3,8 +3,8 @@
 use super::deployment::spec;
 use crate::channel::config::policy::{application_policy, endorsement};
 use crate::channel::inspect::summary::digest;
-use fabkube_model::{Chaincode, ChaincodeChannel, Collection, Endorsement, Language};
-use fabric_proto::Instantiation;
+use fabkube_model::network::{Chaincode, ChaincodeChannel, Collection, Endorsement, Language};
+use fabric_proto::definition::Instantiation;
 use fabric_proto::peer::{ApplicationPolicy, ChaincodeId};
 use fabric_proto::rpc::lifecycle::{
     CollectionConfig, CollectionConfigPackage, CollectionPolicyConfig, Definition,

@@ -2,7 +2,7 @@
 //! That uses Go's `encoding/json`, which names choices by their Go types and omits empty fields.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::Lifecycle;
+use fabkube_model::network::Lifecycle;
 use fabric_proto::policies::{SignaturePolicy, SignaturePolicyEnvelope};
 use fabric_proto::rpc::lifecycle::{Definition, StaticCollectionConfig};
 use serde_json::{Value, json};

@@ -1,7 +1,7 @@
 //! The install package of Fabric 1.4: the sources of a chaincode and their description in one
 //! message (fabric `protos/peer/chaincode.proto`). `chaincode` collects the sources.
 
-use fabkube_model::{Chaincode, Language};
+use fabkube_model::network::{Chaincode, Language};
 use fabric_proto::peer::{ChaincodeDeploymentSpec, ChaincodeId, ChaincodeInput, ChaincodeSpec};
 use prost::Message;
 

@@ -3,7 +3,8 @@
 use super::groups;
 use super::input::Encoding;
 use crate::channel::config::block;
-use fabkube_model::{Channel, Problems, Stop};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::Channel;
 
 /// Creates a new genesis block for one channel without storing it. Every call returns another one.
 pub(crate) fn genesis_block(

@@ -6,9 +6,11 @@ use super::input::{AddressForm, Encoding};
 use super::{consensus, msp};
 use crate::channel::config::consensus::validate_by_consenters;
 use crate::channel::config::policy;
-use fabkube_model::{
+use fabkube_model::diag::{Problem, Problems, Stop};
+use fabkube_model::guard;
+use fabkube_model::network::{
     Address, ApplicationConfig, Channel, ChannelConfig, Consensus, ImplicitRule, MemberOrg,
-    OrdererConfig, Policy, Problem, Problems, Stop, guard,
+    OrdererConfig, Policy,
 };
 use fabric_proto::configtx::{ConfigGroup, ConfigPolicy};
 use fabric_proto::configuration::{
@@ -228,7 +230,7 @@ pub(super) fn new_application_org_with(
 /// `/Channel/Consortiums`. Its Admins policy only counts within the channel's Admins policy, and
 /// always agrees.
 pub(super) fn new_consortiums_group(
-    consortiums: &[fabkube_model::Consortium],
+    consortiums: &[fabkube_model::network::Consortium],
     encoding: Encoding<'_>,
     problems: &mut Problems,
 ) -> Result<ConfigGroup, Stop> {
@@ -251,7 +253,7 @@ pub(super) fn new_consortiums_group(
 
 /// `/Channel/Consortiums/<consortium>`.
 pub(super) fn new_consortium_group(
-    consortium: &fabkube_model::Consortium,
+    consortium: &fabkube_model::network::Consortium,
     encoding: Encoding<'_>,
     problems: &mut Problems,
 ) -> Result<ConfigGroup, Stop> {
@@ -300,7 +302,7 @@ fn new_group(policies: &[(String, Policy)]) -> ConfigGroup {
 }
 
 /// Adds nothing if the file has no map of capabilities, and an empty value if all of them are off.
-fn add_capabilities(group: &mut ConfigGroup, capabilities: &fabkube_model::Capabilities) {
+fn add_capabilities(group: &mut ConfigGroup, capabilities: &fabkube_model::network::Capabilities) {
     if let Some(names) = capabilities {
         let capabilities = names
             .iter()

@@ -1,9 +1,9 @@
 //! The input of the encoder.
 
 use crate::crypto::PublicMaterial;
-use fabkube_model::Network;
+use fabkube_model::network::Network;
 
-pub use fabkube_model::AddressForm;
+pub use fabkube_model::project::AddressForm;
 
 /// The input for encoding a configuration.
 #[derive(Clone, Copy)]

@@ -4,8 +4,7 @@ use super::input::Encoding;
 use crate::channel::config::policy::endorsement;
 use crate::channel::config::trial::{Identity, Kind, Known};
 use crate::crypto::MemberCerts;
-use fabkube_model::defined;
-use fabkube_model::{Channel, Lifecycle, OrgKind, Role};
+use fabkube_model::network::{Channel, Lifecycle, OrgKind, Role, defined};
 use std::collections::BTreeMap;
 
 /// Policies seldom tell clients apart, and an organization can have thousands.

@@ -4,8 +4,10 @@
 use super::input::Encoding;
 use crate::channel::file::if_file;
 use crate::crypto::{self, MspFolder, NodeOus, OuConfig, OuIdentifier, PemFile};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::Dir;
-use fabkube_model::{Code, MemberOrg, MspSource, Place, Problem, Problems, Stop, advice, command};
+use fabkube_model::network::{MemberOrg, MspSource};
+use fabkube_model::{advice, command};
 use fabric_proto::msp::{
     FabricCryptoConfig, FabricMspConfig, FabricNodeOus, FabricOuIdentifier, IdemixMspConfig,
     MSP_FABRIC, MSP_IDEMIX, MspConfig,

@@ -6,10 +6,10 @@ use super::input::{AddressForm, Encoding};
 use super::msp::no_msp_folder;
 use crate::channel::inspect::json;
 use crate::crypto::PublicMaterial;
+use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs::{Dir, NamedPath};
-use fabkube_model::{
-    MemberOrg, MspSource, Network, Problems, StandaloneOrg, Stop, advice, command,
-};
+use fabkube_model::network::{MemberOrg, MspSource, Network, StandaloneOrg};
+use fabkube_model::{advice, command};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::schema::Major;
 use prost::Message;

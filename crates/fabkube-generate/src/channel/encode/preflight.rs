@@ -6,11 +6,12 @@ use super::consensus::certificate_file;
 use super::input::AddressForm;
 use super::msp::{idemix_msp_config, msp_config};
 use crate::crypto::MspFolder;
+use fabkube_model::diag::{Code, Problems, Stop};
 use fabkube_model::fs::Dir;
-use fabkube_model::{
-    CertificateSource, Channel, Code, Consensus, MemberOrg, MspSource, Network, Org, Problems,
-    Stop, Store,
+use fabkube_model::network::{
+    CertificateSource, Channel, Consensus, MemberOrg, MspSource, Network, Org,
 };
+use fabkube_model::store::Store;
 use rayon::prelude::*;
 
 /// Checks the MSPs and certificates of channels before anything is generated, so that encoding does

@@ -5,8 +5,9 @@ use super::json::{self, Decoded, Remark, RemarkKind};
 use super::summary;
 use crate::channel::config::update_file;
 use crate::channel::file::file_bytes;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, near};
 use fabkube_model::fs::NamedPath;
-use fabkube_model::{Code, FabricVersion, Place, Problem, Problems, Stop, near};
+use fabkube_model::network::FabricVersion;
 use fabric_proto::schema::{Major, Schema};
 
 /// How many omitted fields and parts are reported individually.

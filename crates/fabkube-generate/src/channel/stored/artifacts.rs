@@ -8,11 +8,12 @@ use crate::channel::config::block;
 use crate::channel::encode::groups;
 use crate::channel::encode::input::{AddressForm, Encoding};
 use crate::crypto::PublicMaterial;
+use fabkube_model::diag::{Code, Problem, Problems, Stop, start_again_or};
 use fabkube_model::fs::Mode;
 use fabkube_model::lock::{ChannelLock, Lock};
-use fabkube_model::{
-    Channel, Code, Network, Problem, Problems, Stop, Store, advice, command, start_again_or,
-};
+use fabkube_model::network::{Channel, Network};
+use fabkube_model::store::Store;
+use fabkube_model::{advice, command};
 use std::path::Path;
 
 /// The stored genesis blocks of a network.

@@ -7,9 +7,8 @@
 
 use super::genesis::Stored;
 use crate::channel::config::consensus::{KAFKA, of_channel};
-use fabkube_model::{
-    Channel, Code, Consensus, Kafka, Network, OrgKind, Place, Problems, addresses, start_again_or,
-};
+use fabkube_model::diag::{Code, Place, Problems, start_again_or};
+use fabkube_model::network::{Channel, Consensus, Kafka, Network, OrgKind, addresses};
 use fabric_proto::orderer::KafkaBrokers;
 use std::collections::BTreeSet;
 
@@ -88,7 +87,7 @@ fn names(kafka: &Kafka, network: &Network) -> BTreeSet<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabkube_model::sample::by_kafka;
+    use fabkube_model::network::sample::by_kafka;
     use fabric_proto::configtx::ConfigGroup;
     use fabric_proto::orderer::ConsensusType;
 

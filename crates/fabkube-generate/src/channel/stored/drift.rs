@@ -5,8 +5,9 @@ use super::genesis::Stored;
 use crate::channel::config::addresses::of_orderers;
 use crate::channel::config::orgs::{KnownRoots, stored_msp};
 use crate::channel::encode::input::Encoding;
-use fabkube_model::addresses::is_loopback;
-use fabkube_model::{Channel, Code, MspSource, Network, Place, Problems, Severity, start_again_or};
+use fabkube_model::diag::{Code, Place, Problems, Severity, start_again_or};
+use fabkube_model::network::addresses::is_loopback;
+use fabkube_model::network::{Channel, MspSource, Network};
 use std::collections::BTreeSet;
 
 /// Reports errors if nodes cannot work with the block.

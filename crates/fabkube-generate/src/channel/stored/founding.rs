@@ -2,7 +2,9 @@
 //! only one of them must create it.
 
 use super::history::History;
-use fabkube_model::{Channel, Code, MspSource, Network, Problems, advice, command};
+use fabkube_model::diag::{Code, Problems};
+use fabkube_model::network::{Channel, MspSource, Network};
+use fabkube_model::{advice, command};
 
 /// Reports channels with external members that have no block yet: a block created here could start
 /// a second channel beside theirs.

@@ -2,7 +2,7 @@
 
 use crate::channel::config::orgs::{KnownRoots, all_orgs, msp_of};
 use crate::channel::config::{addresses, block};
-use fabkube_model::{HostPort, check_channel_name};
+use fabkube_model::network::{HostPort, check_channel_name};
 use fabric_proto::common::Block;
 use fabric_proto::configtx::ConfigGroup;
 use sha2::{Digest, Sha256};

@@ -6,11 +6,11 @@ use super::genesis::{Stored, as_created, sha256};
 use crate::channel::config::consensus::consenters;
 use crate::channel::config::{block, orgs};
 use crate::crypto::{ConsenterKeyKind, KeyInBlock, OrgInBlock, key_fingerprint};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, start_again_or};
 use fabkube_model::lock::{ChannelLock, Lock, OrdererStates};
-use fabkube_model::{
-    Channel, Code, CreatedBy, HostPort, Network, Place, Problem, Problems, Role, SYSTEM_BLOCK,
-    Stop, Store, advice, command, start_again_or,
-};
+use fabkube_model::network::{Channel, CreatedBy, HostPort, Network, Role, SYSTEM_BLOCK};
+use fabkube_model::store::Store;
+use fabkube_model::{advice, command};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 

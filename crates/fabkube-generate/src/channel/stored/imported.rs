@@ -9,7 +9,8 @@ use crate::channel::update::changes::{self, Change, ChangeKind, Element};
 use crate::channel::update::normalize::normalize;
 use crate::channel::update::wanted::use_names_of_channel;
 use crate::crypto::MspFolder;
-use fabkube_model::{Channel, Code, Network, Place, Problem};
+use fabkube_model::diag::{Code, Place, Problem};
+use fabkube_model::network::{Channel, Network};
 use fabric_proto::configtx::ConfigGroup;
 
 impl FirstBlock {

@@ -2,10 +2,12 @@
 
 use crate::channel::testing::{block_of, codes, group, public, raft_consenters, reference_block};
 use crate::channel::*;
+use fabkube_model::diag::{Code, Problems};
 use fabkube_model::fs::testing::plain_path;
 use fabkube_model::lock::Lock;
-use fabkube_model::sample::{raft_two_orgs, raft_two_orgs_by_domain};
-use fabkube_model::{CertificateSource, Code, Network, Problems, Store};
+use fabkube_model::network::sample::{raft_two_orgs, raft_two_orgs_by_domain};
+use fabkube_model::network::{CertificateSource, Network};
+use fabkube_model::store::Store;
 
 /// The problems reported for a stored file.
 fn validated(network: &Network, block: &[u8]) -> Problems {

@@ -5,7 +5,7 @@ use super::current::{Current, Target};
 use crate::channel::config::consensus::of_channel;
 use crate::channel::config::orgs::{msp_id_of, orgs_with_paths};
 use crate::channel::config::policy::read_policy;
-use fabkube_model::{Code, Problem, Problems};
+use fabkube_model::diag::{Code, Problem, Problems};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::orderer::ConsensusType;
 use std::collections::{BTreeMap, BTreeSet};

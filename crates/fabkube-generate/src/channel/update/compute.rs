@@ -7,8 +7,8 @@ use super::{checks, normalize, order};
 use crate::channel::config::trial::{Known, Places};
 use crate::channel::config::{block, delta};
 use crate::channel::file::file_bytes;
+use fabkube_model::diag::{Code, Place, Problems, Stop};
 use fabkube_model::fs::NamedPath;
-use fabkube_model::{Code, Place, Problems, Stop};
 use fabric_proto::configtx::{Config, ConfigUpdateEnvelope};
 use prost::Message;
 

@@ -3,8 +3,9 @@
 use crate::channel::config::block;
 use crate::channel::config::trial::{Known, Objections, Places, objections};
 use crate::channel::file::file_bytes;
+use fabkube_model::diag::{Code, Place, Problems, Stop};
 use fabkube_model::fs::NamedPath;
-use fabkube_model::{Code, Place, Problems, Stop, advice, command};
+use fabkube_model::{advice, command};
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::configuration::Capabilities;
 use fabric_proto::orderer::ConsensusType;

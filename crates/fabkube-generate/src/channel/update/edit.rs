@@ -7,7 +7,7 @@ use super::wanted::Wanted;
 use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::delta;
 use crate::channel::config::trial::Places;
-use fabkube_model::{Problems, Stop};
+use fabkube_model::diag::{Problems, Stop};
 use fabric_proto::configtx::{ConfigGroup, ConfigSignature};
 use prost::Message;
 use serde::{Deserialize, Serialize};
@@ -128,7 +128,7 @@ mod tests {
     use crate::channel::update::changes::both;
     use crate::channel::update::settings::{Settings, settings};
     use crate::channel::update::tests::change;
-    use fabkube_model::sample::raft_two_orgs;
+    use fabkube_model::network::sample::raft_two_orgs;
     use fabric_proto::orderer::BatchTimeout;
 
     fn differences(one: &ConfigGroup, other: &ConfigGroup) -> Vec<SettingKey> {

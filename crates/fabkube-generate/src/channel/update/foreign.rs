@@ -4,10 +4,10 @@
 use super::current::Current;
 use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::orgs::msp_id_of;
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::Dir;
-use fabkube_model::{
-    BftConsenter, CertificateSource, Channel, Code, Consensus, Consenter, MemberOrg, MspSource,
-    Problem, Problems, Stop,
+use fabkube_model::network::{
+    BftConsenter, CertificateSource, Channel, Consensus, Consenter, MemberOrg, MspSource,
 };
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::smartbft;

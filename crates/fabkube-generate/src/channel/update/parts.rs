@@ -6,7 +6,7 @@ use crate::channel::config::consensus::consenters;
 use crate::channel::config::policy::required;
 use crate::channel::inspect::json;
 use crate::crypto::key_fingerprint;
-use fabkube_model::Rule;
+use fabkube_model::network::Rule;
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::policies::{POLICY_SIGNATURE, Policy};
 use fabric_proto::schema::{Declared, Major};

@@ -11,7 +11,9 @@ use crate::channel::config::orgs::{all_orgs, msp_of, msp_version};
 use crate::channel::config::policy::required;
 use crate::channel::config::trial::{Known, objections};
 use crate::crypto::{Certificate, ChannelMsp};
-use fabkube_model::{Code, PrincipalRole, Problem, Problems, Rule, advice, alike_msp_ids, command};
+use fabkube_model::diag::{Code, Problem, Problems, alike_msp_ids};
+use fabkube_model::network::{PrincipalRole, Rule};
+use fabkube_model::{advice, command};
 use fabric_proto::configtx::ConfigGroup;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -322,8 +324,8 @@ mod tests {
     use crate::channel::config::delta;
     use crate::channel::testing::{edit_consenters, group};
     use crate::channel::update::tests::{at, change, running};
-    use fabkube_model::Place;
-    use fabkube_model::sample::raft_two_orgs;
+    use fabkube_model::diag::Place;
+    use fabkube_model::network::sample::raft_two_orgs;
     use fabric_proto::configtx::ConfigUpdate;
     use fabric_proto::orderer::BatchTimeout;
     use prost::Message;

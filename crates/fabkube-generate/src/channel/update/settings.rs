@@ -11,7 +11,9 @@ use crate::channel::config::policy::{commit_policy, implicit_collection_policies
 use crate::channel::inspect::json;
 use crate::channel::inspect::summary::{Facts, REVOKED, digest, is_revocation, recorded_msp};
 use crate::crypto::{MspFolder, Revocations, Trusted, key_fingerprint};
-use fabkube_model::{Code, Problem, Problems, Rule, advice, command};
+use fabkube_model::diag::{Code, Problem, Problems};
+use fabkube_model::network::Rule;
+use fabkube_model::{advice, command};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::smartbft::Consenter;
 use serde::{Deserialize, Serialize};
@@ -425,7 +427,7 @@ mod tests {
     use super::*;
     use crate::channel::AddressForm;
     use crate::channel::testing::group;
-    use fabkube_model::sample::raft_two_orgs;
+    use fabkube_model::network::sample::raft_two_orgs;
 
     #[test]
     fn adding_a_member_needs_a_majority_of_administrators() {

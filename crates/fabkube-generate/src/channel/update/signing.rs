@@ -10,8 +10,9 @@ use crate::channel::config::update_file::{self, Wrapping};
 use crate::channel::file::file_bytes;
 use crate::channel::inspect::inspection::Inspection;
 use crate::crypto::SigningIdentity;
+use fabkube_model::diag::{Code, Place, Problems, Stop, alike_msp_ids};
 use fabkube_model::fs::NamedPath;
-use fabkube_model::{Code, Place, Problems, Stop, advice, alike_msp_ids, command, guard};
+use fabkube_model::{advice, command, guard};
 use fabric_proto::common::{Envelope, SignatureHeader};
 use fabric_proto::configtx::{ConfigSignature, ConfigUpdate, ConfigUpdateEnvelope};
 use fabric_proto::msp::SerializedIdentity;
@@ -195,7 +196,10 @@ impl Signable {
     }
 
     /// Like [`Signable::sign`], even if the file claims that this identity has signed.
-    pub fn add_signature(&mut self, identity: &dyn fabric_proto::Signer) -> Result<(), Stop> {
+    pub fn add_signature(
+        &mut self,
+        identity: &dyn fabric_proto::signer::Signer,
+    ) -> Result<(), Stop> {
         let signature = ConfigSignature::new(&self.update.config_update, identity);
         let signature = signature.map_err(|error| Stop::Internal(error.to_string()))?;
         self.update.signatures.push(signature);

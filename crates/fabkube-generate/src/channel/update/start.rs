@@ -10,7 +10,7 @@ use crate::channel::config::block::transaction;
 use crate::channel::config::consensus::is_bft;
 use crate::channel::config::delta;
 use crate::channel::config::orgs::msp_id_of;
-use fabkube_model::Problems;
+use fabkube_model::diag::Problems;
 use fabric_proto::configtx::{ConfigGroup, ConfigUpdateEnvelope};
 use std::collections::BTreeMap;
 

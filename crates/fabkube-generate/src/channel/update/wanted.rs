@@ -13,11 +13,10 @@ use crate::channel::encode::groups;
 use crate::channel::encode::input::Encoding;
 use crate::channel::encode::known::known;
 use crate::crypto::{Certificate, MspFolder, OwnCertificates, Usage};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Severity, Stop};
+use fabkube_model::network::{Channel, CreatedBy, Network, Role};
 use fabkube_model::yaml::Mapping;
-use fabkube_model::{
-    Channel, Code, CreatedBy, Network, Place, Problem, Problems, Role, Severity, Stop, advice,
-    command,
-};
+use fabkube_model::{advice, command};
 use fabric_proto::configtx::ConfigGroup;
 use prost::Message;
 
@@ -429,8 +428,8 @@ mod tests {
     use crate::channel::testing::{application, codes, group, public};
     use crate::channel::update::tests::{printed, running};
     use crate::channel::{AddressForm, Form};
-    use fabkube_model::MspSource;
-    use fabkube_model::sample::raft_two_orgs;
+    use fabkube_model::network::MspSource;
+    use fabkube_model::network::sample::raft_two_orgs;
 
     /// The update that a pod computes from the file, without the other files and keys.
     fn lines(network: &Network, current: &Current) -> Result<Vec<String>, Vec<Code>> {

@@ -4,7 +4,7 @@
 use super::folder::{MspFolder, PemFile};
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::Usage;
-use fabkube_model::Code;
+use fabkube_model::diag::Code;
 use time::{Duration, OffsetDateTime};
 
 /// Go gives up after this many signatures.

@@ -4,8 +4,10 @@
 use crate::crypto::x509::certificate::{self, Certificate};
 use crate::crypto::x509::key::PrivateKey;
 use crate::crypto::x509::profile::Usage;
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir, SecretBytes};
-use fabkube_model::{Code, Problem, Problems, Stop, Store, guard};
+use fabkube_model::guard;
+use fabkube_model::store::Store;
 use fabric_proto::pem;
 use std::ffi::OsStr;
 use std::fmt;

@@ -1,7 +1,8 @@
 //! Reads `config.yaml` of an MSP folder, which defines roles by organizational units (OUs).
 
+use fabkube_model::diag::{Code, Place, Problem, Problems};
+use fabkube_model::network::PrincipalRole;
 use fabkube_model::yaml::{self, Dialect, Keys, Rules, Typing, Unknown};
-use fabkube_model::{Code, Place, PrincipalRole, Problem, Problems};
 use serde::Deserialize;
 use serde_json::json;
 use std::path::Path;

@@ -6,7 +6,7 @@ use super::revocations::Revocations;
 use crate::crypto::x509::certificate::signature::Signed;
 use crate::crypto::x509::certificate::{Certificate, fingerprint, key_fingerprint};
 use crate::crypto::x509::profile::Usage;
-use fabkube_model::{MspVersion, PrincipalRole};
+use fabkube_model::network::{MspVersion, PrincipalRole};
 use fabric_proto::msp::{FabricMspConfig, FabricOuIdentifier};
 use std::collections::BTreeSet;
 use std::fmt;

@@ -7,7 +7,9 @@ use crate::crypto::store::reader::{Pair, StoredCa, StoredOrg};
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::{CertProfile, Usage};
 use crate::crypto::x509::{bundle, reissue};
-use fabkube_model::{Code, Org, Problem, Problems, advice, command};
+use fabkube_model::diag::{Code, Problem, Problems};
+use fabkube_model::network::Org;
+use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 

@@ -5,7 +5,9 @@ use crate::crypto::store::layout;
 use crate::crypto::store::reader::{StoredOrg, StoredPair};
 use crate::crypto::x509::issue;
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
-use fabkube_model::{Code, NodeOus, Org, Place, Problem, Problems, advice, command, lock};
+use fabkube_model::diag::{Code, Place, Problem, Problems};
+use fabkube_model::network::{NodeOus, Org};
+use fabkube_model::{advice, command, lock};
 use std::iter::zip;
 
 /// The problem of a name on the command line.

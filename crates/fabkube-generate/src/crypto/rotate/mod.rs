@@ -21,10 +21,11 @@ use super::x509::certificate::signature::Signed;
 use super::x509::issue::{self, Issuer};
 use super::x509::profile::{CertProfile, Member, Usage};
 use super::x509::reissue::OldNames;
-use fabkube_model::{
-    Code, NodeOus, Org, OrgKind, Place, Problem, Problems, Progress, Role, Stop, Store, advice,
-    command, more,
-};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Progress, Stop};
+use fabkube_model::network::{NodeOus, Org, OrgKind, Role};
+use fabkube_model::store::Store;
+use fabkube_model::words::and_more;
+use fabkube_model::{advice, command};
 pub use new_authority::{NewAuthorities, NewAuthority};
 pub use new_keys::NewKeys;
 use rayon::prelude::*;
@@ -209,7 +210,7 @@ impl<'a> Renewal<'a> {
                 Ok(issuer) => Arc::new(issuer),
                 Err(Obstacle { reason, help }) => {
                     let name = first.member.common_name();
-                    let others = more(chosen.len(), 1);
+                    let others = and_more(chosen.len(), 1);
                     let message = format!("`{name}`{others} cannot be renewed: {reason}");
                     let place = self.request.store.place(&found.authority(usage).path);
                     problems.report_at(Code::CaCannotIssue, &place, message, help);

@@ -23,10 +23,11 @@ use crate::crypto::x509::key::signer;
 use crate::crypto::x509::profile::{CertProfile, Usage};
 use crate::crypto::x509::reissue::{self, OldNames};
 use fabkube_model::advice::Advice;
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::lock::{self, CaRotation, Lock, RotationStage};
-use fabkube_model::{
-    Code, Network, Org, OrgKind, Problem, Problems, Stop, Store, advice, command, guard,
-};
+use fabkube_model::network::{Network, Org, OrgKind};
+use fabkube_model::store::Store;
+use fabkube_model::{advice, command, guard};
 use std::path::{Path, PathBuf};
 
 /// The CAs to replace.

@@ -10,8 +10,11 @@ use crate::crypto::store::request::Request;
 use crate::crypto::x509::issue::Issuer;
 use crate::crypto::x509::profile::{Member, Usage};
 use crate::crypto::x509::reissue::OldNames;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::lock::Lock;
-use fabkube_model::{Code, Org, Place, Problem, Problems, Stop, Store, advice, command};
+use fabkube_model::network::Org;
+use fabkube_model::store::Store;
+use fabkube_model::{advice, command};
 
 /// Who gets new keys.
 #[derive(Clone, Copy, Debug)]

@@ -9,8 +9,11 @@ use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::key::{PrivateKey, signer};
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
 use crate::crypto::x509::reissue::{OldNames, with_key_of};
+use fabkube_model::diag::{Code, Problem, Stop};
+use fabkube_model::fs;
 use fabkube_model::lock::{self, Lock};
-use fabkube_model::{Code, Network, Org, Problem, Role, Stop, Store, fs};
+use fabkube_model::network::{Network, Org, Role};
+use fabkube_model::store::Store;
 use std::path::{Path, PathBuf};
 
 /// A member, and its files before the change.

@@ -9,8 +9,10 @@ use crate::crypto::store::missing::msp_files::with_node_ous;
 use crate::crypto::store::reader::StoredOrg;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::{bundle, issue};
+use fabkube_model::diag::{Progress, Stop};
 use fabkube_model::fs::{self, Mode, NewFile};
-use fabkube_model::{Org, Progress, Stop, Store, dated};
+use fabkube_model::network::Org;
+use fabkube_model::store::{Store, dated};
 use std::path::{Path, PathBuf};
 use time::{Date, OffsetDateTime};
 

@@ -12,8 +12,11 @@ use crate::crypto::store::request::Request;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::profile::{Member, Usage};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Mode};
-use fabkube_model::{Code, Org, Place, Problem, Problems, Stop, Store, advice, command, dated};
+use fabkube_model::network::Org;
+use fabkube_model::store::{Store, dated};
+use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 

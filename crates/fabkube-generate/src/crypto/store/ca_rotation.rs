@@ -17,8 +17,10 @@ use crate::crypto::msp::folder::{MspFolder, PemFile};
 use crate::crypto::msp::ou_config::OuConfig;
 use crate::crypto::x509::certificate::key_fingerprint;
 use crate::crypto::x509::profile::{Member, Usage};
+use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::lock::{self, CaRotation, Lock, RotationStage};
-use fabkube_model::{Code, Network, Org, Problem, Stop, advice, command};
+use fabkube_model::network::{Network, Org};
+use fabkube_model::{advice, command};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Whether a new signing key comes with a new TLS key. Plans notice a BFT consenter's new key by

@@ -4,7 +4,9 @@ use super::reader::{self, StoredOrg, StoredPair};
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::{Network, Org, Problems, Role, Stop, Store};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::{Network, Org, Role};
+use fabkube_model::store::Store;
 use std::path::PathBuf;
 
 /// A certificate that the network needs, even if it does not exist.

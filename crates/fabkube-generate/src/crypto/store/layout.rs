@@ -2,7 +2,8 @@
 
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::fs::{self, Mode};
-use fabkube_model::{Node, Org, Role, Store, User};
+use fabkube_model::network::{Node, Org, Role, User};
+use fabkube_model::store::Store;
 use sha2::{Digest, Sha256};
 use std::path::{Path, PathBuf};
 

@@ -3,8 +3,10 @@
 use super::layout;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::addresses::is_service;
-use fabkube_model::{Network, Node, Org, Stop, Store};
+use fabkube_model::diag::Stop;
+use fabkube_model::network::addresses::is_service;
+use fabkube_model::network::{Network, Node, Org};
+use fabkube_model::store::Store;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 

@@ -7,7 +7,8 @@ use super::missing::Missing;
 use super::reader::{self, StoredOrg};
 use super::request::Request;
 use super::sealed::backup_key::keeping_backup_trust;
-use fabkube_model::{Network, Problems, Progress, Stop};
+use fabkube_model::diag::{Problems, Progress, Stop};
+use fabkube_model::network::Network;
 use rayon::prelude::*;
 
 /// Checks the existing material, and adds what is missing to the store. Adds nothing if

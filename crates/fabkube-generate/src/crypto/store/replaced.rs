@@ -6,10 +6,12 @@
 
 use super::{layout, spare_keys};
 use crate::crypto::x509::certificate::holds_pem;
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir, KeyDir, Mode, NewFile};
-use fabkube_model::{
-    Code, OrgKind, Problem, Problems, Stop, Store, advice, command, guard, names_or,
-};
+use fabkube_model::network::OrgKind;
+use fabkube_model::store::Store;
+use fabkube_model::words::names_or;
+use fabkube_model::{advice, command, guard};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 

@@ -1,7 +1,9 @@
 //! What a command needs of a `crypto-config` folder.
 
+use fabkube_model::diag::Place;
 use fabkube_model::lock::Lock;
-use fabkube_model::{Network, OrgId, Place, Store};
+use fabkube_model::network::{Network, OrgId};
+use fabkube_model::store::Store;
 
 /// A network, and what must fit its keys.
 #[derive(Clone, Copy)]

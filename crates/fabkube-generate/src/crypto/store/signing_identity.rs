@@ -7,8 +7,10 @@ use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::key::signer::MessageSigner;
 use crate::crypto::x509::key::{Fit, PrivateKey};
 use crate::crypto::x509::profile::{Member, Usage};
+use fabkube_model::diag::{Code, Place, Problems, Stop};
 use fabkube_model::lock::{OrgLock, RotationStage};
-use fabkube_model::{Code, Network, Place, Problems, Stop, Store};
+use fabkube_model::network::Network;
+use fabkube_model::store::Store;
 use fabric_proto::msp::SerializedIdentity;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -112,7 +114,7 @@ impl SigningIdentity {
     }
 }
 
-impl fabric_proto::Signer for SigningIdentity {
+impl fabric_proto::signer::Signer for SigningIdentity {
     fn identity(&self) -> SerializedIdentity {
         SerializedIdentity {
             mspid: self.msp_id.clone(),

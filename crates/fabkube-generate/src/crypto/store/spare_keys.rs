@@ -5,8 +5,9 @@ use super::layout;
 use super::reader::StoredPair;
 use crate::crypto::msp::folder::files_with_keys;
 use crate::crypto::x509::key::PrivateKey;
+use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::{self, Mode};
-use fabkube_model::{Code, Problem, Stop, Store};
+use fabkube_model::store::Store;
 use std::path::Path;
 
 /// Moves the keys that are in the way of a new pair to [`layout::unused`].

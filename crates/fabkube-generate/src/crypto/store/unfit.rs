@@ -13,8 +13,10 @@ use super::sealed::backup_key::backup_key;
 use crate::crypto::msp::ou_config::OuConfig;
 use crate::crypto::x509::certificate::{Certificate, KeyKind};
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
-use fabkube_model::addresses::{is_service, namespace_of};
-use fabkube_model::{KeyAlgorithm, NodeOus, Org, PrincipalRole, Problems, Severity, Stop, Store};
+use fabkube_model::diag::{Problems, Severity, Stop};
+use fabkube_model::network::addresses::{is_service, namespace_of};
+use fabkube_model::network::{KeyAlgorithm, NodeOus, Org, PrincipalRole};
+use fabkube_model::store::Store;
 use std::path::Path;
 
 /// Hides the keys that do not fit. The store must be staging.

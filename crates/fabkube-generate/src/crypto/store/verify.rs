@@ -8,7 +8,10 @@ use super::missing::Missing;
 use super::reader::{self, StoredOrg};
 use super::request::{PrivateKeys, Request};
 use crate::crypto::x509::profile::Member;
-use fabkube_model::{Code, Org, Place, Problem, Problems, Stop, advice, command, count};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::network::Org;
+use fabkube_model::words::count;
+use fabkube_model::{advice, command};
 use std::path::{Path, PathBuf};
 
 /// Checks everything that the network needs, and generates nothing. Returns the number of

@@ -6,11 +6,12 @@ mod renewing;
 
 use super::x509::key::signer;
 use super::*;
+use fabkube_model::diag::{Code, Place, Problems, Silent, Stop};
+use fabkube_model::fs;
 use fabkube_model::fs::testing::plain_path;
 use fabkube_model::lock::Lock;
-use fabkube_model::{
-    Code, Network, NodeId, NodeOus, Place, Problems, Silent, Stop, Store, fs, sample,
-};
+use fabkube_model::network::{Network, NodeId, NodeOus, sample};
+use fabkube_model::store::Store;
 use fabric_proto::pem;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

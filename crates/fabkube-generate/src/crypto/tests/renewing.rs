@@ -167,7 +167,7 @@ fn fabkube_certificates_are_distinguished_from_cryptogen_ones() {
 
     // The same names as in cryptogen's certificates.
     let mut case = Case::empty();
-    let names = |case: &mut Case, of: &dyn Fn(&fabkube_model::Node) -> Vec<String>| {
+    let names = |case: &mut Case, of: &dyn Fn(&fabkube_model::network::Node) -> Vec<String>| {
         let nodes = case.network.orgs.iter_mut().flat_map(|org| &mut org.nodes);
         nodes.for_each(|node| node.sans = of(node));
     };

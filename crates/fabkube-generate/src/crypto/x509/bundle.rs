@@ -34,7 +34,7 @@ mod tests {
     use crate::crypto::x509::issue;
     use crate::crypto::x509::key::signer;
     use crate::crypto::x509::profile::{CertProfile, Usage};
-    use fabkube_model::{KeyAlgorithm, sample};
+    use fabkube_model::network::{KeyAlgorithm, sample};
 
     fn certificate() -> String {
         let key = signer::new_key(KeyAlgorithm::Ecdsa).unwrap();

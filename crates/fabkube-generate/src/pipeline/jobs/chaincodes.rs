@@ -4,7 +4,7 @@ use super::endorsers::{Endpoint, endorsers, with_nodes};
 use crate::channel::definition_json;
 use crate::desired::{self, version_subject};
 use crate::pipeline::bundle::Packed;
-use fabkube_model::{
+use fabkube_model::network::{
     Chaincode, Channel, Defined, Endorsement, Lifecycle, Network, Org, addresses, defined, names,
 };
 use serde::Serialize;

@@ -7,9 +7,9 @@ use crate::channel::{self, Current, EditablePart, Faults, Part, Start};
 use crate::desired::{self, Digests, joins, plain};
 use crate::pipeline::bundle::BundleContent;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::{
-    Channel, Consensus, CreatedBy, MspSource, Network, Org, OrgKind, OrgRoot, Problems, Rule, Stop,
-    names,
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::{
+    Channel, Consensus, CreatedBy, MspSource, Network, Org, OrgKind, OrgRoot, Rule, names,
 };
 use serde::Serialize;
 use serde_json::Value;

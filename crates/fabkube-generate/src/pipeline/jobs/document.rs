@@ -7,8 +7,8 @@ use crate::pipeline::Generated;
 use crate::pipeline::bundle::BundleContent;
 use crate::render::Object;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::agent::{Agent, admin_folder};
-use fabkube_model::{
+use fabkube_model::network::agent::{Agent, admin_folder};
+use fabkube_model::network::{
     JoinBy, Labels, Lifecycle, Listener, Network, Org, OrgRoot, Role, ServicePort, Tls, names,
 };
 use serde::Serialize;

@@ -8,8 +8,10 @@ use crate::pipeline::Generated;
 use crate::pipeline::bundle::BundleContent;
 use crate::render::{ConfigMapData, Object, Scripts, Templates, config_map_parts};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::agent::Agent;
-use fabkube_model::{Network, Org, OrgKind, OrgRoot, Place, Problem, Problems, Stop, guard, names};
+use fabkube_model::diag::{Place, Problem, Problems, Stop};
+use fabkube_model::guard;
+use fabkube_model::network::agent::Agent;
+use fabkube_model::network::{Network, Org, OrgKind, OrgRoot, names};
 use rayon::prelude::*;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
@@ -45,7 +47,9 @@ impl<'a> ScriptFiles<'a> {
             .into_par_iter()
             .map(|index| PreparedChannel::new(network, content, faults, index))
             .collect::<Result<Vec<_>, _>>()?;
-        channels.sort_by_key(|own| own.channel.created_by != fabkube_model::CreatedBy::SystemBlock);
+        channels.sort_by_key(|own| {
+            own.channel.created_by != fabkube_model::network::CreatedBy::SystemBlock
+        });
 
         // The files of packages are checked when they are read, and can be test keys.
         let configs: Files = content

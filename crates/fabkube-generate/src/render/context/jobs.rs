@@ -3,8 +3,8 @@
 use super::ScopeBuilder;
 use crate::render::scope::variable;
 use crate::render::{Scope, ScopeKind};
-use fabkube_model::agent::{Agent, admin_folder};
-use fabkube_model::{OrgId, names};
+use fabkube_model::network::agent::{Agent, admin_folder};
+use fabkube_model::network::{OrgId, names};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

@@ -14,7 +14,7 @@ use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::{self, Material, OrgCerts};
 use crate::profile::{self, Profile};
-use fabkube_model::{
+use fabkube_model::network::{
     CreatedBy, Kafka, Network, Node, Org, Role, StateDatabase, Workload, backup, names,
 };
 use rayon::prelude::*;
@@ -35,7 +35,7 @@ pub enum Masking {
 #[derive(Debug, serde::Serialize)]
 pub struct Descriptions {
     pub namespace: String,
-    pub labels: fabkube_model::Labels,
+    pub labels: fabkube_model::network::Labels,
     /// By name: the text of each file, by its name.
     pub config_maps: BTreeMap<String, BTreeMap<String, String>>,
 }

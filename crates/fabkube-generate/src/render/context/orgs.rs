@@ -5,7 +5,7 @@ use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::{self, Usage};
 use crate::render::scope::{Scope, ScopeKind, Variable, variable};
-use fabkube_model::{Cli, Namespace, Org};
+use fabkube_model::network::{Cli, Namespace, Org};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 

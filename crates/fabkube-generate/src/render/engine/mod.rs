@@ -10,7 +10,10 @@ use super::{Object, Origin, Scope, Template, Templates, gitops, metadata, opensh
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use fabkube_model::advice::Advice;
-use fabkube_model::{Code, EnvVar, Memo, Problem, Problems, Stop, advice, command, yaml};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::memo::Memo;
+use fabkube_model::network::EnvVar;
+use fabkube_model::{advice, command, yaml};
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Value;
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, UndefinedBehavior};

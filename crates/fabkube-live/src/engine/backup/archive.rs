@@ -2,8 +2,8 @@
 
 use super::{Error, INDEX, Report, Store};
 use crate::reconcile::backup::{Index, IndexFile, Part, Volume};
-use fabkube_generate::BackupKey;
-use fabkube_model::Problem;
+use fabkube_generate::crypto::BackupKey;
+use fabkube_model::diag::Problem;
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;

@@ -8,7 +8,7 @@ use crate::cluster;
 use crate::reconcile::Observed;
 use crate::reconcile::backup::{self, Index, Part, Volume};
 use fabkube_generate::desired::{Key, Workload};
-use fabkube_model::{Code, Problem};
+use fabkube_model::diag::{Code, Problem};
 use futures_util::stream;
 use rand_core::{OsRng, RngCore};
 use std::cell::Cell;

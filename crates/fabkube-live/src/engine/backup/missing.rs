@@ -5,7 +5,8 @@ use crate::cluster::Manifests;
 use crate::reconcile::Observed;
 use crate::reconcile::observed::PodState;
 use fabkube_generate::desired::{Key, ObjectKey};
-use fabkube_model::{Code, Problem, advice, command};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 
 /// The StatefulSets of the files that the cluster lacks.

@@ -19,7 +19,10 @@ use crate::reconcile::retry::RETRY_LIMIT;
 use crate::reconcile::{Observed, other_network};
 use fabkube_generate::desired::{CouchDb, Key, Workload};
 use fabkube_model::advice::Advice;
-use fabkube_model::{Code, Paths, Problem, advice, command, first};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::Paths;
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -261,7 +264,7 @@ impl<'a> Run<'a> {
             }
         };
         if timeout(TIME_TO_RECOVER, attempts).await.is_err() {
-            let nodes = first(3, self.stopped.borrow().iter().map(|set| &set.key.name));
+            let nodes = first_few(3, self.stopped.borrow().iter().map(|set| &set.key.name));
             self.report.advise(&advice!(
                 "cannot start {nodes} again: run {}",
                 command::apply()

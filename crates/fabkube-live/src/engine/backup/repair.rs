@@ -6,8 +6,9 @@ use crate::cluster::StatefulSet;
 use crate::engine::Journal;
 use crate::reconcile::damage::{Cure, QuorumRecovery};
 use fabkube_generate::desired::{Key, Node};
-use fabkube_model::{Code, Problem, Role};
-use fabric_proto::last_stored_block;
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::Role;
+use fabric_proto::block::last_stored_block;
 
 /// Deletes its arguments, or else everything. Each disappears at once, so that an interruption
 /// leaves no half of a database.

@@ -8,7 +8,7 @@ use crate::reconcile::Observed;
 use crate::reconcile::backup::{self, Index, Target, Volume};
 use crate::reconcile::history::Outcome;
 use fabkube_generate::desired::Key;
-use fabkube_model::Role;
+use fabkube_model::network::Role;
 use futures_util::StreamExt;
 use std::pin::pin;
 

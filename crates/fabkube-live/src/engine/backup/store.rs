@@ -3,10 +3,11 @@
 use super::Error;
 use super::archive::buffer;
 use crate::cluster::{Cluster, HELPER, Script};
-use fabkube_generate::BackupKey;
+use fabkube_generate::crypto::BackupKey;
 use fabkube_generate::desired::{Desired, Key};
 use fabkube_model::fs::{self, NamedPath};
-use fabkube_model::{advice, backup, command};
+use fabkube_model::network::backup;
+use fabkube_model::{advice, command};
 use futures_util::{StreamExt, TryStreamExt};
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
 use object_store::azure::{AzureConfigKey, MicrosoftAzureBuilder};
@@ -119,7 +120,7 @@ fn retries() -> RetryConfig {
 }
 
 fn client_options() -> ClientOptions {
-    // As for nodes: see `fabric_client::Tls`.
+    // As for nodes: see `fabric_client::endpoint::Tls`.
     #[allow(deprecated)]
     let _ = rustls::crypto::ring::default_provider().install_default();
     ClientOptions::new()

@@ -7,8 +7,10 @@ use crate::engine::ledger::at;
 use crate::ledger::Failure;
 use crate::reconcile::action::Call;
 use fabkube_generate::desired::{Chaincode, Node};
-use fabric_client::{Commit, Invocation, Peer};
-use fabric_proto::ValidationCode;
+use fabric_client::deliver::Commit;
+use fabric_client::peer::Peer;
+use fabric_client::proposal::Invocation;
+use fabric_proto::block::ValidationCode;
 use fabric_proto::rpc::lifecycle::Definition;
 use std::time::Duration;
 
@@ -112,13 +114,19 @@ fn invocation(channel: &str, call: Call, definition: &Definition, of: &Chaincode
         Call::Approve => Invocation::approve(channel, definition),
         Call::Commit | Call::CommitWithOthers => Invocation::commit(channel, definition),
         Call::Instantiate => {
-            let legacy =
-                fabkube_generate::instantiation(definition.clone(), of.language, arguments);
+            let legacy = fabkube_generate::channel::instantiation(
+                definition.clone(),
+                of.language,
+                arguments,
+            );
             Invocation::instantiate(channel, &legacy)
         }
         Call::Upgrade => {
-            let legacy =
-                fabkube_generate::instantiation(definition.clone(), of.language, arguments);
+            let legacy = fabkube_generate::channel::instantiation(
+                definition.clone(),
+                of.language,
+                arguments,
+            );
             Invocation::upgrade(channel, &legacy)
         }
         Call::Init | Call::Reinit => Invocation {

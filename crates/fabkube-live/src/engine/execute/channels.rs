@@ -6,8 +6,9 @@ use crate::engine::ledger::{POLL_PERIOD, at};
 use crate::ledger::Failure;
 use crate::reconcile::action::Source;
 use fabkube_generate::desired::{Key, Node};
-use fabkube_model::{Listener, Role};
-use fabric_client::{Participation, Position};
+use fabkube_model::network::{Listener, Role};
+use fabric_client::deliver::Position;
+use fabric_client::participation::Participation;
 use std::time::Duration;
 use tokio::time::sleep;
 

@@ -4,9 +4,10 @@ use super::{Error, Executor};
 use crate::engine::{Deployment, Journal, Live};
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Step};
-use fabkube_generate::{Current, Signable, Standing};
-use fabkube_model::{Place, Problems, Role};
-use fabric_proto::Signer;
+use fabkube_generate::channel::{Current, Signable, Standing};
+use fabkube_model::diag::{Place, Problems};
+use fabkube_model::network::Role;
+use fabric_proto::signer::Signer;
 use std::rc::Rc;
 use std::time::Duration;
 

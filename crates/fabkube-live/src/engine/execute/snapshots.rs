@@ -3,8 +3,8 @@
 use super::{Error, Executor, done, in_peer};
 use crate::engine::ledger::{POLL_PERIOD, at};
 use fabkube_generate::desired::Node;
-use fabkube_model::Paths;
-use fabric_client::Peer;
+use fabkube_model::network::Paths;
+use fabric_client::peer::Peer;
 
 // Each script gets a folder as `$1`.
 const PACK: &str = r#"tar -c -C "$1" .; read -r _"#;

@@ -5,12 +5,13 @@ use crate::cluster::{Backoff, REQUEST_DEADLINE};
 use crate::engine::ledger::at;
 use crate::ledger::Failure;
 use crate::reconcile::record::Signature;
+use fabkube_generate::channel::{Current, Edit, Signable, Standing};
 use fabkube_generate::desired::Node;
-use fabkube_generate::{Current, Edit, Signable, Standing};
-use fabkube_model::{Place, Problems, Role};
-use fabric_client::Transaction;
-use fabric_proto::Signer;
+use fabkube_model::diag::{Place, Problems};
+use fabkube_model::network::Role;
+use fabric_client::proposal::Transaction;
 use fabric_proto::configtx::{Config, ConfigSignature, ConfigUpdateEnvelope};
+use fabric_proto::signer::Signer;
 
 /// A computed update.
 pub(super) struct Update<'a> {

@@ -3,9 +3,11 @@
 use super::node::{Client, Probe};
 use crate::cluster::concurrently;
 use crate::reconcile::observed::{Approved, Chaincode, Channel, Compared, Definition, Fact};
-use fabkube_generate::{Current, Membership, Wanted, desired};
-use fabkube_model::Lifecycle;
-use fabric_client::{Approvals, Error, Peer};
+use fabkube_generate::channel::{Current, Membership, Wanted};
+use fabkube_generate::desired;
+use fabkube_model::network::Lifecycle;
+use fabric_client::Error;
+use fabric_client::peer::{Approvals, Peer};
 use fabric_proto::configtx::Config;
 use fabric_proto::rpc::lifecycle;
 use std::cmp::Reverse;
@@ -112,7 +114,7 @@ async fn instantiation(
     };
     // Fabric 1.4 always calls `Init`, and its default policy names the members of that day.
     content.init_required = wanted.init_required;
-    let default_policy = fabkube_generate::endorsement(None);
+    let default_policy = fabkube_generate::channel::endorsement(None);
     if wanted.validation_parameter == default_policy {
         content.validation_parameter = default_policy;
     }

@@ -3,8 +3,9 @@
 use super::node::Probe;
 use crate::cluster::concurrently;
 use crate::engine::is_unanswered;
-use fabkube_model::Role;
-use fabric_client::{Blocks, Error};
+use fabkube_model::network::Role;
+use fabric_client::Error;
+use fabric_client::deliver::Blocks;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Numbers of blocks, by channel.

@@ -6,13 +6,16 @@ use crate::reconcile::observed::{
     Fact, Ledger, Node, PackageUse, Packages, Pod, PodState, Runnable,
 };
 use crate::reconcile::retry;
+use fabkube_generate::crypto::key_fingerprint;
 use fabkube_generate::desired::{self, Desired};
-use fabkube_generate::key_fingerprint;
-use fabkube_model::{FabricVersion, Listener, Role};
-use fabric_client::{
-    Blocks, Error, Metrics, Operations, Orderer, Participation, Peer, Position, Relation, State,
-    unloaded_channels,
-};
+use fabkube_model::network::{FabricVersion, Listener, Role};
+use fabric_client::Error;
+use fabric_client::deliver::{Blocks, Position};
+use fabric_client::operations::{Metrics, Operations};
+use fabric_client::orderer::Orderer;
+use fabric_client::participation::{Participation, Relation, State};
+use fabric_client::peer::Peer;
+use fabric_client::symptom::unloaded_channels;
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 use std::time::Duration;

@@ -4,7 +4,7 @@ use crate::cluster::{self, concurrently};
 use crate::engine::{Live, is_unanswered};
 use crate::reconcile::Observed;
 use crate::reconcile::history::Command;
-use fabkube_generate::Certificate;
+use fabkube_generate::crypto::Certificate;
 use fabkube_generate::desired::{Key, Node};
 use fabric_client::Error;
 use std::collections::BTreeMap;

@@ -4,8 +4,9 @@ use super::keys::{checksum, searchable};
 use super::{BLOCK, Index, integer, position};
 use crate::ledger::source::Error;
 use crate::ledger::transaction::Summary;
+use fabric_proto::block::{BlockTransaction, ValidationCode};
 use fabric_proto::common::Block;
-use fabric_proto::{BlockTransaction, Height, Update, ValidationCode, Write};
+use fabric_proto::effects::{Height, Update, Write};
 use rusqlite::{OptionalExtension, Statement, Transaction, TransactionBehavior, params};
 
 /// The statements that add rows, prepared once for many blocks.

@@ -11,9 +11,10 @@ pub use keys::{Change, Entry};
 use super::activity::{Activity, BlockCount, Count, Group};
 use super::source::Error;
 use super::transaction::{Identity, Summary, rfc3339, verdict_on_sender};
-use fabkube_model::first;
+use fabkube_model::words::first_few;
+use fabric_proto::block::ValidationCode;
 use fabric_proto::common::Block;
-use fabric_proto::{Height, ValidationCode};
+use fabric_proto::effects::Height;
 use rusqlite::{Connection, Row, params};
 use std::path::Path;
 use std::time::Duration;
@@ -177,7 +178,7 @@ impl Index {
             format!(
                 "keys and values may differ from those of the peers, because fabkube cannot read \
                  these valid transactions: {}",
-                first(10, places.iter())
+                first_few(10, places.iter())
             )
         }))
     }

@@ -1,9 +1,11 @@
 //! Whether the nodes in the files can run with the data in a backup.
 
 use super::Index;
+use fabkube_generate::channel::Membership;
+use fabkube_generate::crypto::RetiredKeys;
 use fabkube_generate::desired::{Channel, Desired, Node, Org, digest};
-use fabkube_generate::{Membership, RetiredKeys};
-use fabkube_model::{Code, FabricVersion, Problem};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::FabricVersion;
 use std::collections::BTreeSet;
 
 /// What a restore has to do besides replacing data.

@@ -4,9 +4,10 @@ use crate::reconcile::Observed;
 use crate::reconcile::record::Record;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use fabkube_generate::BackupKey;
+use fabkube_generate::crypto::BackupKey;
 use fabkube_generate::desired::Desired;
-use fabkube_model::{Code, Problem, advice, command};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::{advice, command};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
@@ -151,7 +152,7 @@ impl Index {
     /// When it was saved, for messages.
     pub fn time(&self) -> String {
         let time = OffsetDateTime::from_unix_timestamp(self.created);
-        fabkube_model::minute(time.unwrap_or(OffsetDateTime::UNIX_EPOCH))
+        fabkube_model::words::minute(time.unwrap_or(OffsetDateTime::UNIX_EPOCH))
     }
 
     /// A backup without volumes and records.

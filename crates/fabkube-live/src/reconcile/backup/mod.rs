@@ -16,7 +16,10 @@ pub use index::{Index, IndexFile, Volume};
 use super::Observed;
 use super::observed::{Ledger, PodState, Runnable};
 use fabkube_generate::desired::{Desired, Node, Workload};
-use fabkube_model::{Code, Problem, advice, command, first, names};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::names;
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The height of each channel, by its name.
@@ -280,7 +283,7 @@ pub(crate) fn check_other_nodes(
     }
     let message = format!(
         "{} would keep newer blocks, because your files lack them",
-        first(5, others.iter().map(|key| &key.name))
+        first_few(5, others.iter().map(|key| &key.name))
     );
     let help = advice!(
         "use the files of the running network, or first remove these nodes with {}",

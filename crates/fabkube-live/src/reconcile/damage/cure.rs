@@ -5,9 +5,12 @@ use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::quorum::Quorum;
-use fabkube_generate::Membership;
+use fabkube_generate::channel::Membership;
 use fabkube_generate::desired::{Channel, CouchDb, Desired, Node};
-use fabkube_model::{Code, Problem, Role, advice, command, first};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::Role;
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
 
 /// A change to the volumes of stopped nodes. It can be interrupted at any point: the nodes then
 /// work, or still show damage.
@@ -166,7 +169,7 @@ fn rescue<'a>(
     if !unknown.is_empty() {
         let message = format!(
             "{} did not answer, and may have blocks of `{name}` that {} lacks",
-            first(5, unknown.iter()),
+            first_few(5, unknown.iter()),
             survivor.key
         );
         let help = advice!(
@@ -223,7 +226,7 @@ impl<'a> Cure<'a> {
             }
             Self::QuorumRecovery(rescue) => {
                 let title = format!("copy `{}` from {}", rescue.channel, rescue.survivor.key);
-                let others = first(usize::MAX, rescue.others.iter().map(|node| &node.key.name));
+                let others = first_few(usize::MAX, rescue.others.iter().map(|node| &node.key.name));
                 let mut step = Step::new(Action::Prepare, Effect::Change, title, &others);
                 step.interrupts = true;
                 step.because(

@@ -4,8 +4,8 @@ use super::{Damage, Fault};
 use crate::reconcile::Observed;
 use crate::reconcile::observed::Ledger;
 use fabkube_generate::desired::{Channel, Desired, Node};
-use fabkube_model::Role;
-use fabric_proto::BlockHashes;
+use fabkube_model::network::Role;
+use fabric_proto::block::BlockHashes;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A node with its ledger.

@@ -14,8 +14,11 @@ use super::observed::PodState;
 use super::quorum::Quorum;
 use fabkube_generate::desired::{Channel, Desired, Key, Node};
 use fabkube_model::advice::Advice;
-use fabkube_model::{Code, Problem, Role, advice, command, first};
-use fabric_client::Symptom;
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::Role;
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
+use fabric_client::symptom::Symptom;
 
 /// Damage to one node or one channel.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -305,7 +308,7 @@ impl Damage {
             }
             Self::LostQuorum { empty, .. } => format!(
                 "has lost its quorum with the ledgers of {}",
-                first(5, empty.iter().map(|node| &node.name))
+                first_few(5, empty.iter().map(|node| &node.name))
             ),
         }
     }

@@ -4,7 +4,7 @@ use crate::reconcile::plan::tests::Case;
 use crate::reconcile::status::{Health, Status};
 use crate::simulation::files::key;
 use fabkube_generate::desired::CouchDb;
-use fabric_proto::BlockHashes;
+use fabric_proto::block::BlockHashes;
 use std::collections::BTreeMap;
 
 const PEERS: [&str; 4] = ["a0", "a1", "b0", "b1"];

@@ -1,7 +1,7 @@
 //! Jobs, other runs of fabkube, and whatever else only the status reads.
 
 use crate::reconcile::history;
-use fabkube_generate::Certificate;
+use fabkube_generate::crypto::Certificate;
 use fabkube_generate::desired::Key;
 use fabkube_model::advice::Advice;
 use std::collections::{BTreeMap, BTreeSet};

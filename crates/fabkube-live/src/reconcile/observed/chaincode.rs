@@ -2,7 +2,7 @@
 
 use super::Fact;
 use fabkube_generate::desired;
-use fabric_client::Approvals;
+use fabric_client::peer::Approvals;
 use fabric_proto::rpc::lifecycle;
 use std::collections::BTreeMap;
 

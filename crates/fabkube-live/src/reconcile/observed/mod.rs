@@ -7,10 +7,11 @@ pub use activity::{Activity, Job, JobState};
 pub use chaincode::{Approved, Chaincode, Definition, collections};
 
 use super::record::{Record, Signature};
+use fabkube_generate::channel::{Comparison, Current, Membership};
 use fabkube_generate::desired::{self, Key, ObjectKey};
-use fabkube_generate::{Comparison, Current, Membership};
-use fabkube_model::{FabricVersion, Problem, names, quantity};
-use fabric_proto::BlockHashes;
+use fabkube_model::diag::Problem;
+use fabkube_model::network::{FabricVersion, names, quantity};
+use fabric_proto::block::BlockHashes;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A fact, or why it is unknown.

@@ -5,7 +5,10 @@ use super::planner::Planner;
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Effect, Kind, Step, Wait};
 use fabkube_generate::desired::{Desired, Key};
-use fabkube_model::{Code, Problem, advice, command, first, names};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::names;
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 
 /// Two writers with different files would undo each other's work. A run that applies the manifests
@@ -149,7 +152,7 @@ impl Planner<'_> {
         let removed: Vec<_> = self.observed.removed_nodes(self.desired).collect();
         let message = format!(
             "your files no longer have {}",
-            first(5, removed.iter().map(|key| &key.name))
+            first_few(5, removed.iter().map(|key| &key.name))
         );
         let help = advice!("to remove these nodes, run {}", command::apply());
         (!removed.is_empty()).then(|| Problem::new(Code::NoConsent, message).help(help))

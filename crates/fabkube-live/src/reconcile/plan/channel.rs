@@ -7,7 +7,7 @@ use crate::reconcile::action::{Action, Effect, Kind, Step, Wait};
 use crate::reconcile::observed::{Ledger, Object};
 use crate::reconcile::record::Record;
 use fabkube_generate::desired::{Key, Node};
-use fabkube_model::{CreatedBy, Role};
+use fabkube_model::network::{CreatedBy, Role};
 use fabric_client::Error;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -8,9 +8,11 @@ use super::view::View;
 use crate::reconcile::action::{Effect, Step};
 use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::record::Origin;
+use fabkube_generate::channel::{Comparison, ConsensusState, Edit, Part, UpdateGroup};
 use fabkube_generate::desired::Node;
-use fabkube_generate::{Comparison, ConsensusState, Edit, Part, UpdateGroup};
-use fabkube_model::{Code, Problem, advice, command, first};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 
 impl<'a> Planner<'a> {
@@ -220,7 +222,7 @@ impl<'a> Planner<'a> {
         if !without_anchors.is_empty() {
             step.reason = format!(
                 "configtx.yaml has no anchor peers for {}, so each gets its first peer",
-                first(5, without_anchors.iter())
+                first_few(5, without_anchors.iter())
             );
         }
         step

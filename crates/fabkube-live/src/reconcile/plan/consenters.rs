@@ -15,9 +15,10 @@ use super::planner::{Planner, Presence};
 use super::view::View;
 use crate::reconcile::action::{Effect, Step, Wait};
 use crate::reconcile::quorum::Vote;
-use fabkube_generate::Operation;
+use fabkube_generate::channel::Operation;
 use fabkube_generate::desired::{Key, Node};
-use fabkube_model::{Code, Problem, first};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::words::first_few;
 
 /// When the update of a consenter runs, compared with the others of its channel.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -166,7 +167,7 @@ impl<'a> Planner<'a> {
         let message = format!(
             "`{}` has lost its quorum with the ledgers of {}",
             view.name(),
-            first(5, empty.iter().map(|node| &node.key.name))
+            first_few(5, empty.iter().map(|node| &node.key.name))
         );
         let problem = Problem::new(Code::Damage, message)
             .help("restore their volumes from a backup (`fabkube explain damage`)");

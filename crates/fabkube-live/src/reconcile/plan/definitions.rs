@@ -6,9 +6,10 @@ use super::view::View;
 use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::observed::{self, Definition, collections};
 use crate::reconcile::record::Origin;
+use fabkube_generate::channel::{definition_digest, msp_ids};
 use fabkube_generate::desired::Chaincode;
-use fabkube_generate::{definition_digest, msp_ids};
-use fabkube_model::{Code, Lifecycle, Problem};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::Lifecycle;
 use fabric_proto::rpc::lifecycle::StaticCollectionConfig;
 use std::collections::BTreeSet;
 

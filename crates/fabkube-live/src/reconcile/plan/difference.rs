@@ -2,9 +2,10 @@
 
 use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::record::Origin;
+use fabkube_generate::channel::{Operation, Part, Setting, SettingHazard, SettingKey};
 use fabkube_generate::desired::{Node, Org};
-use fabkube_generate::{Operation, Part, Setting, SettingHazard, SettingKey};
-use fabkube_model::{Rule, first};
+use fabkube_model::network::Rule;
+use fabkube_model::words::first_few;
 use std::collections::BTreeSet;
 
 /// A setting that differs.
@@ -78,7 +79,7 @@ impl<'a> Difference<'a> {
     /// A line with the users that it locks out, if it drops a CA.
     pub(super) fn locked_out(&self, orgs: &[Org]) -> Option<String> {
         let (org, [old, new]) = self.roots(orgs)?;
-        let users = first(20, org.users.iter());
+        let users = first_few(20, org.users.iter());
         (!old.is_subset(new) && !org.users.is_empty())
             .then(|| format!("applications need the new certificates and keys of {users}"))
     }

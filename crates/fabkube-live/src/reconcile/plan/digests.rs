@@ -4,7 +4,7 @@ use super::draft::Plan;
 use super::planner::Planner;
 use crate::reconcile::action::{Action, Effect, Kind, Step, Wait};
 use fabkube_generate::desired::{Digests, Key};
-use fabkube_model::names;
+use fabkube_model::network::names;
 use std::collections::BTreeMap;
 
 impl<'a> Planner<'a> {

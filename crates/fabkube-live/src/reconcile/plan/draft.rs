@@ -5,7 +5,7 @@ use crate::reconcile::damage::Damage;
 use crate::reconcile::hazard::HazardId;
 use crate::reconcile::record::Record;
 use fabkube_generate::desired::{Key, Node};
-use fabkube_model::Problem;
+use fabkube_model::diag::Problem;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What has to happen, and what cannot.

@@ -5,7 +5,7 @@
 use super::draft::Draft;
 use super::planner::Planner;
 use super::view::View;
-use fabkube_generate::Settings;
+use fabkube_generate::channel::Settings;
 use std::collections::BTreeSet;
 
 /// The orderers' addresses, each with the value that lists it.

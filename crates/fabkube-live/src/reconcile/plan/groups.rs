@@ -3,8 +3,8 @@
 use super::difference::Difference;
 use super::planner::Planner;
 use super::view::View;
+use fabkube_generate::channel::{UpdateGroup, UpdateOrder};
 use fabkube_generate::desired::Node;
-use fabkube_generate::{UpdateGroup, UpdateOrder};
 use std::collections::BTreeMap;
 
 /// The groups that have at least one difference.

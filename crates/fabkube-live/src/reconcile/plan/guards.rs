@@ -5,7 +5,9 @@ use crate::reconcile::Observed;
 use crate::reconcile::observed::Object;
 use crate::reconcile::owner::{Owner, remedy};
 use fabkube_generate::desired::{Desired, Node};
-use fabkube_model::{Code, FabricVersion, Problem, Role, advice, command};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::{FabricVersion, Role};
+use fabkube_model::{advice, command};
 use fabric_client::Error;
 use std::collections::BTreeSet;
 

@@ -5,9 +5,11 @@ use super::planner::{Planner, Presence};
 use super::view::View;
 use crate::reconcile::action::{Action, Effect, Source, Step, Wait};
 use crate::reconcile::hazard::Harm;
+use fabkube_generate::channel::{Comparison, Part};
 use fabkube_generate::desired::{Key, Node};
-use fabkube_generate::{Comparison, Part};
-use fabkube_model::{Code, CreatedBy, JoinBy, Problem, Role, advice, command};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::{CreatedBy, JoinBy, Role};
+use fabkube_model::{advice, command};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps by which orderers leave channels, and the channels that each peer has to leave.

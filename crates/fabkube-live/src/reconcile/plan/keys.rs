@@ -12,7 +12,7 @@ use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::Object;
 use crate::reconcile::record::{Record, Retirement, key_digest};
 use fabkube_generate::desired::{Node, ObjectKey};
-use fabkube_model::Role;
+use fabkube_model::network::Role;
 use std::collections::BTreeSet;
 
 /// The running channels in which the files make an orderer a consenter.

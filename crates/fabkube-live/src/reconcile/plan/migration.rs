@@ -8,8 +8,8 @@ use super::view::View;
 use crate::reconcile::action::{Step, Wait};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::record::Migration;
-use fabkube_generate::{Comparison, ConsensusState, Edit, Part, SettingKey, Settings};
-use fabkube_model::{Code, Problem};
+use fabkube_generate::channel::{Comparison, ConsensusState, Edit, Part, SettingKey, Settings};
+use fabkube_model::diag::{Code, Problem};
 use std::collections::BTreeSet;
 
 fn type_key() -> SettingKey {

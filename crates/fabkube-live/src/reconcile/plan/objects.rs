@@ -8,7 +8,9 @@ use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::{Changed, Object, PackageUse};
 use fabkube_generate::desired::{CouchDb, Key, ObjectKey};
-use fabkube_model::{Code, JoinBy, Problem, Role, advice, command, names, quantity};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::{JoinBy, Role, names, quantity};
+use fabkube_model::{advice, command};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps for objects that differ from their manifests.

@@ -4,7 +4,7 @@ use super::draft::Plan;
 use super::planner::Planner;
 use crate::reconcile::action::{Action, Effect, Step};
 use fabkube_generate::desired::Key;
-use fabkube_model::Role;
+use fabkube_model::network::Role;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {

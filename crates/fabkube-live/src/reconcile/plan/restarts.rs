@@ -9,7 +9,7 @@ use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::{Ledger, PodState, Runnable};
 use crate::reconcile::quorum::Vote;
 use fabkube_generate::desired::{Key, Node};
-use fabkube_model::Role;
+use fabkube_model::network::Role;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Why nodes restart, besides old settings.

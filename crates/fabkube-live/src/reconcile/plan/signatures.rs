@@ -7,9 +7,9 @@ use super::planner::Planner;
 use super::view::View;
 use crate::reconcile::action::{Action, Delivery, Effect, Step, Wait};
 use crate::reconcile::record::{Origin, Signature};
+use fabkube_generate::channel::{Edit, Part, SettingKey};
 use fabkube_generate::desired::Node;
-use fabkube_generate::{Edit, Part, SettingKey};
-use fabkube_model::Rule;
+use fabkube_model::network::Rule;
 use std::collections::BTreeSet;
 
 impl<'a> Planner<'a> {

@@ -5,9 +5,9 @@ use crate::reconcile::action::Wait;
 use crate::reconcile::observed::{self, Ledger, PodState};
 use crate::reconcile::quorum::{Quorum, is_consenter};
 use crate::reconcile::record::{Origin, Record};
+use fabkube_generate::channel::{Comparison, Membership};
 use fabkube_generate::desired::{Channel, Digests, Node};
-use fabkube_generate::{Comparison, Membership};
-use fabkube_model::{CreatedBy, Role};
+use fabkube_model::network::{CreatedBy, Role};
 use std::collections::BTreeSet;
 
 /// One channel with its nodes.

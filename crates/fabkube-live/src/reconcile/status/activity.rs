@@ -6,7 +6,9 @@ use crate::reconcile::history::{Entry, Outcome};
 use crate::reconcile::observed::{Job, JobState};
 use crate::reconcile::owner::Owner;
 use fabkube_generate::desired::{Desired, Digests, Key};
-use fabkube_model::{Code, advice, command, names};
+use fabkube_model::diag::Code;
+use fabkube_model::network::names;
+use fabkube_model::{advice, command};
 use std::slice;
 
 /// Whether a run has ended in the middle of a change. The scripts then accept no manifests.

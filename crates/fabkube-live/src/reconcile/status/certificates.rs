@@ -3,7 +3,7 @@
 
 use super::{Cause, Diagnosis};
 use crate::reconcile::older;
-use fabkube_generate::EntryRole;
+use fabkube_generate::crypto::EntryRole;
 use fabkube_model::advice::Advice;
 use fabkube_model::{advice, command};
 use serde::Serialize;

@@ -3,7 +3,8 @@
 use super::{Cause, Diagnosis};
 use crate::reconcile::observed::{self, Definition, Runnable, Workload};
 use fabkube_generate::desired::{Chaincode, Channel};
-use fabkube_model::{advice, command, first};
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -88,7 +89,10 @@ impl Diagnosis<'_> {
         );
 
         if !missing.is_empty() {
-            let message = format!("{what} lacks the approval of {}", first(5, missing.iter()));
+            let message = format!(
+                "{what} lacks the approval of {}",
+                first_few(5, missing.iter())
+            );
             let nodes = &self.desired.nodes;
             let help = if nodes.iter().any(|node| missing.contains(&&node.msp_id)) {
                 self.run_apply()
@@ -184,7 +188,7 @@ impl Diagnosis<'_> {
             let message = format!(
                 "too few endorsers in `{}` are known to {}, so transactions fail there",
                 channel.name,
-                first(3, isolated.iter().map(|node| &node.key.name))
+                first_few(3, isolated.iter().map(|node| &node.key.name))
             );
             let help = "peers need half a minute to find each other; after that, check that the \
                         anchor peers run, and that each organization in the endorsement policy \

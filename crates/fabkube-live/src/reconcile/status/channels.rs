@@ -2,9 +2,10 @@
 
 use super::{Cause, Diagnosis};
 use crate::reconcile::quorum::{self, Vote};
-use fabkube_generate::Membership;
+use fabkube_generate::channel::Membership;
 use fabkube_generate::desired::{Channel, Node};
-use fabkube_model::{advice, command, count, first};
+use fabkube_model::words::{count, first_few};
+use fabkube_model::{advice, command};
 use fabric_client::Error;
 use serde::Serialize;
 
@@ -174,7 +175,7 @@ impl Diagnosis<'_> {
                  needed, but {} cannot take part",
                 down.len()
             );
-            let help = format!("correct the problems of {}", first(5, down.iter()));
+            let help = format!("correct the problems of {}", first_few(5, down.iter()));
             self.report(&channel.name, Cause::NoQuorum.finding(message, help));
         } else if config.is_raft() && !up.is_empty() && has_no_leader {
             let message = "the orderers have no leader, so no transaction commits";
@@ -223,7 +224,7 @@ impl Diagnosis<'_> {
         } else {
             let message = format!(
                 "no anchor peers for {}, so gossip depends on those of other organizations",
-                first(3, without.iter())
+                first_few(3, without.iter())
             );
             Cause::NoAnchorPeers.finding(message, help).into_warning()
         };

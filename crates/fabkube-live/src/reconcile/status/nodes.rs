@@ -5,7 +5,9 @@ use crate::reconcile::history::Outcome;
 use crate::reconcile::observed::{JobState, PodState, Workload};
 use fabkube_generate::desired::Node;
 use fabkube_model::advice::Advice;
-use fabkube_model::{Role, advice, command, first};
+use fabkube_model::network::Role;
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
 use fabric_client::Error;
 use serde::Serialize;
 
@@ -105,7 +107,7 @@ impl Diagnosis<'_> {
     }
 
     fn not_joined(&self, channels: &[&String]) -> Finding {
-        let names = first(3, channels.iter().map(|channel| format!("`{channel}`")));
+        let names = first_few(3, channels.iter().map(|channel| format!("`{channel}`")));
         Cause::NotJoined.finding(format!("not joined to {names}"), self.run_apply())
     }
 

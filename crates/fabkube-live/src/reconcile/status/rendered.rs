@@ -6,7 +6,8 @@ use super::{Cause, Finding, Health, Status};
 use crate::reconcile::Observed;
 use crate::reconcile::observed::JobState;
 use fabkube_generate::desired::{Desired, Key};
-use fabkube_model::{advice, command, names};
+use fabkube_model::network::names;
+use fabkube_model::{advice, command};
 
 impl Status {
     /// Adds an error for each part of the files that the network does not have yet. `rendered` has

@@ -3,9 +3,11 @@
 use super::*;
 use crate::reconcile::observed::{self, Definition, JobState, Ledger, Pod, PodState, Runnable};
 use crate::simulation::files::{Files, key};
+use fabkube_generate::channel::Membership;
+use fabkube_generate::crypto::EntryRole;
 use fabkube_generate::desired;
-use fabkube_generate::{EntryRole, Membership};
-use fabkube_model::{CreatedBy, FabricVersion, Lifecycle, Place};
+use fabkube_model::diag::Place;
+use fabkube_model::network::{CreatedBy, FabricVersion, Lifecycle};
 use fabric_client::Error;
 use fabric_proto::rpc::lifecycle;
 use std::collections::{BTreeMap, BTreeSet};
@@ -483,7 +485,7 @@ fn waiting_lasts_until_the_network_has_the_files() {
         status.awaited().map(|finding| finding.subjects.join(" "))
     };
     let mut case = healthy();
-    let record = key(&fabkube_model::names::digests("sample", "trade"));
+    let record = key(&fabkube_model::network::names::digests("sample", "trade"));
     let digests = desired::Digests::parse("1 BatchTimeout\nran version 0 of assets");
     case.observed.inventory.digests.insert(record, digests);
     case.desired.channels[0].digests = desired::Digests::parse("1 BatchTimeout");
@@ -562,7 +564,7 @@ fn an_unfinished_change_ends_the_wait_and_needs_apply() {
     let mut case = healthy();
     case.desired.channels[0].digests = desired::Digests::parse("2 BatchTimeout");
     let found = desired::Digests::parse("1 BatchTimeout").unfinished();
-    let name = fabkube_model::names::digests(&case.desired.name, "trade");
+    let name = fabkube_model::network::names::digests(&case.desired.name, "trade");
     case.observed.inventory.digests = [(key(&name), found)].into();
     let mut status = Status::new(&case.desired, &case.observed, NOW);
     status.require_files(&case.desired, &case.observed);

@@ -5,7 +5,8 @@ use crate::reconcile::observed::{PodState, Workload};
 use crate::reconcile::owner::{Owner, remedy};
 use fabkube_generate::desired;
 use fabkube_model::advice::Advice;
-use fabkube_model::{ChaincodeServer, advice, command};
+use fabkube_model::network::ChaincodeServer;
+use fabkube_model::{advice, command};
 use fabric_client::Error;
 use std::slice;
 

@@ -3,9 +3,10 @@
 
 use super::dockerignore::DockerRules;
 use super::{DOCKERIGNORE, Folder};
-use crate::diag::{Code, Place, Problem, Stop, count};
+use crate::diag::{Code, Place, Problem, Stop};
 use crate::fs::gitignore::GitRules;
 use crate::fs::{self, Dir, Reason, Refusal};
+use crate::words::count;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 

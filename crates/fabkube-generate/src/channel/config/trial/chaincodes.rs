@@ -8,11 +8,13 @@ use super::requirements::{
 use crate::channel::config::consensus::is_bft;
 use crate::channel::config::policy::{accept_all, application_policy, find, signature_policy};
 use crate::crypto::OwnCertificates;
-use fabkube_model::{
-    Channel, Code, Collection, Content, Endorsement, Lifecycle, MemberOrg, Network, OrgId, Policy,
-    Problem, advice, command, count, first,
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::{
+    Channel, Collection, Content, Defined, Endorsement, Lifecycle, MemberOrg, Network, OrgId,
+    Policy, defined,
 };
-use fabkube_model::{Defined, defined};
+use fabkube_model::words::{count, first_few};
+use fabkube_model::{advice, command};
 use fabric_proto::configtx::ConfigGroup;
 
 const LIFECYCLE: &str = "/Channel/Application/LifecycleEndorsement";
@@ -450,6 +452,6 @@ fn unmet(what: &str, policy: &str, peers: &[&ChannelSigner]) -> String {
     }
     format!(
         "{what} needs `{policy}`, which {} cannot satisfy",
-        first(4, orgs.iter())
+        first_few(4, orgs.iter())
     )
 }

@@ -3,7 +3,8 @@
 use crate::channel::config::orgs::{msp_id_of, msp_of, msp_version, orgs_in, orgs_with_paths};
 use crate::channel::config::policy::{read_rule, resolve};
 use crate::crypto::{Certificate, ChannelMsp, OwnCertificates};
-use fabkube_model::{Memo, PrincipalRole, Rule};
+use fabkube_model::memo::Memo;
+use fabkube_model::network::{PrincipalRole, Rule};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::msp::{
     MspPrincipal, MspRole, OrganizationUnit, PRINCIPAL_IDENTITY, PRINCIPAL_ORGANIZATION_UNIT,

@@ -16,7 +16,9 @@ pub(crate) use requirements::{
 
 use crate::crypto::OwnCertificates;
 use evaluator::{Assumption, PolicyEvaluator};
-use fabkube_model::{Channel, Code, CreatedBy, Place, Problem, advice, command, start_again_or};
+use fabkube_model::diag::{Code, Place, Problem, start_again_or};
+use fabkube_model::network::{Channel, CreatedBy};
+use fabkube_model::{advice, command};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::policies::Policy;
 use requirements::Weight;

@@ -8,7 +8,7 @@ use crate::channel::config::consensus::{
 use crate::channel::config::orgs::{all_orgs, msp_id_of, msp_of, orgs_in, sections};
 use crate::channel::config::policy::{find, read_policy};
 use crate::crypto::{MspFolder, Usage};
-use fabkube_model::{Policy, duration};
+use fabkube_model::network::{Policy, duration};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::configuration::OrdererAddresses;
 use fabric_proto::orderer::{BatchSize, BatchTimeout};

@@ -4,8 +4,11 @@
 use super::with_sorted_maps;
 use crate::channel::testing::public_in;
 use crate::channel::*;
+use fabkube_model::diag::Problems;
 use fabkube_model::fs::testing::plain_path;
-use fabkube_model::{ChannelChoice, Problems, Project, Stage, Store, resolve};
+use fabkube_model::network::{Stage, resolve};
+use fabkube_model::project::{ChannelChoice, Project};
+use fabkube_model::store::Store;
 use fabric_proto::common::{Block, ChannelHeader, Envelope, Payload, SignatureHeader, Timestamp};
 use fabric_proto::configtx::{ConfigEnvelope, ConfigGroup, ConfigUpdate, ConfigUpdateEnvelope};
 use prost::Message;
@@ -66,11 +69,11 @@ impl Reference {
             ..Project::in_dir(&self.dir)
         };
         let mut problems = Problems::new();
-        let network = fabkube_model::load_inputs(&project, &mut problems)
+        let network = fabkube_model::input::load(&project, &mut problems)
             .and_then(|inputs| {
                 resolve(
                     &inputs,
-                    fabkube_model::sample::NO_LOCK,
+                    fabkube_model::network::sample::NO_LOCK,
                     Stage::Channels,
                     &mut problems,
                 )

@@ -5,7 +5,7 @@ use super::facts::{marks, name_of};
 use super::page::bytes;
 use super::{list, omitted, text};
 use crate::crypto::Certificate;
-use fabkube_model::{ImplicitRule, Policy, Principal, PrincipalRole, gate};
+use fabkube_model::network::{ImplicitRule, Policy, Principal, PrincipalRole, gate};
 use serde_json::Value;
 
 /// `MAJORITY Admins`, `OR('Org1MSP.admin')`, `OutOf(3, 'OrdererMSP orderer0.example.com', …)`.

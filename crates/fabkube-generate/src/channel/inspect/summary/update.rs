@@ -3,7 +3,7 @@
 use super::omitted::set_fields;
 use super::page::{Page, bytes};
 use super::{digest, facts, is_revocation, members, policy, signers, text, tree};
-use fabkube_model::count;
+use fabkube_model::words::count;
 use serde_json::{Value, json};
 
 /// How the change of an added element begins.

@@ -7,9 +7,10 @@ use crate::channel::testing::{
     application, codes, edit_consenters, fixture_of, group, group_of, orderer, public_in,
 };
 use crate::channel::*;
-use fabkube_model::sample::{channel_of, raft_two_orgs};
-use fabkube_model::{
-    CertificateSource, Code, Consensus, Consortium, CreatedBy, MspSource, Network, Place,
+use fabkube_model::diag::{Code, Place};
+use fabkube_model::network::sample::{channel_of, raft_two_orgs};
+use fabkube_model::network::{
+    CertificateSource, Consensus, Consortium, CreatedBy, MspSource, Network,
 };
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::policies::Policy;

@@ -12,9 +12,10 @@ use crate::channel::testing::{
 };
 use crate::channel::*;
 use crate::crypto::PublicMaterial;
+use fabkube_model::diag::{Code, Place, Problems, Stop};
 use fabkube_model::fs::testing::plain_path;
-use fabkube_model::sample::raft_two_orgs;
-use fabkube_model::{Code, Network, Place, Problems, Stop};
+use fabkube_model::network::Network;
+use fabkube_model::network::sample::raft_two_orgs;
 use fabric_proto::configtx::{ConfigGroup, ConfigUpdate, ConfigUpdateEnvelope, ConfigValue};
 use fabric_proto::configuration::Consortium;
 use fabric_proto::orderer::{BatchTimeout, ConsensusType};

@@ -6,9 +6,11 @@ use crate::crypto::msp::folder::MspFolder;
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::Issued;
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::{
-    Code, Network, Org, Principal, PrincipalRole, Problems, Stop, Store, advice, command, more,
-};
+use fabkube_model::diag::{Code, Problems, Stop};
+use fabkube_model::network::{Network, Org, Principal, PrincipalRole};
+use fabkube_model::store::Store;
+use fabkube_model::words::and_more;
+use fabkube_model::{advice, command};
 
 /// Reports one warning for each org with such keys.
 pub(crate) fn warn_of_keys_counted_twice(
@@ -42,7 +44,7 @@ pub(crate) fn warn_of_keys_counted_twice(
         let message = format!(
             "`{}`{} can sign twice for `{rule}`, with an old and a renewed certificate",
             first.common_name(),
-            more(found.len(), 1)
+            and_more(found.len(), 1)
         );
         let names: Vec<_> = found.iter().map(|(one, _)| one.common_name()).collect();
         let help = advice!(

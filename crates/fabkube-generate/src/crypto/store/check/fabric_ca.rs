@@ -5,7 +5,7 @@ use crate::crypto::store::reader::{self, Pair, StoredPair};
 use crate::crypto::store::request::PrivateKeys;
 use crate::crypto::x509::certificate::KeyKind;
 use crate::crypto::x509::profile::Usage;
-use fabkube_model::{Code, Place, Problem};
+use fabkube_model::diag::{Code, Place, Problem};
 
 impl Check<'_> {
     /// The problems that keep the org's Fabric CA, if it has one, from issuing.

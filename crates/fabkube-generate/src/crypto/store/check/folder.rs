@@ -8,7 +8,9 @@ use crate::crypto::x509::certificate::{Certificate, KeyKind};
 use crate::crypto::x509::profile::Usage;
 use crate::crypto::x509::revocation_list::List;
 use fabkube_model::advice::Advice;
-use fabkube_model::{Code, FabricVersion, PrincipalRole, advice, command};
+use fabkube_model::diag::Code;
+use fabkube_model::network::{FabricVersion, PrincipalRole};
+use fabkube_model::{advice, command};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 

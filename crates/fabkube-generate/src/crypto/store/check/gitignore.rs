@@ -3,7 +3,10 @@
 
 use crate::crypto::store::layout;
 use crate::crypto::x509::key::PrivateKey;
-use fabkube_model::{Code, Place, Problem, Problems, Store, count, fs, guard};
+use fabkube_model::diag::{Code, Place, Problem, Problems};
+use fabkube_model::store::Store;
+use fabkube_model::words::count;
+use fabkube_model::{fs, guard};
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
 

@@ -9,7 +9,8 @@ use crate::crypto::store::missing::PublicFile;
 use crate::crypto::store::reader::{StoredMember, StoredPair};
 use crate::crypto::x509::certificate::{Certificate, KeyKind};
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::{Code, PrincipalRole, Problem, Role, start_again_or};
+use fabkube_model::diag::{Code, Problem, start_again_or};
+use fabkube_model::network::{PrincipalRole, Role};
 
 impl Check<'_> {
     /// A problem with a member's certificate.

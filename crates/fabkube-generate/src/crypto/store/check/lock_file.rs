@@ -5,10 +5,11 @@ use crate::crypto::store::layout;
 use crate::crypto::store::reader::{Pair, StoredOrg};
 use crate::crypto::store::request::{ConsenterKeyKind, OrgInBlock, Request};
 use crate::crypto::x509::profile::Usage;
+use fabkube_model::diag::{Code, Problem, Problems, Stop, start_again_or};
 use fabkube_model::lock::{self, OrgLock};
-use fabkube_model::{
-    Code, Org, OrgKind, Problem, Problems, Role, Stop, Store, advice, command, start_again_or,
-};
+use fabkube_model::network::{Org, OrgKind, Role};
+use fabkube_model::store::Store;
+use fabkube_model::{advice, command};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 

@@ -23,10 +23,11 @@ use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue;
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::{
-    Code, FabricVersion, NodeOus, Org, Place, Problem, Problems, Severity, Store, advice, command,
-    more, start_again_or,
-};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Severity, start_again_or};
+use fabkube_model::network::{FabricVersion, NodeOus, Org};
+use fabkube_model::store::Store;
+use fabkube_model::words::and_more;
+use fabkube_model::{advice, command};
 use folder::{Finding, Folder};
 pub(crate) use names::missing_names;
 pub use others::check_of_others;
@@ -206,7 +207,7 @@ impl<'a> Check<'a> {
             })
             .collect();
         let first = strangers.first()?;
-        let others = more(strangers.len(), 1);
+        let others = and_more(strangers.len(), 1);
         let message = format!(
             "`msp/{folder}` does not contain the CA that issued the certificate of `{}`{others}",
             first.common_name

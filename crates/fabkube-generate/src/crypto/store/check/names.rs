@@ -5,8 +5,10 @@ use super::{Check, reissue_help};
 use crate::crypto::store::reader::StoredPair;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::Member;
-use fabkube_model::addresses::is_service;
-use fabkube_model::{Code, Node, Problem, Role, advice, command, start_again_or};
+use fabkube_model::diag::{Code, Problem, start_again_or};
+use fabkube_model::network::addresses::is_service;
+use fabkube_model::network::{Node, Role};
+use fabkube_model::{advice, command};
 
 impl Check<'_> {
     pub(super) fn name_for_prometheus(&self, node: &Node, pair: &StoredPair) -> Option<Problem> {

@@ -3,9 +3,11 @@
 
 use crate::crypto::store::layout;
 use crate::crypto::x509::profile::Member;
-use fabkube_model::{
-    Code, Network, Org, OrgKind, Problem, Problems, Stop, Store, advice, command, count, fs,
-};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::network::{Network, Org, OrgKind};
+use fabkube_model::store::Store;
+use fabkube_model::words::count;
+use fabkube_model::{advice, command, fs};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 

@@ -7,7 +7,8 @@ use crate::crypto::msp::ou_config::OuConfig;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue;
 use crate::crypto::x509::profile::Usage;
-use fabkube_model::{FabricVersion, Problem, Problems, Severity};
+use fabkube_model::diag::{Problem, Problems, Severity};
+use fabkube_model::network::FabricVersion;
 use std::collections::BTreeMap;
 use std::path::Path;
 

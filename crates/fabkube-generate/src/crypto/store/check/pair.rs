@@ -5,7 +5,9 @@ use crate::crypto::store::reader::{self, Pair, StoredPair};
 use crate::crypto::store::request::PrivateKeys;
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::advice::Advice;
-use fabkube_model::{Code, Problem, Problems, Severity, advice, command, minute, start_again_or};
+use fabkube_model::diag::{Code, Problem, Problems, Severity, start_again_or};
+use fabkube_model::words::minute;
+use fabkube_model::{advice, command};
 
 impl Check<'_> {
     pub(super) fn issued(&self, pair: &StoredPair, usage: Usage) -> Option<Problem> {

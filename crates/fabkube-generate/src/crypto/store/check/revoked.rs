@@ -6,7 +6,8 @@ use crate::crypto::store::layout;
 use crate::crypto::store::reader::{StoredMember, StoredPair};
 use crate::crypto::x509::profile::Member;
 use fabkube_model::advice::Advice;
-use fabkube_model::{Code, Place, Problem, Severity, advice, command, start_again_or};
+use fabkube_model::diag::{Code, Place, Problem, Severity, start_again_or};
+use fabkube_model::{advice, command};
 
 fn new_key(name: &str) -> Advice {
     advice!(

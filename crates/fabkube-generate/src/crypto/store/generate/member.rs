@@ -6,8 +6,9 @@ use crate::crypto::store::missing::{FileSource, PublicFile};
 use crate::crypto::store::reader::{self, Pair, StoredMember, StoredPair};
 use crate::crypto::store::{layout, spare_keys};
 use crate::crypto::x509::profile::Usage;
+use fabkube_model::diag::Stop;
 use fabkube_model::fs::Mode;
-use fabkube_model::{Added, Stop};
+use fabkube_model::store::Added;
 
 impl OrgGenerator<'_> {
     /// Writes the folder of a member, or what it lacks. Returns its public part if the whole folder

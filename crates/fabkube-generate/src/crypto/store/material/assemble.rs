@@ -12,7 +12,8 @@ use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::key::PrivateKey;
 use crate::crypto::x509::profile::Usage;
 use crate::crypto::x509::secret::Secret;
-use fabkube_model::{Org, Stop};
+use fabkube_model::diag::Stop;
+use fabkube_model::network::Org;
 use rayon::prelude::*;
 
 pub(crate) fn assemble(

@@ -14,7 +14,7 @@ use crate::crypto::x509::profile::{Member, Usage};
 use crate::crypto::x509::reissue::with_name_of_issuer;
 use crate::crypto::x509::secret::Secret;
 use fabkube_model::lock::{self, Lock};
-use fabkube_model::{Network, NodeId, Org, OrgId};
+use fabkube_model::network::{Network, NodeId, Org, OrgId};
 use fabric_proto::pem;
 use std::collections::BTreeMap;
 

@@ -3,7 +3,9 @@
 use super::{PublicMaterial, chain};
 use crate::crypto::store::reader;
 use crate::crypto::x509::profile::Usage;
-use fabkube_model::{Network, OrgId, Stop, Store};
+use fabkube_model::diag::Stop;
+use fabkube_model::network::{Network, OrgId};
+use fabkube_model::store::Store;
 use std::collections::BTreeMap;
 
 /// For each org whose chaincode servers use TLS: its TLS CA and the CAs above it, as PEM.

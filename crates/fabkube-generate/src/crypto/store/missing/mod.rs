@@ -8,7 +8,10 @@ use super::request::{PrivateKeys, Request};
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
 use fabkube_model::advice::Advice;
-use fabkube_model::{Code, Org, Place, Problem, Problems, advice, command, more, start_again_or};
+use fabkube_model::diag::{Code, Place, Problem, Problems, start_again_or};
+use fabkube_model::network::Org;
+use fabkube_model::words::and_more;
+use fabkube_model::{advice, command};
 use msp_files::MspFiles;
 use std::path::{Path, PathBuf};
 
@@ -180,7 +183,7 @@ impl Missing {
             let Some(Obstacle { reason, help }) = obstacle(request, found, authority) else {
                 continue;
             };
-            let others = more(wanted.len(), 1);
+            let others = and_more(wanted.len(), 1);
             let message = format!(
                 "`{}`{others} needs a certificate, but the CA in the org's folder cannot issue \
                  it: {reason}",

@@ -8,7 +8,7 @@ use crate::crypto::store::layout;
 use crate::crypto::store::reader::{Pair, StoredCa, StoredMember, StoredOrg};
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::{NodeOus, Org};
+use fabkube_model::network::{NodeOus, Org};
 use std::path::{Path, PathBuf};
 
 /// The files of one folder, by name.

@@ -5,7 +5,9 @@ use crate::crypto::msp::ou_config::OuConfig;
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::Usage;
-use fabkube_model::{Org, Stop, Store};
+use fabkube_model::diag::Stop;
+use fabkube_model::network::Org;
+use fabkube_model::store::Store;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 

@@ -11,7 +11,9 @@ use crate::crypto::x509::issue::Issuer;
 use crate::crypto::x509::key::{Fit, PrivateKey};
 use crate::crypto::x509::profile::{Member, Usage};
 use crate::crypto::x509::revocation_list::List;
-use fabkube_model::{Consensus, Network, Org, Role, Stop, Store};
+use fabkube_model::diag::Stop;
+use fabkube_model::network::{Consensus, Network, Org, Role};
+use fabkube_model::store::Store;
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 

@@ -3,7 +3,7 @@
 
 use age::armor::{ArmoredReader, ArmoredWriter, Format};
 use age::{DecryptError, Decryptor, Encryptor, ssh, x25519};
-use fabkube_model::Stop;
+use fabkube_model::diag::Stop;
 use fabkube_model::fs::SecretBytes;
 use std::fmt;
 use std::io::{self, Read, Write};

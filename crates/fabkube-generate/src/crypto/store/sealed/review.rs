@@ -5,9 +5,11 @@ use super::{Name, digest, names, not_sealed, warn_of_ignored};
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::{self, StoredOrg};
 use crate::crypto::x509::profile::Usage;
-use fabkube_model::{
-    Code, Network, Org, Problem, Problems, Stop, Store, advice, command, count, fs,
-};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::network::{Network, Org};
+use fabkube_model::store::Store;
+use fabkube_model::words::count;
+use fabkube_model::{advice, command, fs};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 

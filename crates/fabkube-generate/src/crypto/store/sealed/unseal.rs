@@ -4,8 +4,11 @@ use super::backup_key::PublicFile;
 use super::encryption::{Identities, Unopened};
 use super::{Key, Name, first_line, identify, keys, names};
 use crate::crypto::store::{layout, spare_keys};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::SecretBytes;
-use fabkube_model::{Code, Network, Problem, Problems, Stop, Store, advice, command, guard};
+use fabkube_model::network::Network;
+use fabkube_model::store::Store;
+use fabkube_model::{advice, command, guard};
 use std::collections::BTreeSet;
 use std::path::Path;
 

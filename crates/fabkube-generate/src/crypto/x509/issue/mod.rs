@@ -5,7 +5,7 @@ use super::der;
 use super::key::signer::{Signer, random};
 use super::key::{PrivateKey, PublicKey};
 use super::profile::{CA_LIFETIME, CertProfile, Purpose};
-use fabkube_model::Stop;
+use fabkube_model::diag::Stop;
 use fabric_proto::pem;
 use rcgen::string::{Ia5String, PrintableString};
 use rcgen::{

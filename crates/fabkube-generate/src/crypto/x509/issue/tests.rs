@@ -3,7 +3,7 @@
 use super::*;
 use crate::crypto::x509::key::signer::new_key;
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::{KeyAlgorithm, Org, sample};
+use fabkube_model::network::{KeyAlgorithm, Org, sample};
 use p256::ecdsa::Signature;
 use p256::pkcs8::DecodePrivateKey;
 use time::Duration;

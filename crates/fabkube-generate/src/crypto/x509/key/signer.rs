@@ -6,7 +6,8 @@
 
 use super::{Algorithm, Encoding, PrivateKey, PublicKey};
 use crate::crypto::x509::der;
-use fabkube_model::{KeyAlgorithm, Stop};
+use fabkube_model::diag::Stop;
+use fabkube_model::network::KeyAlgorithm;
 use p256::ecdsa::Signature;
 use p256::ecdsa::signature::hazmat::PrehashSigner;
 use p256::pkcs8::{DecodePrivateKey, EncodePrivateKey};

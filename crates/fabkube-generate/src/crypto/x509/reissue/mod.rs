@@ -7,7 +7,7 @@ use super::issue::{self, Issuer};
 use super::key::PrivateKey;
 use super::key::signer::Signer;
 use super::profile::{CertProfile, Purpose};
-use fabkube_model::Stop;
+use fabkube_model::diag::Stop;
 use fabric_proto::pem;
 use time::OffsetDateTime;
 

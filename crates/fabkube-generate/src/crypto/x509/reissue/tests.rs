@@ -4,7 +4,7 @@ use super::*;
 use crate::crypto::x509::issue;
 use crate::crypto::x509::key::signer::new_key;
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::{KeyAlgorithm, Org, sample};
+use fabkube_model::network::{KeyAlgorithm, Org, sample};
 
 fn org() -> Org {
     let mut org = sample::two_orgs().orgs.remove(1);

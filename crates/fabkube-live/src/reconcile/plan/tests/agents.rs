@@ -6,7 +6,7 @@ use super::*;
 use crate::reconcile::action::Delivery;
 use crate::reconcile::record::Signature;
 use fabkube_generate::desired::{Key, Org};
-use fabkube_model::Rule;
+use fabkube_model::network::Rule;
 
 /// The plan is that of the only operator.
 fn operated(change: impl FnOnce(&mut World)) -> Case {

@@ -3,7 +3,7 @@
 use super::*;
 use crate::reconcile::observed::PodState;
 use crate::reconcile::quorum::{Quorum, Vote};
-use fabkube_model::CreatedBy;
+use fabkube_model::network::CreatedBy;
 
 const NOTHING: [&str; 0] = [];
 const REMOVAL: [&str; 1] = ["remove consenter o2: one"];

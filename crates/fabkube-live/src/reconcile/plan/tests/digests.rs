@@ -2,7 +2,7 @@
 
 use super::*;
 use fabkube_generate::desired::{Digests, digest};
-use fabkube_model::names;
+use fabkube_model::network::names;
 
 fn digests(version: &str) -> Digests {
     Digests::parse(&format!("{version} a setting"))

@@ -3,7 +3,7 @@
 use super::*;
 use crate::reconcile::action::Call;
 use crate::reconcile::observed::{Ledger, PodState};
-use fabkube_model::Lifecycle;
+use fabkube_model::network::Lifecycle;
 
 impl Case {
     pub(crate) fn ledger(&mut self, node: &str) -> &mut Ledger {

@@ -4,7 +4,7 @@ use super::*;
 use crate::reconcile::observed::PodState;
 use crate::reconcile::progress::{Attempt, Consent, Ending, Progress};
 use crate::reconcile::status::Status;
-use fabkube_model::Problem;
+use fabkube_model::diag::Problem;
 use std::time::Duration;
 use time::OffsetDateTime;
 

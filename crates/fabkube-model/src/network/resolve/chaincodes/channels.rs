@@ -1,10 +1,11 @@
 //! How channels define a chaincode: which orgs run it there, and who has to endorse.
 
 use super::{ChaincodeReader, endorsement};
-use crate::diag::{Code, names_or};
+use crate::diag::Code;
 use crate::input::given_text;
 use crate::input::network_file::ChaincodeChannelEntry;
 use crate::network::{ChaincodeChannel, Channel, Endorsement, Lifecycle, OrgId};
+use crate::words::names_or;
 use crate::yaml::Spanned;
 
 impl ChaincodeReader<'_> {

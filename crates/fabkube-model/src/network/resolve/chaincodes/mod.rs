@@ -12,7 +12,7 @@ mod names;
 pub(super) mod runtime;
 mod servers;
 
-use crate::diag::{Code, names_or};
+use crate::diag::Code;
 use crate::input::given_text;
 use crate::input::network_file::{ChaincodeChannelEntry, ChaincodeEntry};
 use crate::network::resolve::context::Context;
@@ -21,6 +21,7 @@ use crate::network::{
     Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, Channel, Content, CreatedBy,
     Install, Lifecycle, OrgId, OrgKind,
 };
+use crate::words::names_or;
 use crate::yaml::Spanned;
 use runtime::Runtimes;
 use std::collections::BTreeMap;

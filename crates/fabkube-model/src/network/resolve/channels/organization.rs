@@ -2,9 +2,10 @@
 
 use super::Reader;
 use super::members::Section;
-use crate::diag::{Code, Place, Problem, names_or};
+use crate::diag::{Code, Place, Problem};
 use crate::input::configtx::{ConfigTx, Organization};
 use crate::network::{CreatedBy, StandaloneOrg};
+use crate::words::names_or;
 use crate::yaml::Spanned;
 
 impl Reader<'_> {

@@ -4,7 +4,7 @@
 use super::members::{self, Section};
 use super::policies::Group;
 use super::{Reader, keys};
-use crate::diag::{Code, Place, Problem, names_or};
+use crate::diag::{Code, Place, Problem};
 use crate::input::{configtx, given_text};
 use crate::network::fabric::versions::{self, Level};
 use crate::network::resolve::roster::orgs::Known;
@@ -13,6 +13,7 @@ use crate::network::{
     Acl, ApplicationConfig, Capabilities, Channel, ChannelConfig, Consortium, CreatedBy, MemberOrg,
     OrgId, OrgKind, Stage, take_definitions,
 };
+use crate::words::names_or;
 use crate::yaml::{Ordered, Spanned};
 
 impl Reader<'_> {

@@ -3,12 +3,13 @@
 //! file is read.
 
 use super::Reader;
-use crate::diag::{Code, Place, Problem, count};
+use crate::diag::{Code, Place, Problem};
 use crate::input::configtx::{PolicySpec, Profile};
 use crate::network::resolve::context::Context;
 use crate::network::{
     BftConsenter, ChannelConfig, Consensus, MemberOrg, OrdererConfig, Policy, take_definitions,
 };
+use crate::words::count;
 use crate::yaml::{Ordered, Spanned};
 use std::collections::BTreeSet;
 

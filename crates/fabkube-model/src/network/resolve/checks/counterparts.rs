@@ -1,7 +1,7 @@
 //! Warns of Fabric settings that are valid alone, but contradict the rest of the network.
 
 use crate::advice::Advice;
-use crate::diag::{Code, Place, Problem, count};
+use crate::diag::{Code, Place, Problem};
 use crate::network::fabric::units::go_duration;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::workloads::counterparts::{
@@ -11,6 +11,7 @@ use crate::network::resolve::workloads::counterparts::{
 use crate::network::{
     Chaincode, Content, Network, Node, Org, OrgKind, Overrides, Role, StateDatabase,
 };
+use crate::words::count;
 use crate::{advice, command};
 
 /// Checks all nodes. Messages name settings and not nodes, so that each mistake is reported once.

@@ -1,9 +1,10 @@
 //! Checks that settings belong to orgs and nodes that exist.
 
-use crate::diag::{Code, alike_msp_ids, names_or};
+use crate::diag::{Code, alike_msp_ids};
 use crate::input::values::OrgSettings;
 use crate::network::resolve::context::Context;
 use crate::network::{Channel, MspSource, Org, OrgKind};
+use crate::words::names_or;
 use std::collections::BTreeSet;
 
 /// Settings for an unknown org or node would silently have no effect.

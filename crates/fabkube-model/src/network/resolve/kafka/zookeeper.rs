@@ -3,11 +3,12 @@
 use super::USUAL;
 use super::brokers::KafkaLayout;
 use super::ensemble::{Set, hosts, number, properties};
-use crate::diag::{Code, count};
+use crate::diag::Code;
 use crate::input::values::is_default;
 use crate::network::addresses::port;
 use crate::network::resolve::context::Context;
 use crate::network::{DataPaths, ZooKeeper, ZooKeeperPorts, names};
+use crate::words::count;
 use crate::yaml::Spanned;
 use std::collections::BTreeMap;
 

@@ -1,12 +1,13 @@
 //! Chooses the namespace of each org. `cluster::namespaces` builds the namespaces.
 
 use super::drafts::OrgDraft;
-use crate::diag::{Code, Place, Problem, names_or, near};
+use crate::diag::{Code, Place, Problem, near};
 use crate::input::choices::NamespaceMode;
 use crate::input::values::{NamespaceSettings, is_default};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 use crate::network::{AffinityNamespaces, names};
+use crate::words::names_or;
 use crate::yaml::{Choice, Ordered, Spanned};
 
 /// The namespaces of the orgs.

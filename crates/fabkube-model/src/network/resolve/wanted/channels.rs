@@ -3,12 +3,13 @@
 
 use super::names::{DEFAULT_CHANNEL, Names, channel_name};
 use super::system_channel::{SystemChannel, system_channel, wanted_system_channel};
-use crate::diag::{Code, Place, Problem, Problems, names_or};
+use crate::diag::{Code, Place, Problem, Problems};
 use crate::input::configtx::{ConfigTx, Profile};
 use crate::input::{Inputs, given_text, place_or};
 use crate::lock::Lock;
 use crate::network::fabric::versions::Level;
 use crate::network::{CreatedBy, MspVersion, check_channel_name};
+use crate::words::names_or;
 use crate::yaml::Spanned;
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Numbers and lists in messages.
+//! Numbers, lists and times in messages.
 
 /// A number of things: `1 folder`, `2 folders`.
 pub fn count(number: usize, what: &str) -> String {
@@ -11,7 +11,7 @@ pub fn count(number: usize, what: &str) -> String {
 
 /// The end of a list that names only `named` of `all` things: ` and 2 more`, or nothing if it names
 /// all.
-pub fn more(all: usize, named: usize) -> String {
+pub fn and_more(all: usize, named: usize) -> String {
     match all.saturating_sub(named) {
         0 => String::new(),
         more => format!(" and {more} more"),
@@ -19,8 +19,8 @@ pub fn more(all: usize, named: usize) -> String {
 }
 
 /// The first of many names: `a, b and 3 more`.
-pub fn first<T: AsRef<str>>(most: usize, names: impl ExactSizeIterator<Item = T>) -> String {
-    let more = more(names.len(), most);
+pub fn first_few<T: AsRef<str>>(most: usize, names: impl ExactSizeIterator<Item = T>) -> String {
+    let more = and_more(names.len(), most);
     let first: Vec<T> = names.take(most).collect();
     let texts: Vec<&str> = first.iter().map(T::as_ref).collect();
     texts.join(", ") + &more
@@ -67,9 +67,9 @@ mod tests {
             ["0 folders", "1 folder", "2 folders"]
         );
         assert_eq!(
-            [(0, 1), (1, 1), (3, 1), (3, 5)].map(|(all, named)| more(all, named)),
+            [(0, 1), (1, 1), (3, 1), (3, 5)].map(|(all, named)| and_more(all, named)),
             ["", "", " and 2 more", ""]
         );
-        assert_eq!(first(2, ["a", "b", "c"].iter()), "a, b and 1 more");
+        assert_eq!(first_few(2, ["a", "b", "c"].iter()), "a, b and 1 more");
     }
 }
