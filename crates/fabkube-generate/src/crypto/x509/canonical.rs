@@ -17,10 +17,22 @@ pub(crate) const FIELD_TAGS: &[u8] = &[0xa0, 0xa1, 0xa2, 0xa3];
 /// Whether the bytes are one canonical element, in which every tag is universal or one of
 /// `context_tags`. The list matters, because x509-parser takes `[2]` for an INTEGER, for example.
 pub(crate) fn is_canonical(bytes: &[u8], context_tags: &[u8]) -> bool {
+    all_elements(bytes, |element| {
+        is_canonical_element(element, context_tags) && !is_large_oid(element)
+    })
+}
+
+/// The same for a list of policies, whose identifiers may have numbers of any size, such as a UUID.
+pub(crate) fn is_canonical_policy_list(bytes: &[u8]) -> bool {
+    all_elements(bytes, |element| is_canonical_element(element, &[]))
+}
+
+/// Whether an element and all those in it are valid.
+fn all_elements(bytes: &[u8], is_valid: impl Fn(&[u8]) -> bool) -> bool {
     // Recursion would let a hostile file overflow the stack.
     let mut pending = vec![bytes];
     while let Some(element) = pending.pop() {
-        if !is_valid(element, context_tags) {
+        if !is_valid(element) {
             return false;
         }
         if element[0] & CONSTRUCTED != 0 {
@@ -34,7 +46,7 @@ pub(crate) fn is_canonical(bytes: &[u8], context_tags: &[u8]) -> bool {
 }
 
 /// Checks one element, without its children.
-fn is_valid(element: &[u8], context_tags: &[u8]) -> bool {
+pub(crate) fn is_canonical_element(element: &[u8], context_tags: &[u8]) -> bool {
     let (Some(&tag), Some(content)) = (element.first(), der::content(element)) else {
         return false;
     };
@@ -55,11 +67,17 @@ fn is_valid(element: &[u8], context_tags: &[u8]) -> bool {
     }
 }
 
-/// Each number must have its shortest form, and Go limits it to 31 bits.
+/// Each number must have its shortest form.
 fn is_valid_oid(content: &[u8]) -> bool {
     let mut numbers = content.split_inclusive(|byte| *byte < 0x80);
-    matches!(content, [.., 0..0x80])
-        && numbers.all(|digits| digits[0] != 0x80 && (digits.len(), digits[0]) < (5, 0x88))
+    matches!(content, [.., 0..0x80]) && numbers.all(|digits| digits[0] != 0x80)
+}
+
+/// Go limits the numbers of most identifiers to 31 bits.
+fn is_large_oid(element: &[u8]) -> bool {
+    let content = der::content(element).unwrap_or_default();
+    let mut numbers = content.split_inclusive(|byte| *byte < 0x80);
+    element.starts_with(&[OID]) && numbers.any(|digits| (digits.len(), digits[0]) >= (5, 0x88))
 }
 
 /// Whether a list has only sequences, and the tags of each one's fields are as expected.

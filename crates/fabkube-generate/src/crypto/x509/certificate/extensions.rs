@@ -3,12 +3,16 @@
 //! damaged.
 
 use super::{Attributes, ExtendedUsage, Fields};
-use crate::crypto::x509::canonical::{is_canonical, is_list_of};
+use crate::crypto::x509::canonical::{
+    is_canonical, is_canonical_element, is_canonical_policy_list, is_list_of,
+};
 use crate::crypto::x509::der::{self, BOOLEAN, OCTET_STRING, OID};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 use x509_parser::extensions::{GeneralName, NameConstraints, ParsedExtension, X509Extension};
-use x509_parser::oid_registry::OID_X509_EXT_PRIVATE_KEY_USAGE_PERIOD;
+use x509_parser::oid_registry::{
+    OID_PKIX_AUTHORITY_INFO_ACCESS, OID_X509_EXT_PRIVATE_KEY_USAGE_PERIOD,
+};
 
 /// The tags of a GeneralName (RFC 5280).
 const NAME_TAGS: &[u8] = &[0xa0, 0x81, 0x82, 0xa3, 0xa4, 0xa5, 0x86, 0x87, 0x88];
@@ -27,7 +31,7 @@ pub(crate) fn is_valid(extension: &X509Extension<'_>) -> bool {
     let has_only = |tags: &[u8]| is_canonical(value, tags);
     let has_names_and = |tags: &[u8]| is_canonical(value, &[NAME_TAGS, tags].concat());
     match extension.parsed_extension() {
-        ParsedExtension::ParseError { .. } => false,
+        ParsedExtension::ParseError { .. } => !extension.critical && !is_standard(extension),
         ParsedExtension::BasicConstraints(_) | ParsedExtension::InhibitAnyPolicy(_) => {
             has_only(&[])
         }
@@ -35,19 +39,19 @@ pub(crate) fn is_valid(extension: &X509Extension<'_>) -> bool {
             has_only(&[]) && der::tags(value).iter().all(|tag| *tag == OID)
         }
         ParsedExtension::PolicyMappings(_) => {
-            has_only(&[]) && is_list_of(value, |tags| matches!(tags, [OID, OID]))
+            is_canonical_policy_list(value) && is_list_of(value, |tags| matches!(tags, [OID, OID]))
         }
         ParsedExtension::PolicyConstraints(_) => has_only(&[0x80, 0x81]),
         // Go reads a usage with none of its nine bits as no limit, and OpenSSL as the opposite.
         ParsedExtension::KeyUsage(usage) => has_only(&[]) && usage.flags.trailing_zeros() < 9,
         ParsedExtension::CertificatePolicies(all) => {
             let distinct: BTreeSet<_> = all.iter().map(|one| one.policy_id.as_bytes()).collect();
-            has_only(&[])
+            is_canonical_policy_list(value)
                 && is_list_of(value, |tags| tags.starts_with(&[OID]))
                 && distinct.len() == all.len()
         }
         ParsedExtension::SubjectAlternativeName(names) => {
-            has_only(NAME_TAGS) && names.general_names.iter().all(is_valid_name)
+            are_canonical_names(value) && names.general_names.iter().all(is_valid_name)
         }
         ParsedExtension::NameConstraints(constraints) => {
             has_names_and(&[0x80, 0xa1]) && are_valid_constraints(constraints, value)
@@ -68,6 +72,22 @@ pub(crate) fn is_valid(extension: &X509Extension<'_>) -> bool {
         }
         _ => true,
     }
+}
+
+/// Whether Go may read an extension: those below 2.5.29, and the access to the authority.
+fn is_standard(extension: &X509Extension<'_>) -> bool {
+    extension.oid.as_bytes().starts_with(&[0x55, 0x1d])
+        || extension.oid == OID_PKIX_AUTHORITY_INFO_ACCESS
+}
+
+/// Go ignores the content of an otherName. That of Kerberos has tags of its own.
+fn are_canonical_names(list: &[u8]) -> bool {
+    let is_canonical_name = |name: &[u8]| match name {
+        [0xa0, ..] => is_canonical_element(name, NAME_TAGS),
+        _ => is_canonical(name, NAME_TAGS),
+    };
+    is_canonical_element(list, &[])
+        && der::children(list).is_some_and(|names| names.into_iter().all(is_canonical_name))
 }
 
 /// Fills the fields that a valid extension defines; `None` if fabkube cannot read it.
