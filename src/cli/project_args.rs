@@ -5,6 +5,7 @@ use super::report::Reporter;
 use fabkube_model::command::Selection;
 use fabkube_model::diag::{Problems, Severity, Stop};
 use fabkube_model::fs::NamedPath;
+use fabkube_model::guard;
 use fabkube_model::input::{environments, find};
 use fabkube_model::project::{Assignment, ChannelChoice, Project};
 use fabkube_model::yaml::SetKind;
@@ -66,6 +67,20 @@ pub(super) fn select_dir(dir: &Path) -> Selection {
     } else {
         Selection::default().with("-C", &[dir])
     }
+}
+
+/// Suggested commands end up in the logs of CI. With `...`, such a command fails until the user has
+/// completed it, instead of running with other settings.
+fn without_passwords(assignments: &[String]) -> Vec<&str> {
+    let mut shown = Vec::new();
+    for text in assignments {
+        shown.push(if guard::may_hold_password(text) {
+            "..."
+        } else {
+            text.as_str()
+        });
+    }
+    shown
 }
 
 impl ProjectArgs {
@@ -148,8 +163,8 @@ impl ProjectArgs {
             .with("--configtx", self.configtx.as_slice())
             .with("--network", self.network.as_slice())
             .with("--values", &self.values)
-            .with("--set", &self.set)
-            .with("--set-string", &self.set_string)
+            .with("--set", &without_passwords(&self.set))
+            .with("--set-string", &without_passwords(&self.set_string))
             .with("--set-file", &self.set_file)
             .with("--crypto-dir", self.crypto_dir.as_slice())
             .with("--artifacts-dir", self.artifacts_dir.as_slice())

@@ -13,6 +13,14 @@ use std::ops::Range;
 use std::sync::LazyLock;
 use zeroize::Zeroizing;
 
+/// Whether a line of YAML or a value of `--set` seems to have a password, by the name of its key.
+pub fn may_hold_password(text: &str) -> bool {
+    let text = text.to_lowercase();
+    ["password", "secret", "accountkey", "extraenv"]
+        .iter()
+        .any(|name| text.contains(name))
+}
+
 /// How a key's DER continues after the header of its outer SEQUENCE.
 const BEGINNINGS: [&[u8]; 10] = [
     // PKCS#8 (RFC 5208): the version, and the algorithm. P-256, P-384 and P-521, Ed25519, RSA.

@@ -139,3 +139,10 @@ fn a_name_that_looks_like_a_command_is_not_rewritten() {
     project.write("environments/a/values.yaml", "fabkube apply: 1\n");
     assert_contains!(project.refusal("render -e a"), "key `fabkube apply`");
 }
+
+#[test]
+fn a_remedy_leaves_out_passwords() {
+    let project = Project::sample();
+    let said = project.refusal("crypto verify --set ca.initialPassword=hunter2");
+    assert_contains!(said, "`fabkube crypto generate --set ...`");
+}

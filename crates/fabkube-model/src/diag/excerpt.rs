@@ -17,7 +17,7 @@ impl Problem {
     }
 }
 
-/// A line, counted from 1, unless it could reveal a key or its neighbours.
+/// A line, counted from 1, unless it could reveal a key, a password or its neighbours.
 fn safe_line(text: &str, number: u32) -> Option<String> {
     // One line of a key does not look like a key, so the whole file is judged.
     if text.contains("PRIVATE KEY") || guard::holds_key(text.as_bytes()) {
@@ -30,7 +30,7 @@ fn safe_line(text: &str, number: u32) -> Option<String> {
 
     let index = usize::try_from(number).ok()?.checked_sub(1)?;
     let line = text.trim_start_matches('\u{feff}').lines().nth(index)?;
-    if line.trim().is_empty() || may_be_part_of_key(line) {
+    if line.trim().is_empty() || may_be_part_of_key(line) || guard::may_hold_password(line) {
         return None;
     }
     Some(line.to_owned())
@@ -59,6 +59,11 @@ mod tests {
     fn a_commented_out_encrypted_key_is_not_shown() {
         let text = "# -----BEGIN ENCRYPTED PRIVATE KEY-----\n# AQEBAQ==\n";
         assert_eq!(safe_line(text, 2), None);
+    }
+
+    #[test]
+    fn a_password_in_pivts_network_file_is_not_shown() {
+        assert_eq!(safe_line("couchdb:\n  password: hunter2\n", 2), None);
     }
 
     #[test]

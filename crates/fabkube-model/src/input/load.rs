@@ -344,6 +344,7 @@ fn can_be_shown(project: &Project, file: &Path) -> bool {
     let usual = project.values_files();
     let mut values_files = usual.iter().chain(&project.values);
     !fs::is_key_file(&real)
+        && real.file_stem().is_none_or(|name| name != "values")
         && !values_files.any(|values| fs::named::leads_to(&project.named(values), &real))
 }
 
