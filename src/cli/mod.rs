@@ -36,7 +36,7 @@ mod templates;
 mod terminal;
 
 use anyhow::Context;
-use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use fabkube_model::diag::{Problem, Problems, Stop};
 use fabkube_model::input::schema;
 use fabkube_model::input::values::DEFAULTS;
@@ -292,6 +292,7 @@ pub fn main() -> ExitCode {
     {
         return ExitCode::from(exit_code(stop.into(), &project.reporter));
     }
+    project.reporter.set_context(context(&matches));
     let level = match command {
         _ if project.messages.verbose => LevelFilter::DEBUG,
         Command::Agent(_) => LevelFilter::INFO,
@@ -336,6 +337,16 @@ pub fn main() -> ExitCode {
         Command::Version => print(format!("fabkube {}\n", env!("CARGO_PKG_VERSION"))),
     };
     ExitCode::from(ended.map_or_else(|error| exit_code(error, &project.reporter), |()| 0))
+}
+
+/// The value of `--context`, for any command that has this option. Problems of the files come before
+/// a connection, and their remedies need it too.
+fn context(matches: &ArgMatches) -> Option<&str> {
+    if let Some((_, subcommand)) = matches.subcommand() {
+        return context(subcommand);
+    }
+    let context = matches.try_get_one::<String>("context").ok()?;
+    context.map(String::as_str)
 }
 
 /// Lets tests set the clock, also that of the release's binary. As with a wrong clock, `apply`

@@ -94,7 +94,12 @@ impl Command {
             Kind::Offline => format!("fabkube {arguments}{project}"),
             Kind::OnCluster => format!("fabkube {arguments}{context}{project}"),
             Kind::Kubectl => format!("kubectl{context} {arguments}"),
-            Kind::Pipe => format!("fabkube {arguments}{project} | kubectl{context} apply -f -"),
+            Kind::Pipe => {
+                // The last `--set` wins, so the command's own come after the user's.
+                let end = arguments.find(" --set ").unwrap_or(arguments.len());
+                let (start, settings) = arguments.split_at(end);
+                format!("fabkube {start}{project}{settings} | kubectl{context} apply -f -")
+            }
         }
     }
 }
@@ -160,8 +165,8 @@ mod tests {
             (apply(), "fabkube apply --context d -C 'a b' -n c"),
             (kubectl("get pods"), "kubectl --context d get pods"),
             (
-                pipe("render"),
-                "fabkube render -C 'a b' -n c | kubectl --context d apply -f -",
+                pipe("render --set e=f"),
+                "fabkube render -C 'a b' -n c --set e=f | kubectl --context d apply -f -",
             ),
             (
                 fabkube("show -n e").without("-n"),

@@ -146,3 +146,11 @@ fn a_remedy_leaves_out_passwords() {
     let said = project.refusal("crypto verify --set ca.initialPassword=hunter2");
     assert_contains!(said, "`fabkube crypto generate --set ...`");
 }
+
+#[test]
+fn a_remedy_has_the_context_before_any_connection() {
+    let project = Project::sample();
+    project.ok("render");
+    let said = project.refusal("plan --context staging -n other");
+    assert_contains!(said, "destroy --delete-volumes -n fabric --context staging");
+}

@@ -46,8 +46,10 @@ impl Args {
             let plan = deploy::plan(&mut target, &given, &Terminal::new(args)).await?;
             let printed = print(match self.output {
                 Format::Text => text::text(&plan, &target.live.heading()),
-                Format::Markdown => text::markdown(&plan, &target.live.heading()).into(),
-                Format::Json => format!("{:#}\n", as_json(&plan, &target)).into(),
+                Format::Markdown => {
+                    text::markdown(&plan, &target.live.heading(), &args.reporter).into()
+                }
+                Format::Json => format!("{:#}\n", as_json(&plan, &target, args)).into(),
             });
 
             if !plan.refusals.is_empty() || !plan.obstacles.is_empty() {
@@ -70,7 +72,7 @@ impl Args {
     }
 }
 
-fn as_json(plan: &Plan, target: &Target) -> serde_json::Value {
+fn as_json(plan: &Plan, target: &Target, args: &ProjectArgs) -> serde_json::Value {
     let desired = &target.live.desired;
     let mut steps = Vec::new();
     for step in text::visible(plan) {
@@ -81,7 +83,8 @@ fn as_json(plan: &Plan, target: &Target) -> serde_json::Value {
     let mut problems = Vec::new();
     for problem in plan.refusals.iter().chain(&plan.obstacles) {
         let code = problem.code.to_string();
-        problems.push(json!({"code": code, "message": problem.message, "help": problem.help}));
+        let help = problem.help.as_ref().map(|help| args.reporter.write(help));
+        problems.push(json!({"code": code, "message": problem.message, "help": help}));
     }
     json!({
         "network": desired.name,

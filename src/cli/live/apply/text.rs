@@ -51,10 +51,9 @@ pub(crate) fn lines(plan: &Plan, reporter: &Reporter) -> String {
 }
 
 /// GitHub and GitLab color the lines of a `diff` block by their first character.
-pub(crate) fn markdown(plan: &Plan, heading: &str) -> String {
+pub(crate) fn markdown(plan: &Plan, heading: &str, reporter: &Reporter) -> String {
     let mut text = format!("### fabkube plan: {}\n\n{heading}\n", summary(plan));
-    // Comments are public, and the options of CI can hold passwords.
-    let lines = lines(plan, &Reporter::default());
+    let lines = lines(plan, reporter);
     if !lines.is_empty() {
         // Others control some of these texts, and must not be able to end the block.
         let _ = write!(text, "\n```diff\n{}```\n", lines.replace("```", "'''"));
