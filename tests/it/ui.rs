@@ -4,13 +4,13 @@ use crate::ledger::{Recorded, ledger};
 use crate::support::forgery::{Forgery, field, peer, put};
 use crate::support::{Project, root, set_clock};
 use fabkube_generate::graph::{Graph, Lane, NodeBox, OrgBox};
-use fabkube_live::reconcile::history::Entry as HistoryEntry;
+use fabkube_live::reconcile::history::Entry;
 use fabkube_live::reconcile::observed::Definition;
 use fabkube_live::reconcile::status::{
     Cause, ChaincodeStatus, ChannelStatus, Finding, Health, LedgerStatus, NodeStatus, Quorum,
     Severity, Status,
 };
-use fabkube_live::ui::{CertificateRow, Monitor, PlanText, Server as UiServer, Site};
+use fabkube_live::ui::{CertificateRow, Monitor, PlanText, Server, Site};
 use fabkube_model::clock;
 use fabkube_model::network::Role;
 use serde_json::json;
@@ -166,7 +166,7 @@ impl Monitor for Invented {
         })
     }
 
-    async fn runs(&self) -> Result<Vec<HistoryEntry>, String> {
+    async fn runs(&self) -> Result<Vec<Entry>, String> {
         let run = json!({"time": "2026-12-24T09:30:00Z", "command": "apply", "who": "ada",
             "commit": "4f1c2ab", "changes": ["join `mychannel`: org1-peer0"], "outcome": "done"});
         Ok(vec![serde_json::from_value(run).unwrap()])
@@ -174,7 +174,7 @@ impl Monitor for Invented {
 }
 
 /// Logs in, and returns the whole response for a page.
-async fn get(server: &UiServer, path: &str) -> String {
+async fn get(server: &Server, path: &str) -> String {
     let url = server.url();
     let (host, query) = url["http://".len()..].split_once('/').unwrap();
     let login = request(host, &format!("/{query}"), "").await;
@@ -204,7 +204,7 @@ async fn every_transaction_and_page_renders_without_the_markup_of_others() {
     let cache = tempfile::tempdir().unwrap();
     let network = Invented(vec![2, 2]);
     let site = network.site(cache.path());
-    let server = UiServer::bind(0).await.unwrap();
+    let server = Server::bind(0).await.unwrap();
     let mut paths = [
         "/",
         "/changes",
@@ -258,7 +258,7 @@ async fn other_pages_answer_while_a_huge_transaction_is_read() {
     let path = format!("/channels/mychannel/blocks/{}/0", source.height.get());
     forgery.sets = field(2, writes);
     source.commit(&forgery.envelope(|_| Vec::new()), 0);
-    let server = UiServer::bind(0).await.unwrap();
+    let server = Server::bind(0).await.unwrap();
 
     let visit = async {
         let page = get(&server, &path).await;
@@ -298,8 +298,8 @@ async fn with_chromium_the_pages_work() {
     let cache = tempfile::tempdir().unwrap();
     let sites = [&small, &large].map(|network| network.site(cache.path()));
     let servers = [
-        UiServer::bind(0).await.unwrap(),
-        UiServer::bind(0).await.unwrap(),
+        Server::bind(0).await.unwrap(),
+        Server::bind(0).await.unwrap(),
     ];
     let peer = &sites[0].ledgers[0].source;
     peer.height.set(peer.height.get() - 1);

@@ -5,7 +5,7 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::crypto::{
-    Choice as RenewalChoice, Holder, NewAuthorities, NewAuthority, NewKeys, OldNames, Renewed,
+    Choice, Holder, NewAuthorities, NewAuthority, NewKeys, OldNames, Renewed,
 };
 use fabkube_generate::pipeline;
 use fabkube_model::diag::{Code, Problem};
@@ -85,7 +85,7 @@ impl Args {
             );
         }
 
-        let choice = RenewalChoice {
+        let choice = Choice {
             expiring: expiring.map(|Period(span)| span),
             missing_sans: *missing_sans,
             missing_roles: *node_ous,
@@ -101,7 +101,7 @@ impl Args {
     }
 }
 
-fn report_renewed(all: &[Renewed], choice: &RenewalChoice<'_>, project: &ProjectArgs) {
+fn report_renewed(all: &[Renewed], choice: &Choice<'_>, project: &ProjectArgs) {
     let Some(first) = all.first() else {
         return report::line("nothing to renew");
     };

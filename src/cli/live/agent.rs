@@ -10,7 +10,7 @@ use fabkube_generate::desired::Key;
 use fabkube_live::cluster::{self, Backoff, Cluster, EventKind};
 use fabkube_live::deploy;
 use fabkube_live::engine::{Agent, Loaded};
-use fabkube_live::reconcile::history::Command as RunKind;
+use fabkube_live::reconcile::history;
 use fabkube_live::reconcile::older;
 use fabkube_live::reconcile::progress::Ending;
 use fabkube_model::diag::Code;
@@ -84,7 +84,7 @@ impl Args {
             match &self.task {
                 Task::Job => Box::pin(run_job(loaded.for_agent(&self.bundle, None), project)).await,
                 Task::Operator => {
-                    let agent = Agent::new(loaded.for_agent(&self.bundle, None), RunKind::Operator);
+                    let agent = Agent::new(loaded.for_agent(&self.bundle, None), history::Command::Operator);
                     Box::pin(operate(agent)).await
                 }
                 Task::Flow {
@@ -94,7 +94,7 @@ impl Args {
                 } => {
                     let is_limited = *no_chaincodes || !chaincode.is_empty();
                     let chosen = is_limited.then(|| chaincode.iter().cloned().collect());
-                    match Agent::new(loaded.for_agent(&self.bundle, chosen), RunKind::Flow)
+                    match Agent::new(loaded.for_agent(&self.bundle, chosen), history::Command::Flow)
                         .run_once(*timeout, interrupted())
                         .await
                     {
@@ -180,7 +180,7 @@ async fn run_job(loaded: Loaded, project: &ProjectArgs) -> anyhow::Result<()> {
     // Enough to pull images, and to restart each node.
     let timeout = Duration::from_secs(600 + 60 * desired.nodes.len() as u64);
     let retry = format!("`kubectl -n {} delete job {}`", desired.home(), job_name());
-    let agent = Agent::new(loaded, RunKind::Job);
+    let agent = Agent::new(loaded, history::Command::Job);
     let ending = match agent.run_once(timeout, interrupted()).await {
         Some(Ending::Done) => return Ok(()),
         Some(ending) => ending,

@@ -10,9 +10,7 @@ use crate::cli::table::Table;
 use crate::cli::terminal::one_line;
 use crate::cli::{duration, print, report};
 use anyhow::bail;
-use fabkube_live::bench::{
-    Argument, Kind as BenchKind, Latency, Load, Pace, Report as BenchReport,
-};
+use fabkube_live::bench::{Argument, Kind, Latency, Load, Pace, Report};
 use fabkube_live::engine::Bench;
 use fabkube_model::diag::{Code, Problem, Progress, Stop};
 use fabkube_model::words::count;
@@ -71,9 +69,9 @@ impl Args {
         let arguments = parse_arguments(&self.call.arguments)?;
         let load = Load {
             kind: if self.query {
-                BenchKind::Query
+                Kind::Query
             } else {
-                BenchKind::Transaction
+                Kind::Transaction
             },
             pace: self.rate.map_or(Pace::Clients(self.clients), Pace::Rate),
             duration: self.duration,
@@ -88,7 +86,7 @@ impl Args {
                 ),
                 bench => bench?,
             };
-            if load.kind == BenchKind::Transaction && !self.yes {
+            if load.kind == Kind::Transaction && !self.yes {
                 super::user::confirm(&format!(
                     "add transactions to `{}` (context {}) permanently",
                     caller.channel, caller.live.cluster.context
@@ -149,10 +147,10 @@ async fn stop_on_request(bench: &Bench<'_>, bar: &Bar) {
     interrupted().await;
 }
 
-fn text(report: &BenchReport, kind: BenchKind, reporter: &Reporter) -> String {
+fn text(report: &Report, kind: Kind, reporter: &Reporter) -> String {
     let what = match kind {
-        BenchKind::Transaction => "valid transaction",
-        BenchKind::Query => "answer",
+        Kind::Transaction => "valid transaction",
+        Kind::Query => "answer",
     };
     let mut text = format!(
         "{} in {:.1} s: {:.1} per second, {} failed\n",
@@ -190,7 +188,7 @@ fn text(report: &BenchReport, kind: BenchKind, reporter: &Reporter) -> String {
     }
 }
 
-fn phases(report: &BenchReport) -> Table {
+fn phases(report: &Report) -> Table {
     let mut table = Table::new(&["MILLISECONDS", "MEAN", "P50", "P90", "P99", "MAX"]);
     for (name, latency) in [
         ("endorsement", report.endorsement),
@@ -215,7 +213,7 @@ fn phases(report: &BenchReport) -> Table {
     table
 }
 
-fn histogram(report: &BenchReport) -> Table {
+fn histogram(report: &Report) -> Table {
     let mut table = Table::new(&["UP TO", "CALLS", ""]);
     let most = report.histogram.iter().map(|bar| bar.calls).max();
     for bar in &report.histogram {
@@ -227,7 +225,7 @@ fn histogram(report: &BenchReport) -> Table {
     table
 }
 
-fn failures(report: &BenchReport) -> Table {
+fn failures(report: &Report) -> Table {
     let mut table = Table::new(&["FAILED", "CAUSE", "EXAMPLE"]);
     for (cause, failed) in &report.failures {
         let calls = failed.calls.to_string();

@@ -8,7 +8,7 @@ use crate::cli::terminal::{Text, one_line};
 use crate::cli::{Exit, report};
 use anyhow::anyhow;
 use fabkube_live::deploy::{Error, Waiting};
-use fabkube_live::engine::backup::Error as BackupError;
+use fabkube_live::engine::backup;
 use fabkube_live::reconcile::Plan;
 use fabkube_live::reconcile::action::{Action, Wait};
 use fabkube_live::reconcile::progress::Ending;
@@ -22,7 +22,7 @@ use std::time::Duration;
 pub(super) fn explain(error: Error, args: &ProjectArgs) -> anyhow::Error {
     let message = one_line(&error.to_string());
     match error {
-        Error::Cluster(error) | Error::Backup(BackupError::Cluster(error)) => error.into(),
+        Error::Cluster(error) | Error::Backup(backup::Error::Cluster(error)) => error.into(),
         Error::Step(error) => error.into(),
         Error::Stop(stop) => stop.into(),
         Error::Refused(problems) => refuse(args, &problems),
@@ -38,20 +38,20 @@ pub(super) fn explain(error: Error, args: &ProjectArgs) -> anyhow::Error {
             }
             live_args::interruption(text)
         }
-        Error::Backup(BackupError::Refused(problem)) => refuse(args, &[*problem]),
-        Error::Backup(BackupError::Store(_)) => anyhow!(
+        Error::Backup(backup::Error::Refused(problem)) => refuse(args, &[*problem]),
+        Error::Backup(backup::Error::Store(_)) => anyhow!(
             "{message}\n  \
              help: check `backup` in values.yaml, its credentials and its free space (`fabkube \
              explain backup`)"
         ),
-        Error::Backup(BackupError::Interrupted) => live_args::interruption("interrupted"),
-        Error::Backup(BackupError::TimedOut(_)) => Advised(advice!(
+        Error::Backup(backup::Error::Interrupted) => live_args::interruption("interrupted"),
+        Error::Backup(backup::Error::TimedOut(_)) => Advised(advice!(
             "{message}\n  \
              help: {} shows why; correct that, and run the command again",
             command::status()
         ))
         .into(),
-        Error::Backup(BackupError::Failed(_)) => {
+        Error::Backup(backup::Error::Failed(_)) => {
             anyhow!("{message}\n  help: run the command again")
         }
     }

@@ -12,9 +12,9 @@ use fabkube_generate::pipeline::WantedCaller;
 use fabkube_live::cluster::{self, Cluster};
 use fabkube_live::deploy::{self, Target};
 use fabkube_live::engine::{Caller, Live, Peers};
-use fabkube_live::reconcile::history::Entry as HistoryEntry;
+use fabkube_live::reconcile::history::Entry;
 use fabkube_live::reconcile::status::Status;
-use fabkube_live::ui::{CertificateRow, Monitor, PlanText, Server as UiServer, Site};
+use fabkube_live::ui::{CertificateRow, Monitor, PlanText, Server, Site};
 use fabkube_model::fs::{self, Mode, NamedPath};
 use fabkube_model::input::watch::Watch;
 use fabkube_model::network::Network;
@@ -57,7 +57,7 @@ impl Args {
         self.cluster.access(&network).run(args, async |cluster| {
             let mut session = Self::session(args, &network, wallets, &cluster)?;
             let port = self.port.unwrap_or(0);
-            let server = UiServer::bind(port).await.with_context(|| {
+            let server = Server::bind(port).await.with_context(|| {
                 format!("cannot listen on port {port}; choose another with `--port`")
             })?;
             print(format!("{}\n", server.url()))?;
@@ -165,7 +165,7 @@ impl Monitor for Session<'_> {
         })
     }
 
-    async fn runs(&self) -> Result<Vec<HistoryEntry>, String> {
+    async fn runs(&self) -> Result<Vec<Entry>, String> {
         let runs = history::runs(&self.live.desired, &self.live.cluster);
         runs.await.map_err(|error| self.with_help(&error))
     }
@@ -179,7 +179,7 @@ impl Session<'_> {
 
 /// Starts a browser. Other users can see its arguments, so it gets a private file that leads to the
 /// page. The file exists until the result is dropped.
-fn open(server: &UiServer) -> Option<tempfile::TempDir> {
+fn open(server: &Server) -> Option<tempfile::TempDir> {
     let dir = tempfile::tempdir().ok()?;
     let file = NamedPath::without_project(dir.path()).join("fabkube.html");
     fs::named::write_new(&file, server.launcher().as_bytes(), Mode::Secret).ok()?;

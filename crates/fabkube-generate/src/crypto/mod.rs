@@ -18,13 +18,15 @@ pub(crate) use msp::ou_config::{NodeOus, OuConfig, OuIdentifier};
 pub use msp::revocations::Revocations;
 pub(crate) use msp::trust::{ChannelMsp, Trusted};
 pub use rotate::{Choice, Holder, NewAuthorities, NewAuthority, NewKeys, Renewed, Revoked};
-pub(crate) use rotate::{later, newer, renew, retire_admincerts, revoke, take_renewed};
+pub(crate) use rotate::{
+    newer_of_holder, newer_renewal, renew, retire_admincerts, revoke, take_renewed,
+};
 pub use store::ca_rotation::stage_in_cluster;
 pub use store::check::check_of_others;
 pub(crate) use store::check::counted_twice::warn_of_keys_counted_twice;
 pub use store::check::gitignore::warn_of_committable_keys;
 pub(crate) use store::check::orphans::note_orphans;
-pub(crate) use store::inventory::list;
+pub(crate) use store::inventory::list_certificates;
 pub use store::inventory::{Entry, EntryRole};
 pub(crate) use store::layout::{exclude_keys, tls_root, user_dir};
 pub use store::match_keys::open_keys;
@@ -32,12 +34,12 @@ pub(crate) use store::material::tls_chains::{TlsChains, stored_tls_chains};
 pub(crate) use store::material::{
     Material, MemberCerts, MemberKeys, OrgCerts, OwnCertificates, PublicMaterial, TlsCerts,
 };
-pub(crate) use store::provenance::{issued, lacks_service_sans};
+pub(crate) use store::provenance::{lacks_service_sans, own_tls_certificate};
 pub(crate) use store::provision::provision;
 pub(crate) use store::public_keys::public_keys;
 pub(crate) use store::reader::retired::RetiredCa;
 pub use store::reader::retired::{RetiredKeys, former_keys};
-pub(crate) use store::replaced::{Replaced, artifacts, warn_of_keys_in_replaced};
+pub(crate) use store::replaced::{Replaced, artifact_files, warn_of_keys_in_replaced};
 pub(crate) use store::request::{ConsenterKeyKind, KeyInBlock, OrgInBlock};
 pub use store::request::{PrivateKeys, Request};
 pub use store::sealed::backup_key::{BackupKey, backup_recipient};

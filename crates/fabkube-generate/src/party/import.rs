@@ -246,9 +246,9 @@ impl Import {
             });
             let has_holder = path.starts_with("orderers/") || path.starts_with("msp/admincerts/");
             let later = if has_holder || !organization.former_cas.is_empty() {
-                crypto::newer
+                crypto::newer_of_holder
             } else {
-                crypto::later
+                crypto::newer_renewal
             };
             let file = Received {
                 dir: &dir,

@@ -54,7 +54,7 @@ pub fn certificates(
 ) -> Result<Vec<crypto::Entry>, Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
     let store = Store::open(&project.crypto_store())?;
-    crypto::list(&network, &store, problems)
+    crypto::list_certificates(&network, &store, problems)
 }
 
 /// Checks the stored keys. Reads stored blocks to find the keys that they need; an unreadable block

@@ -108,7 +108,7 @@ pub(super) fn lost_ports(
     let help = start_again_or("restore `fabkube.lock` from git");
     let problem =
         Problem::new(Code::PortsLost, message).at(&Place::file(&options.project.lock_file()));
-    let certificate = crypto::issued(network, &stores.keys)?;
+    let certificate = crypto::own_tls_certificate(network, &stores.keys)?;
     Ok(certificate.map(|file| problem.at(&Place::file(&file)).help(help)))
 }
 

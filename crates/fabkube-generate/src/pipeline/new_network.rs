@@ -43,7 +43,7 @@ pub(super) fn prepare(
         }
     }
 
-    for (file, bytes) in crypto::artifacts(stores.blocks.dir())? {
+    for (file, bytes) in crypto::artifact_files(stores.blocks.dir())? {
         let Some(name) = shared_channel(&bytes, network, &former).filter(|_| stage > Stage::Keys)
         else {
             stores.blocks.remove(&file)?;

@@ -176,7 +176,7 @@ impl Stores {
         }
         let is_first = self.lock_bytes.is_none()
             && self.keys.hidden().is_empty()
-            && crypto::artifacts(self.blocks.dir())?.is_empty();
+            && crypto::artifact_files(self.blocks.dir())?.is_empty();
         if is_first {
             return Ok(None);
         }

@@ -41,7 +41,7 @@ pub(super) fn is_of_same_line(one: &Certificate, other: &Certificate) -> bool {
 
 /// The newer of two files with certificates, or the second if both are equally new; `None` if
 /// neither can be a renewal of the other.
-pub(crate) fn later<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
+pub(crate) fn newer_renewal<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
     let of_one = Certificate::parse_all(one);
     let of_other = Certificate::parse_all(other);
     let mut pairs = of_one.iter().zip(&of_other);
@@ -56,7 +56,7 @@ pub(crate) fn later<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
 }
 
 /// Like [`later`], for two certificates of the same holder, which may have got a new key.
-pub(crate) fn newer<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
+pub(crate) fn newer_of_holder<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
     let of_one = Certificate::parse(one).ok()?;
     let of_other = Certificate::parse(other).ok()?;
     let newer = if of_other.not_before < of_one.not_before {
@@ -64,7 +64,7 @@ pub(crate) fn newer<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
     } else {
         other
     };
-    later(one, other).or((of_one.subject == of_other.subject).then_some(newer))
+    newer_renewal(one, other).or((of_one.subject == of_other.subject).then_some(newer))
 }
 
 /// Replaces certificates in a folder with those that another party renewed. Returns the folder with

@@ -58,7 +58,7 @@ impl EntryRole {
 
 /// Every certificate of the network, in the order of the user's files: for each org the CAs, the
 /// nodes, the users. Generates nothing, and needs no private keys.
-pub(crate) fn list(
+pub(crate) fn list_certificates(
     network: &Network,
     store: &Store,
     problems: &mut Problems,

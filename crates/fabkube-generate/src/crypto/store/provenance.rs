@@ -12,7 +12,10 @@ use std::path::{Path, PathBuf};
 
 /// A node's first TLS certificate, if fabkube issued it. It contains names that cryptogen does not
 /// add: the node's Service and 127.0.0.1.
-pub(crate) fn issued(network: &Network, store: &Store) -> Result<Option<PathBuf>, Stop> {
+pub(crate) fn own_tls_certificate(
+    network: &Network,
+    store: &Store,
+) -> Result<Option<PathBuf>, Stop> {
     let machine = IpAddr::V4(Ipv4Addr::LOCALHOST);
     first_of(network, store, |node, certificate| {
         certificate.dns_names.contains(&network.service_fqdn(node))

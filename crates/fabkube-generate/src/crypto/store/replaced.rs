@@ -73,7 +73,7 @@ impl Replaced {
         for (path, bytes) in public_files(keys.dir())? {
             files.insert(Path::new(CERTIFICATES).join(path), bytes);
         }
-        for (path, bytes) in artifacts(blocks.dir())? {
+        for (path, bytes) in artifact_files(blocks.dir())? {
             files.insert(Path::new(BLOCKS).join(path), bytes);
         }
         let mode = Mode::Checked;
@@ -125,10 +125,10 @@ impl Replaced {
             }
         }
 
-        for path in artifacts(blocks.dir())?.keys() {
+        for path in artifact_files(blocks.dir())?.keys() {
             blocks.remove(path)?;
         }
-        for (path, bytes) in artifacts(&self.dir.sub(Path::new(BLOCKS))?)? {
+        for (path, bytes) in artifact_files(&self.dir.sub(Path::new(BLOCKS))?)? {
             blocks.add(&path, &bytes, Mode::Public)?;
         }
         Ok(())
@@ -191,7 +191,7 @@ fn certificates_in(root: &Dir, dir: &Path) -> Vec<Vec<u8>> {
 }
 
 /// The blocks and transactions in a folder such as `channel-artifacts`.
-pub(crate) fn artifacts(dir: &Dir) -> Result<Files, Stop> {
+pub(crate) fn artifact_files(dir: &Dir) -> Result<Files, Stop> {
     let mut files = Files::new();
     for path in dir.list(Path::new(""))?.into_iter().map(PathBuf::from) {
         if path

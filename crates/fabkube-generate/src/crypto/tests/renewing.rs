@@ -152,7 +152,7 @@ fn admin_certificate_is_found_second_in_a_file() {
 
 #[test]
 fn fabkube_certificates_are_distinguished_from_cryptogen_ones() {
-    let issued = |case: &Case| issued(&case.network, &case.store()).unwrap();
+    let issued = |case: &Case| own_tls_certificate(&case.network, &case.store()).unwrap();
     assert_eq!(issued(&Case::empty()), None);
     let case = Case::made();
     assert_eq!(
