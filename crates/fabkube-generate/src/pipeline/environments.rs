@@ -41,9 +41,12 @@ pub(super) fn check_isolation(
             ..Project::in_dir(&project.dir)
         });
         // Each of these causes the next.
+        let shared_key = match policy {
+            LockPolicy::Replace => None,
+            _ => own.shared_key(&other),
+        };
         problems.extend(
-            own.shared_key(&other)
-                .filter(|_| policy != LockPolicy::Replace)
+            shared_key
                 .or_else(|| own.shared_namespace(&other))
                 .or_else(|| own.shared_secret_namespace(&other))
                 .or_else(|| own.foreign_address(network, &other)),

@@ -68,14 +68,12 @@ pub(super) fn keys_and_blocks(
         channel::check_founders(network, &history, problems);
     }
 
-    let material = provision(
+    let request = Request {
         options,
         network,
-        Stage::Channels,
-        &history,
-        stores,
-        problems,
-    )?;
+        stage: Stage::Channels,
+    };
+    let material = provision(request, &history, stores, problems)?;
     let artifacts = channel::encode(
         network,
         material.public(),
@@ -102,20 +100,36 @@ pub(super) fn keys(
         channel::preflight(network, &stores.keys, options.project.hosts, problems)?;
     }
     let history = channel::history(network, &stores.blocks, &stores.old_lock, problems)?;
-    let material = provision(options, network, stage, &history, &mut stores, problems)?;
+    let request = Request {
+        options,
+        network,
+        stage,
+    };
+    let material = provision(request, &history, &mut stores, problems)?;
     history.remember(network, &mut stores.new_lock);
     Ok((material, stores))
 }
 
+/// The network whose keys are needed, and the stage that it was resolved for.
+#[derive(Clone, Copy)]
+struct Request<'a> {
+    options: Options<'a>,
+    network: &'a Network,
+    stage: Stage,
+}
+
 /// Generates missing keys, unless the lock file or a stored block shows that they exist elsewhere.
 fn provision(
-    options: Options<'_>,
-    network: &Network,
-    stage: Stage,
+    request: Request<'_>,
     history: &History,
     stores: &mut Stores,
     problems: &mut Problems,
 ) -> Result<Material, Stop> {
+    let Request {
+        options,
+        network,
+        stage,
+    } = request;
     let has_addresses = stage > Stage::Keys && options.project.hosts == AddressForm::Deployed;
     if let Some(lost) = lock_file::lost_ports(options, network, stores)? {
         problems.push(lost);

@@ -44,8 +44,12 @@ pub(super) fn prepare(
     }
 
     for (file, bytes) in crypto::artifact_files(stores.blocks.dir())? {
-        let Some(name) = shared_channel(&bytes, network, &former).filter(|_| stage > Stage::Keys)
-        else {
+        let shared = if stage > Stage::Keys {
+            shared_channel(&bytes, network, &former)
+        } else {
+            None
+        };
+        let Some(name) = shared else {
             stores.blocks.remove(&file)?;
             continue;
         };

@@ -71,7 +71,9 @@ impl<'a, T> Stream<'a, T> {
         mut process: AttachedProcess,
         pipe: Option<T>,
     ) -> Result<Self, Error> {
-        let (status, pipe) = (process.take_status().zip(pipe))
+        let (status, pipe) = process
+            .take_status()
+            .zip(pipe)
             .ok_or_else(|| super::unexpected("a stream is missing"))?;
         let ended = status.map(|status| Some(status?.status.as_deref() == Some("Success")));
         Ok(Self {

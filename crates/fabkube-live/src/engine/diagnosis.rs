@@ -54,8 +54,9 @@ impl Caller {
 fn functions(metadata: &[u8]) -> Vec<String> {
     let metadata: Value = serde_json::from_slice(metadata).unwrap_or_default();
     let contracts = metadata["contracts"].as_object().into_iter().flatten();
-    let contracts: Vec<_> =
-        (contracts.filter(|(name, _)| *name != "org.hyperledger.fabric")).collect();
+    let contracts: Vec<_> = contracts
+        .filter(|(name, _)| *name != "org.hyperledger.fabric")
+        .collect();
 
     let mut all = Vec::new();
     for (name, contract) in &contracts {

@@ -139,7 +139,9 @@ impl Journal {
 
     fn lines(&self) -> Vec<String> {
         let changes = self.changes.borrow();
-        let mut lines: Vec<_> = (changes.iter().take(MOST_CHANGES))
+        let mut lines: Vec<_> = changes
+            .iter()
+            .take(MOST_CHANGES)
             .map(|(title, subjects)| format!("{title}: {}", first_few(4, subjects.iter())))
             .collect();
         if changes.len() > MOST_CHANGES {

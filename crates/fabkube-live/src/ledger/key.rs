@@ -28,7 +28,9 @@ impl Key {
             Some(_) => hex::encode(&key.key),
             None => String::from_utf8_lossy(&key.key).into_owned(),
         };
-        let inner = (text.strip_prefix('\0')).and_then(|rest| rest.strip_suffix('\0'));
+        let inner = text
+            .strip_prefix('\0')
+            .and_then(|rest| rest.strip_suffix('\0'));
         Self {
             chaincode: key.chaincode.clone(),
             collection,

@@ -211,7 +211,9 @@ pub struct Event {
 impl Transaction {
     /// Describes a transaction with only the configuration before its block.
     pub(super) fn new(transaction: &BlockTransaction, config: &Config) -> Self {
-        let (signers, claimed_signers) = (transaction.signatures.iter())
+        let (signers, claimed_signers) = transaction
+            .signatures
+            .iter()
             .zip(verdicts(transaction, config))
             .map(|(signature, verdict)| Identity::new(&signature.signer, verdict))
             .partition(|signer| signer.signature == Verdict::Valid);

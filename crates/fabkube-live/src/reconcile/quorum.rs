@@ -80,7 +80,9 @@ impl<'a> Quorum<'a> {
             .iter()
             .map(|node| vote(desired, observed, node, &channel.name, least))
             .collect();
-        let reliable: Vec<&Ledger> = (own.iter().zip(&votes))
+        let reliable: Vec<&Ledger> = own
+            .iter()
+            .zip(&votes)
             .filter(|(_, vote)| **vote == Vote::Reliable)
             .filter_map(|(node, _)| observed.ledger(node, &channel.name))
             .collect();

@@ -207,7 +207,11 @@ impl Record {
         let wanted = wanted.unwrap_or(ABSENT);
         let known = match before {
             None => Vec::new(),
-            Some(before) => (before.values.get(&key).cloned()).unwrap_or(vec![ABSENT.to_owned()]),
+            Some(before) => before
+                .values
+                .get(&key)
+                .cloned()
+                .unwrap_or(vec![ABSENT.to_owned()]),
         };
         let has = |digest| known.iter().any(|other| other == digest);
         let origin = match (has(running), has(wanted)) {

@@ -80,7 +80,10 @@ impl Dir {
 
     /// The paths and the result are relative to the work tree.
     fn ls_files(&self, listing: Listing, paths: &[PathBuf]) -> Listed {
-        let Some(tree) = self.work_tree().filter(|_| !paths.is_empty()) else {
+        if paths.is_empty() {
+            return Ok(Vec::new());
+        }
+        let Some(tree) = self.work_tree() else {
             return Ok(Vec::new());
         };
         let options = match listing {

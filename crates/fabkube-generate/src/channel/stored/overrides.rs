@@ -88,7 +88,8 @@ impl OrdererHistory {
         mut later: OrdererStates,
         current: &ConfigGroup,
     ) {
-        let (first, current) = (endpoints(first), endpoints(current));
+        let first = endpoints(first);
+        let current = endpoints(current);
         let addresses = first.keys().chain(later.keys()).chain(current.keys());
         let addresses: BTreeSet<String> = addresses.cloned().collect();
         for address in addresses {

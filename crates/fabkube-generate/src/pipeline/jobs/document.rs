@@ -201,10 +201,11 @@ fn nodes<'a>(network: &'a Network, namespace: &str, objects: &'a [Object]) -> Ve
                 .map(|port| format!("{}:{port}", node.host)),
             joins_by_snapshot: node.join_by == JoinBy::Snapshot && has_snapshots,
             root: OrgRoot::of(network.org(node.id.org())).file,
-            checksum: checksums
-                .get(&node.name)
-                .copied()
-                .filter(|_| node.namespace == namespace),
+            checksum: if node.namespace == namespace {
+                checksums.get(&node.name).copied()
+            } else {
+                None
+            },
         })
         .collect()
 }

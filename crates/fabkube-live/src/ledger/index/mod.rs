@@ -56,7 +56,9 @@ fn integer(number: u64) -> i64 {
 }
 
 fn position(height: Height) -> i64 {
-    (integer(height.block).saturating_mul(BLOCK)).saturating_add(integer(height.index))
+    integer(height.block)
+        .saturating_mul(BLOCK)
+        .saturating_add(integer(height.index))
 }
 
 fn height(position: i64) -> Height {

@@ -64,7 +64,10 @@ impl Planner<'_> {
             .iter()
             .map(|step| self.objection(step, &ids))
             .collect();
-        let is_blocked = (plan.steps.iter().zip(&objections))
+        let is_blocked = plan
+            .steps
+            .iter()
+            .zip(&objections)
             .any(|(step, objection)| objection.is_some() && !step.hazards.is_empty());
         for (step, objection) in plan.steps.iter_mut().zip(objections) {
             // Repairs continue. All other steps need the record, which would note a blocked change.

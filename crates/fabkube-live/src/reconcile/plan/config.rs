@@ -125,7 +125,11 @@ impl<'a> Planner<'a> {
         for key in keys {
             let is_lost = lost.iter().any(|node| is_consenter_of(key, node));
             let running = comparison.running.get(key);
-            let wanted = comparison.wanted.get(key).filter(|_| !is_lost);
+            let wanted = if is_lost {
+                None
+            } else {
+                comparison.wanted.get(key)
+            };
             let [old, new] =
                 [running, wanted].map(|setting| setting.map(|setting| &*setting.digest));
             let Some(origin) = out.record.compare(recorded, key.to_string(), old, new) else {

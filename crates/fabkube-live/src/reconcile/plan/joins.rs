@@ -200,7 +200,11 @@ impl<'a> Planner<'a> {
             let wants_snapshot = peer.join_by == JoinBy::Snapshot
                 && self.desired.version.features().snapshots
                 && view.height > 1;
-            let snapshot = sources.get(&peer.org).filter(|_| wants_snapshot);
+            let snapshot = if wants_snapshot {
+                sources.get(&peer.org)
+            } else {
+                None
+            };
             let mut step = match snapshot {
                 // A peer makes or imports one snapshot at a time.
                 Some(source) => self

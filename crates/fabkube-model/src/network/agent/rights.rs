@@ -176,7 +176,9 @@ fn of_loop(network: &Network, namespace: &str) -> Vec<Rule> {
         .chain(notes(network, names::digests))
         .chain([names::history(&network.name)]);
     let authorities = network.orgs_in(namespace).flat_map(|org| &org.fabric_ca);
-    let stateful = (nodes().map(|node| &node.name)).chain(authorities.map(|ca| &ca.workload.name));
+    let stateful = nodes()
+        .map(|node| &node.name)
+        .chain(authorities.map(|ca| &ca.workload.name));
 
     let mut rules = observe();
     rules.extend([
