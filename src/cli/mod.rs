@@ -1,4 +1,5 @@
-//! The command line. Each command with arguments has a file; `pipeline` does the work.
+//! The command line. Each command with arguments has a file. `fabkube_generate::pipeline` and
+//! `fabkube_live` do the work.
 
 mod backup;
 mod chaincode;

@@ -5,17 +5,16 @@
 //! `protolator/protoext` defines which bytes contain another message.
 
 pub mod block;
-pub mod definition;
-pub mod effects;
-pub mod error;
-mod lenient;
-pub mod signer;
 pub mod common;
 pub mod configtx;
 pub mod configuration;
+pub mod definition;
 mod derive;
+pub mod effects;
+pub mod error;
 mod go_maps;
 pub mod ledger;
+mod lenient;
 pub mod msp;
 pub mod orderer;
 pub mod peer;
@@ -23,6 +22,7 @@ pub mod pem;
 pub mod policies;
 pub mod rpc;
 pub mod schema;
+pub mod signer;
 pub mod smartbft;
 pub mod wire;
 

@@ -1,4 +1,5 @@
-//! Options and errors of the commands that talk to the running network.
+//! What the commands that talk to the running network share: options, errors, signals and the
+//! runtime.
 
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;

@@ -1,4 +1,4 @@
-//! Channel configurations: genesis blocks, config updates and their signatures. `network` defines
+//! Channel configurations: genesis blocks, config updates and their signatures. The model defines
 //! the channels; `crypto` provides the public parts of keys.
 //!
 //! Each module uses only those above it.

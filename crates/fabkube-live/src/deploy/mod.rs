@@ -1,7 +1,7 @@
 //! The order of the work in `plan`, `apply`, `repair` and `backup`.
 //!
-//! A command reads the files once, with [`network`] and [`prepare`]. The functions here get the
-//! result, and reach the person who runs them only through [`User`].
+//! A command reads the files once, with [`fabkube_generate::pipeline::network`] and [`prepare()`].
+//! The functions here get the result, and reach the person who runs them only through [`User`].
 
 mod apply;
 mod backups;

@@ -1,3 +1,5 @@
+//! Tests of the access to files.
+
 use super::testing::{make_dir, write};
 use super::*;
 use crate::fs::testing::plain_path;

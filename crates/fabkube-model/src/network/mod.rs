@@ -1,6 +1,6 @@
 //! The network model: every name, address, port, label, image and setting, decided once. It
-//! contains no secrets and is always valid; only [`resolve`] creates it. `crypto` generates its
-//! keys, `channel` its blocks, and `render` its manifests.
+//! contains no secrets and is always valid; only [`resolve`] creates it. The crate
+//! `fabkube-generate` makes its keys, blocks and manifests.
 
 pub mod agent;
 mod allotted_port;

@@ -1,3 +1,5 @@
+//! Tests of the files that belong to the source of a chaincode.
+
 use super::*;
 use fabkube_model::fs::{self, NamedPath};
 use fabkube_model::yaml::Variants;

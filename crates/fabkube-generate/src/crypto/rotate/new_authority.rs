@@ -1,6 +1,6 @@
 //! Replaces CAs, and the keys of everything that they have issued. The files then have the final
-//! state, and the old one is in folders `renewed-…`. [`crate::crypto::stages`] leads from one to
-//! the other.
+//! state, and the old one is in folders `renewed-…`. `store::ca_rotation` leads from one to the
+//! other.
 //!
 //! The old state is copied first. Everything else is written from that copy while the lock file
 //! has [`CaRotation::unfinished`], so the next run can repeat it after an interruption.

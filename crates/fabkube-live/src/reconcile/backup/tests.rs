@@ -1,3 +1,5 @@
+//! Tests of the decisions of backups and restores.
+
 use super::*;
 use crate::reconcile::plan::tests::Case;
 use crate::reconcile::record::Record;

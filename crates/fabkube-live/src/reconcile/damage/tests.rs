@@ -1,3 +1,5 @@
+//! Tests of how damaged ledgers are found.
+
 use super::*;
 use crate::reconcile::observed::Ledger;
 use crate::reconcile::plan::tests::Case;

@@ -1,3 +1,5 @@
+//! Tests of the JSON of Fabric's messages.
+
 use super::*;
 use serde_json::{Value, json};
 
