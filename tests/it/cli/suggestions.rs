@@ -34,7 +34,7 @@ const LITERAL: &[(&str, &str)] = &[
     // These follow a change to the project's folder.
     ("cli/init.rs", "fabkube chaincode invoke"),
     ("cli/init.rs", "fabkube ui`"),
-    // These say what a command does or has done, and ask nobody to run it.
+    // These describe a command; they do not suggest running it.
     ("bench/limit.rs", "fabkube bench`"),
     ("cli/live/user.rs", "fabkube apply` would"),
     ("input/pivt.rs", ""),
