@@ -39,6 +39,6 @@ mod ledger;
 mod profile;
 mod properties;
 mod render;
-mod schema;
 mod schemas;
+mod values_schema;
 mod ui;
