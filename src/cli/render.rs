@@ -156,16 +156,15 @@ impl Args {
                     project.env_path("values.yaml").display()
                 ));
             }
+            let dir = command::quoted(dir.display());
             next.push(match self.secrets {
                 SecretsArg::Redact => advice!("commit the folder for reviews"),
-                SecretsArg::Only => {
-                    command::kubectl(format!("apply -R -f {}", dir.display())).into()
-                }
+                SecretsArg::Only => command::kubectl(format!("apply -R -f {dir}")).into(),
                 SecretsArg::Omit => advice!(
                     "{}, and apply the Secrets, which `--secrets only` prints",
-                    command::kubectl(format!("apply -k {}", dir.display()))
+                    command::kubectl(format!("apply -k {dir}"))
                 ),
-                _ => command::kubectl(format!("apply -k {}", dir.display())).into(),
+                _ => command::kubectl(format!("apply -k {dir}")).into(),
             });
         }
         Ok(next)

@@ -11,6 +11,8 @@ pub struct Command {
     arguments: String,
     /// The name of the user's option that it must not get.
     omitted: Option<&'static str>,
+    /// Its own value for `--set`.
+    settings: Option<&'static str>,
 }
 
 /// Decides which options a command gets.
@@ -68,6 +70,7 @@ impl Command {
             kind,
             arguments,
             omitted: None,
+            settings: None,
         }
     }
 
@@ -77,15 +80,24 @@ impl Command {
         self
     }
 
+    /// Adds `--set` after the user's options, because the last one wins.
+    pub fn set(mut self, settings: &'static str) -> Self {
+        self.settings = Some(settings);
+        self
+    }
+
     /// The command for a shell.
     pub(crate) fn line(&self, selection: &Selection) -> String {
         let arguments = &self.arguments;
-        let project: String = selection
+        let mut project: String = selection
             .options
             .iter()
             .filter(|option| Some(option.name) != self.omitted)
             .map(ToString::to_string)
             .collect();
+        if let Some(settings) = self.settings {
+            project += &format!(" --set {settings}");
+        }
         let context = match &selection.context {
             Some(name) => format!(" --context {}", quoted(name)),
             None => String::new(),
@@ -94,12 +106,7 @@ impl Command {
             Kind::Offline => format!("fabkube {arguments}{project}"),
             Kind::OnCluster => format!("fabkube {arguments}{context}{project}"),
             Kind::Kubectl => format!("kubectl{context} {arguments}"),
-            Kind::Pipe => {
-                // The last `--set` wins, so the command's own come after the user's.
-                let end = arguments.find(" --set ").unwrap_or(arguments.len());
-                let (start, settings) = arguments.split_at(end);
-                format!("fabkube {start}{project}{settings} | kubectl{context} apply -f -")
-            }
+            Kind::Pipe => format!("fabkube {arguments}{project} | kubectl{context} apply -f -"),
         }
     }
 }
@@ -142,11 +149,12 @@ impl fmt::Display for ProjectOption {
     }
 }
 
-/// A text as one word of a shell.
-pub fn quoted(text: &str) -> String {
+/// A text as one word of a shell. Paths need it, because a pull request can choose their names.
+pub fn quoted(text: impl fmt::Display) -> String {
+    let text = text.to_string();
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=,:@".contains(c);
     if text.chars().all(is_plain) {
-        text.to_owned()
+        text
     } else {
         format!("'{}'", text.replace('\'', r"'\''"))
     }
@@ -165,7 +173,7 @@ mod tests {
             (apply(), "fabkube apply --context d -C 'a b' -n c"),
             (kubectl("get pods"), "kubectl --context d get pods"),
             (
-                pipe("render --set e=f"),
+                pipe("render").set("e=f"),
                 "fabkube render -C 'a b' -n c --set e=f | kubectl --context d apply -f -",
             ),
             (

@@ -56,6 +56,9 @@ pub(in crate::cli) fn report_new_network(project: &Project, saved: &Saved, args:
     report_folder(project, folder);
     args.reporter.line(advice!(
         "note: to go back to the old network, run {}, and undo your edits",
-        command::fabkube(format!("crypto restore {}", folder.display()))
+        command::fabkube(format!(
+            "crypto restore {}",
+            command::quoted(folder.display())
+        ))
     ));
 }

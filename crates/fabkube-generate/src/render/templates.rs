@@ -117,7 +117,10 @@ impl Templates {
             let message = format!("the template folder `{dir}` was not found");
             let help = advice!(
                 "create it with {}",
-                command::fabkube(format!("templates eject --output-dir {dir}"))
+                command::fabkube(format!(
+                    "templates eject --output-dir {}",
+                    command::quoted(&dir)
+                ))
             );
             problems.push(Problem::new(Code::UnusedTemplate, message).help(help));
             return Ok(Self::built_in());

@@ -117,7 +117,10 @@ fn may_run(channel: &Channel, system: &str, store: &Store) -> Problem {
         .at(&channel.place)
         .help(start_again_or(advice!(
             "fetch the genesis block with {}; if the channel is new, run {}",
-            command::on_cluster(format!("channel fetch 0 --channel {name} -o {file}")),
+            command::on_cluster(format!(
+                "channel fetch 0 --channel {name} -o {}",
+                command::quoted(&file)
+            )),
             command::fabkube(format!("channel genesis --replace --channel {name}"))
         )))
 }

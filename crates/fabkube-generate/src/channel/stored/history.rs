@@ -140,7 +140,10 @@ fn lost(channel: &Channel, path: &Path) -> Problem {
     let help = advice!(
         "restore this file from git, or fetch it from the running channel: {}; if it is in \
          another folder, add `--artifacts-dir DIR`",
-        command::on_cluster(format!("channel fetch 0 --channel {name} -o {path}"))
+        command::on_cluster(format!(
+            "channel fetch 0 --channel {name} -o {}",
+            command::quoted(&path)
+        ))
     );
     Problem::new(Code::BlocksElsewhere, message)
         .at(&channel.place)

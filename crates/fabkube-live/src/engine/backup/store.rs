@@ -173,7 +173,7 @@ impl Store {
         // With their Job, the nodes would take transactions that a restore then deletes.
         let help = advice!(
             "a claim can only be read beside the nodes, so start them without their Job: {}",
-            command::pipe("render --set jobs.enabled=false,operator.enabled=false")
+            command::pipe("render").set("jobs.enabled=false,operator.enabled=false")
         );
         let set = super::stateful_set(&cluster, &node.key, help).await?;
         let pod = cluster

@@ -83,7 +83,10 @@ impl Check<'_> {
                     );
                     let help = advice!(
                         "remove it from all MSPs with {}",
-                        command::fabkube(format!("crypto revoke {}", path.display()))
+                        command::fabkube(format!(
+                            "crypto revoke {}",
+                            command::quoted(path.display())
+                        ))
                     );
                     let place = Place::file(&path);
                     return Some(
