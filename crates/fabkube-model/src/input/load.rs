@@ -190,6 +190,10 @@ fn load_network(
     let mut tree = values.below;
     if let Some(found) = found.and_then(|bytes| parse_shown(project, &file, bytes, problems)) {
         let mut found = found.merged(Dialect::V2, problems);
+        if !matches!(found.content, Content::Mapping(_)) {
+            // The overlays below would hide that the file has the wrong type.
+            yaml::read::<NetworkFile>(&found, LENIENT, problems);
+        }
         pivt::take_out(&mut found, problems);
         pivt::warn_of_difference(&tree, &found, problems);
         tree.overlay(found);
@@ -336,7 +340,8 @@ fn parse_shown(
     parse(file, bytes, problems)
 }
 
-/// A pull request can link to any file, and a file that also serves as values may hold passwords.
+/// A pull request can link to any file. Values may hold passwords, so neither the values of this
+/// run are shown, nor the `values.yaml` of another environment.
 fn can_be_shown(project: &Project, file: &Path) -> bool {
     let Some(real) = fs::named::real_unless_linked(&project.named(file)) else {
         return false;
