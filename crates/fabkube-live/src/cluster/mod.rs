@@ -49,7 +49,7 @@ use fabkube_model::advice::Advice;
 use fabkube_model::{advice, command};
 use futures_util::{StreamExt, stream};
 use kube::api::{GetParams, ListParams};
-use kube::client::AuthError;
+use kube::client::{AuthError, RustlsTlsError};
 use kube::config::{KubeConfigOptions, Kubeconfig, KubeconfigError};
 use kube::core::Request;
 use kube::{Client, Config};
@@ -422,6 +422,10 @@ async fn log_in(config: Config) -> Result<Client, Error> {
     let client = tokio::task::spawn_blocking(|| {
         Client::try_from(config).map_err(|error| match &error {
             kube::Error::Auth(error) => login_error(error),
+            kube::Error::RustlsTls(RustlsTlsError::NoValidNativeRootCA(_)) => Error::NoConfig(
+                "it has no `certificate-authority`, and this machine has no root certificates"
+                    .to_owned(),
+            ),
             kube::Error::RustlsTls(error) => Error::Certificate(error.to_string()),
             kube::Error::ProxyProtocolUnsupported { .. }
             | kube::Error::ProxyProtocolDisabled { .. } => Error::NoConfig(
