@@ -288,12 +288,15 @@ pub fn main() -> ExitCode {
     if !matches!(command, Command::Init(_)) {
         project.find_project();
     }
-    if command.is_about_one_network()
-        && let Err(stop) = project.select_environment()
-    {
+    let selected = if command.is_about_one_network() {
+        project.select_environment()
+    } else {
+        Ok(())
+    };
+    project.select_for_advice(context(&matches));
+    if let Err(stop) = selected {
         return ExitCode::from(exit_code(stop.into(), &project.reporter));
     }
-    project.reporter.set_context(context(&matches));
     let level = match command {
         _ if project.messages.verbose => LevelFilter::DEBUG,
         Command::Agent(_) => LevelFilter::INFO,

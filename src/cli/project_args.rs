@@ -116,6 +116,12 @@ impl ProjectArgs {
         self.dir.as_deref().unwrap_or(Path::new("."))
     }
 
+    /// Makes suggested commands select the same project, and this context of the kubeconfig.
+    pub(super) fn select_for_advice(&mut self, context: Option<&str>) {
+        self.reporter = Reporter::new(self.selection(self.environment.as_deref()));
+        self.reporter.set_context(context);
+    }
+
     /// Selects the project that contains the current folder, unless the options name one.
     pub(super) fn find_project(&mut self) {
         if self.dir.is_none() && self.crypto_config.is_empty() && self.configtx.is_none() {
@@ -125,13 +131,11 @@ impl ProjectArgs {
             self.dir = Some(project.dir);
             self.environment = self.environment.take().or(project.environment);
         }
-        self.reporter = Reporter::new(self.selection(self.environment.as_deref()));
     }
 
     /// Checks `-e`, or selects the only environment.
     pub(super) fn select_environment(&mut self) -> Result<(), Stop> {
         self.environment = environments::select_one(self.dir(), self.environment.as_deref())?;
-        self.reporter = Reporter::new(self.selection(self.environment.as_deref()));
         Ok(())
     }
 
