@@ -129,7 +129,7 @@ impl Backups {
             Ok(key)
         })?;
         user.tell(Message::Advice(&advice!(
-            "note: generated `{}`; without it, nobody can read your backups: keep it with {}",
+            "note: generated `{}`; without it, your backups cannot be restored: keep it with {}",
             project.crypto_store().join("backup.key").display(),
             command::fabkube("crypto seal")
         )));

@@ -7,33 +7,43 @@ use crate::guard;
 /// the last. The paths of Fabric's samples have up to 43 between their dots.
 const SUSPICIOUS_LENGTH: usize = 48;
 
-impl Problem {
-    /// Adds the line of its first place, from the text of that file. The caller must know that the
-    /// file is not a values file, and not behind a link.
-    pub fn with_excerpt(mut self, text: &str) -> Self {
-        let number = self.places.first().and_then(Place::line);
-        self.excerpt = number.and_then(|number| safe_line(text, number));
-        self
+/// The text of a file whose lines problems may show.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Source(String);
+
+impl Source {
+    /// `None` if the file could reveal a key. The caller must know that it is not a values file,
+    /// and not behind a link.
+    pub fn new(text: &str) -> Option<Self> {
+        // One line of a key does not look like a key, so the whole file is judged.
+        if text.contains("PRIVATE KEY") || guard::holds_key(text.as_bytes()) {
+            return None;
+        }
+        // For YAML, a single CR also ends a line, so a number would select the wrong text.
+        if text.lines().any(|line| line.contains('\r')) {
+            return None;
+        }
+        Some(Self(text.trim_start_matches('\u{feff}').to_owned()))
+    }
+
+    /// A line, counted from 1, unless it could reveal a key or a password.
+    fn line(&self, number: u32) -> Option<String> {
+        let index = usize::try_from(number).ok()?.checked_sub(1)?;
+        let line = self.0.lines().nth(index)?;
+        if line.trim().is_empty() || may_be_part_of_key(line) || guard::may_hold_password(line) {
+            return None;
+        }
+        Some(line.to_owned())
     }
 }
 
-/// A line, counted from 1, unless it could reveal a key, a password or its neighbours.
-fn safe_line(text: &str, number: u32) -> Option<String> {
-    // One line of a key does not look like a key, so the whole file is judged.
-    if text.contains("PRIVATE KEY") || guard::holds_key(text.as_bytes()) {
-        return None;
+impl Problem {
+    /// Adds the line of its first place, from the text of that file.
+    pub fn with_excerpt(mut self, source: &Source) -> Self {
+        let number = self.places.first().and_then(Place::line);
+        self.excerpt = number.and_then(|number| source.line(number));
+        self
     }
-    // For YAML, a single CR also ends a line, so the number would select the wrong text.
-    if text.lines().any(|line| line.contains('\r')) {
-        return None;
-    }
-
-    let index = usize::try_from(number).ok()?.checked_sub(1)?;
-    let line = text.trim_start_matches('\u{feff}').lines().nth(index)?;
-    if line.trim().is_empty() || may_be_part_of_key(line) || guard::may_hold_password(line) {
-        return None;
-    }
-    Some(line.to_owned())
 }
 
 /// Without its first line, a key cannot be told from other base64.
@@ -45,6 +55,10 @@ fn may_be_part_of_key(line: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn safe_line(text: &str, number: u32) -> Option<String> {
+        Source::new(text)?.line(number)
+    }
 
     #[test]
     fn a_line_is_selected_without_its_neighbours() {

@@ -10,6 +10,7 @@ mod refusal;
 
 pub use alike::alike_msp_ids;
 pub use codes::Code;
+pub use excerpt::Source;
 pub(crate) use near::distance;
 pub use near::{is_almost, near};
 pub use place::Place;
@@ -121,7 +122,7 @@ impl fmt::Display for Problem {
 /// Only the user knows whether the network has run; `remedy` is for the case that it has.
 pub fn start_again_or(remedy: impl Into<Advice>) -> Advice {
     advice!(
-        "if the network has never run, start again: {}, with your usual options\n\
+        "if the network has never run, start again: {}\n\
          to keep the network, {}",
         command::fabkube("render --new-network"),
         remedy.into()
@@ -143,7 +144,7 @@ pub struct Problems {
     list: Vec<Problem>,
     policy: WarningPolicy,
     /// The texts of the files whose lines may be shown, by name.
-    sources: BTreeMap<String, String>,
+    sources: BTreeMap<String, Source>,
 }
 
 impl Problems {
@@ -160,10 +161,12 @@ impl Problems {
     }
 
     /// Lets the problems that are added from now on show their line of this file. See
-    /// [`Problem::with_excerpt`] for the files that are allowed.
+    /// [`Source::new`] for the files that are allowed.
     pub(crate) fn show_lines_of(&mut self, file: &Path, text: &str) {
-        let name = Place::file(file).name().to_owned();
-        self.sources.insert(name, text.to_owned());
+        if let Some(source) = Source::new(text) {
+            let name = Place::file(file).name().to_owned();
+            self.sources.insert(name, source);
+        }
     }
 
     /// Adds a problem, unless it is already there: the same one can be found twice, for example
@@ -179,9 +182,9 @@ impl Problems {
             problem.severity = Severity::Error;
         }
         if let Some(place) = problem.places.first()
-            && let Some(text) = self.sources.get(place.name())
+            && let Some(source) = self.sources.get(place.name())
         {
-            problem = problem.with_excerpt(text);
+            problem = problem.with_excerpt(source);
         }
         if !self.list.contains(&problem) {
             self.list.push(problem);

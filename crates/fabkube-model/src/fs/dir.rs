@@ -189,7 +189,8 @@ impl Dir {
         false
     }
 
-    /// Whether a file is a link, or is reached through one.
+    /// Whether a file is a link, or is reached through one. Those are the files that fabkube
+    /// refuses to write.
     pub fn is_linked(&self, below: &Path) -> bool {
         self.writable(below).is_err()
     }

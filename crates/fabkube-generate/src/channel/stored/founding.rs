@@ -23,8 +23,8 @@ pub(crate) fn check_founder(channel: &Channel, problems: &mut Problems) {
             channel.name
         );
         let help = advice!(
-            "if another company has created the channel, import its file: {}; if nobody has \
-             created it yet, run {} or {}, and send the output of {} to the others",
+            "if another company has created the channel, import its file: {}; if it does not \
+             exist yet, run {} or {}, and send the output of {} to the others",
             command::fabkube("import FILE"),
             command::on_cluster("apply --found"),
             command::fabkube("channel genesis --found"),

@@ -10,7 +10,7 @@ use super::{Object, Origin, Scope, Template, Templates, gitops, metadata, opensh
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::diag::{Code, Problem, Problems, Source, Stop};
 use fabkube_model::memo::Memo;
 use fabkube_model::network::EnvVar;
 use fabkube_model::{advice, command, yaml};
@@ -216,10 +216,9 @@ fn report(error: &Error, template: &Template, templates: &Templates) -> Problem 
     let problem = Problem::new(Code::TemplateFailed, what)
         .at(&place(failed, line).with_columns(columns))
         .help(remedy(error, &reason));
-    if failed.is_linked {
-        problem
-    } else {
-        problem.with_excerpt(&failed.text)
+    match Source::new(&failed.text) {
+        Some(source) if !failed.is_linked => problem.with_excerpt(&source),
+        _ => problem,
     }
 }
 
