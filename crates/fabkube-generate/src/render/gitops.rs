@@ -1,7 +1,6 @@
 //! Annotations that keep Argo CD, Flux and Helm from harming a network. They are added to the output
 //! of all templates, including the user's, before it becomes text.
 
-use super::final_text::Document;
 use super::metadata::annotate;
 use fabkube_model::network::names;
 use fabkube_model::yaml::Value;
@@ -36,13 +35,9 @@ pub(super) fn protect(object: &mut Value, template: &str) {
 }
 
 /// Keeps Flux from changing the text of an object. Call it when the object is complete.
-pub(super) fn keep_variables(document: &mut Document) {
-    if has_variables(&document.fields) || has_variable(&document.final_text) {
-        annotate(
-            &mut document.fields,
-            "kustomize.toolkit.fluxcd.io/substitute",
-            "disabled",
-        );
+pub(super) fn keep_variables(object: &mut Value) {
+    if has_variables(object) {
+        annotate(object, "kustomize.toolkit.fluxcd.io/substitute", "disabled");
     }
 }
 

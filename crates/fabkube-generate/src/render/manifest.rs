@@ -44,7 +44,6 @@ impl Manifest {
             namespace,
             template,
             place,
-
             text: yaml::to_text(value),
         })
     }
@@ -63,21 +62,10 @@ impl Manifest {
     /// Adds the annotation [`names::MANIFEST_CHECKSUM`].
     pub(super) fn add_checksum(&mut self, checksum: &str) {
         let range = self.section("metadata:\n");
-        let metadata = &self.text[range.clone()];
-        // Parsing every object again would be slow, and most have no other annotations.
-        let annotated = if metadata.contains("\n  annotations:") {
-            let mut value = yaml::documents(metadata)
-                .unwrap_or_default()
-                .pop()
-                .unwrap_or_default();
-            super::metadata::annotate(&mut value, names::MANIFEST_CHECKSUM, checksum);
-            yaml::to_text(&value)
-        } else {
-            format!(
-                "{metadata}  annotations:\n    {}: {checksum}\n",
-                names::MANIFEST_CHECKSUM
-            )
-        };
+        let mut documents = yaml::documents(&self.text[range.clone()]).unwrap_or_default();
+        let mut metadata = documents.pop().unwrap_or_default();
+        super::metadata::annotate(&mut metadata, names::MANIFEST_CHECKSUM, checksum);
+        let annotated = yaml::to_text(&metadata);
         self.text = [
             &self.text[..range.start],
             &annotated,
@@ -112,14 +100,9 @@ impl Manifest {
     pub(super) fn append(&mut self, field: &str, entries: Mapping) {
         if !entries.is_empty() {
             let fields = [(field.into(), entries.into())].into_iter().collect();
-            self.append_text(&yaml::to_text(&Value::Mapping(fields)));
+            // Unlike `push_str`, this reserves no spare memory.
+            self.text = [&*self.text, &yaml::to_text(&Value::Mapping(fields))].concat();
         }
-    }
-
-    /// The same for fields in canonical YAML.
-    pub(super) fn append_text(&mut self, fields: &str) {
-        // Unlike `push_str`, this reserves no spare memory.
-        self.text = [&self.text, fields].concat();
     }
 
     /// Canonical YAML, ending with a newline.

@@ -6,7 +6,6 @@ mod ejected;
 mod engine;
 mod external_secrets;
 mod filters;
-mod final_text;
 mod gitops;
 mod manifest;
 mod metadata;

@@ -1,7 +1,6 @@
 //! The objects of a build. Every form of output selects from them, and prints them.
 
 use super::Manifest;
-use super::final_text::Document;
 use super::secret_data::SecretData;
 use super::supplied::Supplied;
 use fabkube_model::diag::Place;
@@ -36,16 +35,12 @@ impl Object {
     /// Creates an object from a rendered document, or returns why it is not an object. See
     /// [`SecretData::take`] for `salt`.
     pub(super) fn new(
-        document: Document,
+        mut fields: Value,
         template: &str,
         place: Place,
         supplied: &Supplied,
         salt: &[u8],
     ) -> Result<Self, String> {
-        let Document {
-            mut fields,
-            final_text,
-        } = document;
         // kubectl would unpack it, but its Secrets would not be recognized here.
         if fields["items"].is_sequence() {
             return Err("it is a list; write each item as a document, after `---`".to_owned());
@@ -64,8 +59,7 @@ impl Object {
             supplied_files = find_supplied(&fields, supplied)?;
         }
 
-        let mut manifest = Manifest::new(&fields, template.to_owned(), place)?;
-        manifest.append_text(&final_text);
+        let manifest = Manifest::new(&fields, template.to_owned(), place)?;
         let digest = Sha256::digest(manifest.text());
         Ok(Self {
             manifest,

@@ -39,7 +39,7 @@ pub use parse::parse;
 pub use read::{Keys, Rules, Typing, Unknown, read, read_again};
 pub use shape::{Shape, shape};
 pub use spanned::{Ordered, Spanned};
-pub use text::{append_entry, to_text};
+pub use text::to_text;
 
 /// A Kubernetes object, or a part of one, as data.
 pub use serde_yaml::{Mapping, Value};

@@ -16,19 +16,6 @@ pub fn to_text(value: &Value) -> String {
     out
 }
 
-/// Appends a line of canonical YAML that begins with `start`, and has `value` at its end. `start`
-/// is indented, and ends with `key:` or with `- `.
-pub fn append_entry(out: &mut String, start: &str, value: &Value) {
-    let key = start.trim_start_matches([' ', '-']);
-    let level = (start.len() - key.len()) / 2;
-    let position = match key {
-        "" => Position::Item(level.saturating_sub(1)),
-        _ => Position::Key(level),
-    };
-    out.push_str(start);
-    write(position, out, value);
-}
-
 fn write(position: Position, out: &mut String, value: &Value) {
     match value {
         Value::Null => position.plain(out, "null"),

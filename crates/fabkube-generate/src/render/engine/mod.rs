@@ -5,8 +5,7 @@
 mod tests;
 
 use super::filters::{canonical, is_none, overlaid, properties, script, write_value};
-use super::final_text::{Document, FinalText};
-use super::{Object, Origin, Scope, Template, Templates, gitops, metadata, openshift, place};
+use super::{Object, Scope, Template, Templates, gitops, metadata, openshift, place};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use fabkube_model::advice::Advice;
@@ -26,8 +25,6 @@ pub(super) struct Engine<'a> {
     templates: &'a Templates,
     /// For the digests of private values in Secrets.
     salt: &'a [u8],
-    /// `None` if the built-in templates may include a file of the user.
-    final_text: Option<FinalText>,
 }
 
 impl<'a> Engine<'a> {
@@ -63,14 +60,10 @@ impl<'a> Engine<'a> {
         environment.add_filter("b64encode", |text: &str| BASE64_STANDARD.encode(text));
         let files = templates.clone();
         environment.set_loader(move |name| Ok(files.get(name).map(|file| file.text.clone())));
-        let has_partials = templates
-            .users()
-            .any(|file| file.is_partial() && !file.is_script());
         Ok(Self {
             environment,
             templates,
             salt,
-            final_text: (!has_partials).then(FinalText::default),
         })
     }
 
@@ -110,7 +103,7 @@ impl<'a> Engine<'a> {
                 return Vec::new();
             }
         };
-        let documents = match self.documents(template, scope, &text) {
+        let documents = match yaml::documents(&text) {
             Ok(documents) => documents,
             Err((line, reason)) => {
                 problems.push(invalid_yaml(template, scope, &text, line, &reason));
@@ -120,11 +113,11 @@ impl<'a> Engine<'a> {
 
         let mut objects = Vec::new();
         for mut document in documents {
-            gitops::protect(&mut document.fields, &template.name);
-            metadata::add_common(&mut document.fields, scope);
+            gitops::protect(&mut document, &template.name);
+            metadata::add_common(&mut document, scope);
             gitops::keep_variables(&mut document);
             if scope.setting("openshift").is_true() {
-                openshift::remove_ids(&mut document.fields);
+                openshift::remove_ids(&mut document);
             }
             match Object::new(
                 document,
@@ -138,33 +131,6 @@ impl<'a> Engine<'a> {
             }
         }
         objects
-    }
-
-    /// Fails like [`yaml::documents`].
-    fn documents(
-        &self,
-        template: &Template,
-        scope: &Scope,
-        output: &str,
-    ) -> Result<Vec<Document>, (u32, String)> {
-        if let Some(final_text) = &self.final_text
-            && !matches!(template.origin, Origin::User(_))
-            && !scope.setting("openshift").is_true()
-            && let Some(document) = final_text.read(&template.name, output)
-        {
-            debug_assert_eq!(
-                Some(yaml::to_text(&document.fields) + &document.final_text),
-                canonical(output).ok()
-            );
-            return Ok(vec![document]);
-        }
-        let parsed = yaml::documents(output)?.into_iter();
-        Ok(parsed
-            .map(|fields| Document {
-                fields,
-                final_text: String::new(),
-            })
-            .collect())
     }
 }
 
