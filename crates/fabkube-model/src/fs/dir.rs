@@ -11,10 +11,11 @@ use std::ffi::OsString;
 use std::fs;
 use std::io::{self, Read};
 use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
 
 /// A confined folder, which need not exist yet. The paths of its methods are relative to it, and
 /// fail with a [`super::Refusal`] if they leave it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct Dir {
     /// As the user has written it, for messages.
     shown: PathBuf,
@@ -23,7 +24,17 @@ pub struct Dir {
     link: Option<PathBuf>,
     /// The real path of the selected project: see [`NamedPath`].
     pub(super) project: Option<PathBuf>,
+    /// See [`Dir::held_open`].
+    handle: Option<Arc<cap_std::fs::Dir>>,
 }
+
+impl PartialEq for Dir {
+    fn eq(&self, other: &Self) -> bool {
+        (&self.shown, &self.real) == (&other.shown, &other.real)
+    }
+}
+
+impl Eq for Dir {}
 
 impl Dir {
     /// A folder that the command line names, or one with a fixed name in the project. It can be
@@ -45,7 +56,18 @@ impl Dir {
             real,
             link,
             project,
+            handle: None,
         })
+    }
+
+    /// The same folder, opened once for all accesses, which halves the opens for its files. One
+    /// without visible content stays closed, because another run may remove it with its lock.
+    pub fn held_open(mut self) -> Self {
+        let names = self.list(Path::new("")).unwrap_or_default();
+        if names.iter().any(|name| !name.starts_with('.')) {
+            self.handle = self.root().ok();
+        }
+        self
     }
 
     /// A folder that a file in this one names. It must be in the same git work tree; without git,
@@ -270,9 +292,13 @@ impl Dir {
         Ok(found)
     }
 
-    /// It is opened for each access, because it may be created or removed meanwhile.
-    fn root(&self) -> io::Result<cap_std::fs::Dir> {
-        cap_std::fs::Dir::open_ambient_dir(&self.real, cap_std::ambient_authority())
+    /// Unless it is held open, each access opens it, because it may be created or removed meanwhile.
+    fn root(&self) -> io::Result<Arc<cap_std::fs::Dir>> {
+        match &self.handle {
+            Some(handle) => Ok(handle.clone()),
+            None => cap_std::fs::Dir::open_ambient_dir(&self.real, cap_std::ambient_authority())
+                .map(Arc::new),
+        }
     }
 
     /// Runs an operation that cap-std confines; `None` if the path does not exist.
@@ -282,7 +308,7 @@ impl Dir {
         below: &Path,
         operation: impl Fn(&cap_std::fs::Dir, &Path) -> io::Result<T>,
     ) -> Result<Option<T>> {
-        let attempt = |below: &Path| operation(&self.root()?, &Path::new(".").join(below));
+        let attempt = |below: &Path| operation(&*self.root()?, &Path::new(".").join(below));
         let result = match attempt(below) {
             Ok(found) => return Ok(Some(found)),
             Err(error) if is_missing(&error) => Err(error),

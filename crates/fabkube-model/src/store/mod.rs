@@ -53,7 +53,7 @@ impl Store {
     /// The store in a folder that the user has named, which may not exist yet. It cannot open
     /// private keys.
     pub fn open(dir: &NamedPath) -> Result<Self, fs::Error> {
-        Ok(Self::new(Dir::named(dir)?))
+        Ok(Self::new(Dir::named(dir)?.held_open()))
     }
 
     /// Like [`Store::open`], for a command that uses or generates private keys.
