@@ -5,7 +5,7 @@ use super::terminal::{self, Text};
 use super::{print, report};
 use clap::ValueEnum;
 use fabkube_generate::pipeline::{self, Options};
-use fabkube_generate::render::Masking;
+use fabkube_generate::render::{Masking, Templates};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::network::{
     Addressing, Channel, Consensus, CreatedBy, ExposedBy, Exposure, HostPort, Kafka, Namespace,
@@ -74,6 +74,7 @@ fn variables(project: &Project, problems: &mut Problems) -> Result<Value, Stop> 
     let builder = fabkube_generate::render::ScopeBuilder::new(
         &generated.network,
         &generated.material,
+        &Templates::built_in(),
         Masking::TypeNames,
     );
     let scopes = builder.map_scopes(&generated.artifacts, &generated.package_ids, |scope| scope);

@@ -59,6 +59,20 @@ impl Template {
 }
 
 impl Templates {
+    /// Whether one ConfigMap can serve several peers. A core.yaml that the user has changed can
+    /// depend on the peer, and an older StatefulSet mounts the ConfigMap with its own name.
+    pub(super) fn let_peers_share_config(&self) -> bool {
+        self.users().all(|own| match own.name.as_str() {
+            "peer/configmap.yaml.j2" | "peer/_core.yaml.j2" => {
+                let built_in = Self::built_in();
+                let original = built_in.get(&own.name);
+                original.is_some_and(|original| original.ejected() == own.text)
+            }
+            "peer/statefulset.yaml.j2" => own.text.contains("config_map.name"),
+            _ => true,
+        })
+    }
+
     /// Adds a warning for each copy whose original has changed since it was ejected.
     pub fn warn_of_outdated(&self, problems: &mut Problems) {
         let built_in = Self::built_in();

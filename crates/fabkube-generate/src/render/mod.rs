@@ -55,7 +55,7 @@ impl<'a> Renderer<'a> {
         templates: &'a Templates,
     ) -> Result<Self, Stop> {
         Ok(Self {
-            scopes: ScopeBuilder::new(network, material, Masking::Digests),
+            scopes: ScopeBuilder::new(network, material, templates, Masking::Digests),
             engine: Engine::new(templates, material.public().salt())?,
         })
     }

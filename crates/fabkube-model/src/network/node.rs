@@ -88,7 +88,11 @@ pub struct Node {
     pub env: Vec<EnvVar>,
     /// The user's additions to core.yaml or orderer.yaml.
     pub config: Value,
-    /// The same and the user's variables, by key.
+    /// Whether values.yaml gives it settings that can make these files differ from those of the
+    /// other nodes of its org.
+    #[serde(skip)]
+    pub has_own_config: bool,
+    /// `config` and the user's variables, by key.
     #[serde(skip)]
     pub overrides: Overrides,
     /// The images that a peer's Docker pulls for chaincodes: `builder`, `golang`, `java`, `node`.
@@ -148,6 +152,7 @@ pub struct NodeSecrets {
 pub struct Paths {
     /// core.yaml or orderer.yaml.
     pub config: &'static str,
+    pub scripts: &'static str,
     pub msp: &'static str,
     pub tls: &'static str,
     /// The system channel's genesis block, as `genesis.block`.
@@ -172,6 +177,7 @@ impl Paths {
     /// `/etc/hyperledger/fabric`.
     pub const STANDARD: Paths = Paths {
         config: "/etc/hyperledger/config",
+        scripts: "/etc/hyperledger/scripts",
         msp: "/etc/hyperledger/msp",
         tls: "/etc/hyperledger/tls",
         genesis: "/etc/hyperledger/genesis",

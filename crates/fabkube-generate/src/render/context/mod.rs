@@ -9,7 +9,7 @@ pub(crate) use jobs::{ConfigMapData, Scripts, config_map_parts};
 
 use super::scope::{Variable, Variables, variable};
 use super::supplied::Supplied;
-use super::{Scope, ScopeKind};
+use super::{Scope, ScopeKind, Templates};
 use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::{self, Material, OrgCerts};
@@ -99,6 +99,8 @@ pub struct ScopeBuilder<'a> {
     pub(super) network: &'a Network,
     material: &'a Material,
     masking: Masking,
+    /// See [`Templates::let_peers_share_config`].
+    peers_share_config: bool,
     /// What the scope that is being built has got so far.
     supplied: Mutex<Supplied>,
     network_variable: Variable,
@@ -108,11 +110,12 @@ pub struct ScopeBuilder<'a> {
 
 impl<'a> ScopeBuilder<'a> {
     /// Its variables never contain a secret value.
-    pub fn new(network: &'a Network, material: &'a Material, masking: Masking) -> Self {
+    pub fn new(network: &'a Network, material: &'a Material, templates: &Templates, masking: Masking) -> Self {
         Self {
             network,
             material,
             masking,
+            peers_share_config: templates.let_peers_share_config(),
             supplied: Mutex::default(),
             network_variable: network_variable(network),
             orgs: network.orgs.par_iter().map(org_variable).collect(),
@@ -379,9 +382,23 @@ impl<'a> ScopeBuilder<'a> {
         if node.role == Role::Peer {
             let overrides = self.address_overrides(node, artifacts, &mut identity);
             variables.push(("address_overrides", variable(overrides)));
+            variables.push(("config_map", variable(self.config_map(node, org))));
         }
         variables.push(("identity", variable(identity)));
         self.workload_scope(kind, node, variables)
+    }
+
+    /// The ConfigMap with a peer's core.yaml. The first peer that uses it renders it.
+    fn config_map(&self, peer: &Node, org: &Org) -> Value {
+        if peer.has_own_config || !self.peers_share_config {
+            return json!({"name": peer.name, "labels": peer.labels, "is_first_use": true});
+        }
+        let first = org.nodes.iter().find(|node| !node.has_own_config);
+        json!({
+            "name": names::peer_config(&org.name),
+            "labels": names::node_labels(&self.network.name, Role::Peer, Some(&org.name)),
+            "is_first_use": first.is_some_and(|first| first.id == peer.id),
+        })
     }
 
     fn is_own_address(&self, address: &str) -> bool {

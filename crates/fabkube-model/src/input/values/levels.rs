@@ -85,6 +85,18 @@ impl Values {
         self.nodes.get(&level, || merged(levels))
     }
 
+    /// Whether a node itself has a setting that reaches core.yaml or the file of its CouchDB. This
+    /// does not depend on other nodes, so an edit of one never moves the others to another ConfigMap.
+    pub fn has_own_config(&self, domain: &str, hostname: &str) -> bool {
+        const SETTINGS: [&str; 5] = ["config", "extraEnv", "hsm", "couchdb.config", "couchdb.logLevel"];
+        let Some(node) = self.of_node(domain, hostname) else {
+            return false;
+        };
+        SETTINGS
+            .iter()
+            .any(|path| path.split('.').try_fold(node, Node::get).is_some())
+    }
+
     /// The settings of a peer's CouchDB.
     pub fn couchdb(&self, domain: &str, hostname: &str) -> CouchDbSettings {
         let node = self

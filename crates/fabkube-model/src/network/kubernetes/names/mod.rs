@@ -52,6 +52,11 @@ pub fn peer_gateway(org: &str) -> String {
     format!("{org}-peer-gateway-svc")
 }
 
+/// The ConfigMap with the core.yaml that an org's peers share.
+pub fn peer_config(org: &str) -> String {
+    format!("{org}-peer-config")
+}
+
 /// The ConfigMap with an org's connection profile.
 pub fn connection_profile(org: &str) -> String {
     format!("{org}-connection-profile")

@@ -84,6 +84,7 @@ impl NodeBuilder<'_> {
             exposure: self.plan.exposures.node(draft.id).cloned(),
             env: configuration.env,
             config: configuration.config,
+            has_own_config: values.has_own_config(&self.org.domain, &draft.hostname),
             overrides: configuration.overrides,
             build_images: configuration.build_images,
             claims: volumes::claims(
