@@ -75,7 +75,7 @@ await() {
 # Most lookups need only one channel, so each gets a file of its own.
 split_document() {
   local channel='' index=0 name
-  cat "$files"/network.json.* | jq --compact-output '(.channels |= map({name})), .channels[]' |
+  jq --compact-output '(.channels |= map({name})), .channels[]' "$files/network.json" |
     split --lines 1 --numeric-suffixes --suffix-length 5 - "$work/line."
   mv "$work/line.00000" "$work/network.json"
   for name in $(get '.channels[].name'); do

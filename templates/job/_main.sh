@@ -51,10 +51,13 @@ set_up() {
 
 # Others may be able to edit the ConfigMaps, so the Job uses only checked copies of their files.
 copy_files() {
+  local part
   rm -rf "$files"
   mkdir "$files"
   cp "$FILES"/* "$files"
   [[ $(checksum "$files") == "$CHECKSUM" ]] || fail "they differ from those of this Job"
+  # One ConfigMap is too small for a large file.
+  for part in "$files"/*.part[0-9][0-9][0-9][0-9]; do cat "$part" >>"${part%.part*}"; done
   split_document
 }
 

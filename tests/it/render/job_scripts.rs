@@ -474,7 +474,7 @@ fn a_job_waits_for_the_lease_and_fails_during_a_restore_with_jq() {
 fn a_job_refuses_edited_files_and_scripts_with_jq() {
     let job = Job::new();
     let manifest = job.render();
-    job.0.replace("files/network.json.0000", "300ms", "1s");
+    job.0.replace("files/network.json", "300ms", "1s");
     assert_contains!(job.run("").wrong().stderr, "differ from those of this Job");
 
     let command = &manifest["spec"]["template"]["spec"]["containers"][0]["command"];

@@ -41,7 +41,7 @@ fn file<'a>(cluster: &'a Cluster, name: &str) -> Option<&'a str> {
 
 /// The text of network.json.
 fn document(cluster: &Cluster) -> Vec<u8> {
-    let name = "network.json.0000";
+    let name = "network.json";
     if let Some(text) = file(cluster, name) {
         return text.into();
     }

@@ -33,26 +33,37 @@ pub fn open(path: &NamedPath) -> Result<Dir, fs::Error> {
     Ok(dir)
 }
 
-/// The object in every file of the folder, by the file's path.
+/// The object in every file of the folder, by the file's path. Each object has its own file: if a
+/// path is taken, also in another case, it gets a number.
 pub fn files(objects: &[Manifest]) -> BTreeMap<PathBuf, &Manifest> {
-    objects
-        .iter()
-        .map(|object| (path(object), object))
-        .collect()
+    let mut files = BTreeMap::new();
+    let mut taken = BTreeSet::new();
+    for object in objects {
+        let mut number = 1;
+        while !taken.insert(fs::slashed(&path(object, number)).to_lowercase()) {
+            number += 1;
+        }
+        files.insert(path(object, number), object);
+    }
+    files
 }
 
 /// The prefix `00-` makes `kubectl` apply cluster-wide objects first, because namespaces are among
 /// them.
-fn path(object: &Manifest) -> PathBuf {
+fn path(object: &Manifest, number: usize) -> PathBuf {
     let kind = object.kind.to_lowercase();
     // Each Job replaces the one before, so its file lacks the digest at the end of its name.
     let name = match object.name.rsplit_once('-') {
         Some((name, _)) if object.template == "job/job.yaml.j2" => name,
         _ => &object.name,
     };
+    let file = match number {
+        1 => format!("{name}.{kind}.yaml"),
+        _ => format!("{name}.{number}.{kind}.yaml"),
+    };
     match &object.namespace {
-        Some(namespace) => Path::new(namespace).join(format!("{name}.{kind}.yaml")),
-        None => PathBuf::from(format!("00-{name}.{kind}.yaml")),
+        Some(namespace) => Path::new(namespace).join(file),
+        None => PathBuf::from(format!("00-{file}")),
     }
 }
 
@@ -145,11 +156,7 @@ pub(super) fn kustomization(
         return Ok(None);
     }
 
-    let paths: BTreeSet<_> = objects
-        .iter()
-        .map(path)
-        .map(|path| fs::slashed(&path))
-        .collect();
+    let paths: BTreeSet<_> = files(objects).keys().map(|path| fs::slashed(path)).collect();
     let mut resources = String::new();
     for path in paths {
         resources.push_str(&format!("- {}\n", json!(path)));

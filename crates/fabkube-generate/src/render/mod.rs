@@ -20,7 +20,7 @@ mod secret_data;
 mod supplied;
 mod templates;
 
-pub(crate) use context::{ConfigMapData, Descriptions, Scripts, config_map_parts};
+pub(crate) use context::{ConfigMapData, Descriptions, PART_SIZE, Scripts, config_map_parts};
 pub use context::{Masking, ScopeBuilder};
 pub use external_secrets::secret_store_entry;
 pub use manifest::Manifest;

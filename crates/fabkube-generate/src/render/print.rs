@@ -8,9 +8,9 @@ use fabkube_model::network::Network;
 use fabkube_model::{advice, command};
 use rayon::prelude::*;
 
-/// `kubectl apply` can fail above this size, because it stores a copy in an annotation of at most
-/// 256 KiB.
-const NOTED_SIZE: usize = 180 * 1024;
+/// `kubectl apply` stores a copy of an object in an annotation, as JSON. All annotations together
+/// can have this size.
+const LARGEST_COPY: usize = 256 * 1024;
 /// Kubernetes refuses larger objects (etcd's request limit is 1.5 MiB, the data of a ConfigMap or
 /// Secret 1 MiB).
 const LARGEST_SIZE: usize = 1024 * 1024;
@@ -93,10 +93,21 @@ fn for_cluster(object: Object, secrets: SecretsMode) -> Result<Manifest, Problem
     Ok(manifest)
 }
 
+/// `size` is that of its YAML.
+fn fits_into_annotation(object: &Object, size: usize) -> bool {
+    // Escapes make JSON at most twice as large, so most objects need not be parsed.
+    if size <= LARGEST_COPY / 2 {
+        return true;
+    }
+    let json = serde_json::to_vec(&object.manifest.value()).unwrap_or_default();
+    // The other annotations, and the keys of a Secret, need some room too.
+    json.len() + object.secret_data.size + 1024 <= LARGEST_COPY
+}
+
 fn check_sizes(objects: &[Object], problems: &mut Problems) {
     for object in objects {
         let size = object.manifest.text().len() + object.secret_data.size;
-        if size <= NOTED_SIZE {
+        if size <= LARGEST_SIZE && fits_into_annotation(object, size) {
             continue;
         }
         let Manifest {
@@ -115,7 +126,7 @@ fn check_sizes(objects: &[Object], problems: &mut Problems) {
             };
             Problem::new(Code::ObjectTooLarge, message).help(help)
         } else {
-            let message = format!("{fact}, so a plain `kubectl apply` may refuse it");
+            let message = format!("{fact}, so a plain `kubectl apply` refuses it");
             let help = advice!(
                 "use {}, which accepts larger objects",
                 command::kubectl("apply --server-side")

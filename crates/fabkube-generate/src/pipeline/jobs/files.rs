@@ -6,7 +6,7 @@ use super::{JobRenderer, chaincodes, document};
 use crate::crypto::{KeyKind, MspFolder};
 use crate::pipeline::Generated;
 use crate::pipeline::bundle::BundleContent;
-use crate::render::{ConfigMapData, Object, Scripts, Templates, config_map_parts};
+use crate::render::{ConfigMapData, Object, PART_SIZE, Scripts, Templates, config_map_parts};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::diag::{Place, Problem, Problems, Stop};
 use fabkube_model::guard;
@@ -108,11 +108,13 @@ impl<'a> ScriptFiles<'a> {
             }
         }
         maps.insert(format!("{}-network", job.account), self.common.clone());
-        let text = serde_json::to_string(&document).unwrap_or_default();
-        for (index, part) in config_map_parts(&text).into_iter().enumerate() {
-            let file = (format!("network.json.{index:04}"), part.into());
-            maps.insert(format!("{}-document-{index}", job.account), [file].into());
-        }
+        let text = serde_json::to_vec(&document).unwrap_or_default();
+        let file = ("network.json".to_owned(), text);
+        maps.insert(format!("{}-document", job.account), [file].into());
+        let maps: BTreeMap<_, _> = maps
+            .into_iter()
+            .flat_map(|(name, files)| in_parts(&name, files))
+            .collect();
 
         Scripts {
             code: self
@@ -173,6 +175,38 @@ fn code(templates: &Templates) -> Files {
         }
     }
     all
+}
+
+/// Spreads files over ConfigMaps that `kubectl apply` accepts, called `name`, `name.2` and so on. A
+/// large file is cut into `FILE.part0000` and so on, which the scripts join again.
+fn in_parts(name: &str, files: Files) -> BTreeMap<String, Files> {
+    let mut pieces = Vec::new();
+    for (file, content) in files {
+        if content.len() <= PART_SIZE {
+            pieces.push((file, content));
+            continue;
+        }
+        let parts: Vec<&[u8]> = match str::from_utf8(&content) {
+            Ok(text) => config_map_parts(text).into_iter().map(str::as_bytes).collect(),
+            Err(_) => content.chunks(PART_SIZE).collect(),
+        };
+        for (index, part) in parts.into_iter().enumerate() {
+            pieces.push((format!("{file}.part{index:04}"), part.to_vec()));
+        }
+    }
+
+    let mut maps = BTreeMap::<String, Files>::new();
+    let mut current = name.to_owned();
+    let mut size = 0;
+    for (file, content) in pieces {
+        size += content.len();
+        if size > PART_SIZE {
+            current = format!("{name}.{}", maps.len() + 1);
+            size = content.len();
+        }
+        maps.entry(current.clone()).or_default().insert(file, content);
+    }
+    maps
 }
 
 /// What `sha256sum * | sort | sha256sum` prints in a folder with these files.

@@ -9,8 +9,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// The most bytes of a text in one ConfigMap. `kubectl apply` copies it into an annotation.
-const PART_SIZE: usize = 100 * 1024;
+/// The most bytes of files in one ConfigMap. `kubectl apply` copies it into an annotation.
+pub(crate) const PART_SIZE: usize = 100 * 1024;
 
 /// The scripts of a Job, and what they read.
 #[derive(Clone, Debug, Default, Serialize)]

@@ -5,7 +5,7 @@ mod jobs;
 mod orgs;
 mod secrets;
 
-pub(crate) use jobs::{ConfigMapData, Scripts, config_map_parts};
+pub(crate) use jobs::{ConfigMapData, PART_SIZE, Scripts, config_map_parts};
 
 use super::scope::{Variable, Variables, variable};
 use super::supplied::Supplied;
