@@ -7,7 +7,7 @@ use crate::channel::{ChannelBlock, first_block};
 use crate::desired;
 use crate::render::Descriptions;
 use fabkube_model::diag::Stop;
-use fabkube_model::network::{Defined, Endorsement, Network, defined, names};
+use fabkube_model::network::{Defined, Endorsement, Network, Role, defined, names};
 use fabkube_model::yaml::{self, Mapping, Value};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
@@ -82,7 +82,16 @@ impl BundleContent {
     }
 
     fn channel(&self, channel: &desired::Channel, block: Option<&ChannelBlock>) -> Mapping {
-        let members = self.desired.members(channel);
+        // All peers of an org join together, so a new one changes nothing here.
+        let mut members: Vec<_> = self
+            .desired
+            .members(channel)
+            .map(|node| match node.role {
+                Role::Orderer => node.common_name.clone(),
+                Role::Peer => format!("the peers of {}", node.msp_id),
+            })
+            .collect();
+        members.dedup();
         map([
             (
                 "FirstBlock",
@@ -90,10 +99,7 @@ impl BundleContent {
                     .map_or("created by the orderers", |block| &block.sha256)
                     .into(),
             ),
-            (
-                "JoinedBy",
-                members.map(|node| node.common_name.as_str()).collect(),
-            ),
+            ("JoinedBy", members.into()),
             (
                 "Channel",
                 self.payload.configs[&channel.name].in_words().into(),

@@ -15,6 +15,7 @@ mod openshift;
 mod overlay;
 mod print;
 mod redact;
+mod repeats;
 mod scope;
 mod secret_data;
 mod supplied;

@@ -1,9 +1,9 @@
 //! The objects of a build. Every form of output selects from them, and prints them.
 
-use super::Manifest;
+use super::repeats::Repeats;
+use super::{Manifest, Origin, Template, place};
 use super::secret_data::SecretData;
 use super::supplied::Supplied;
-use fabkube_model::diag::Place;
 use fabkube_model::yaml::Value;
 use sha2::{Digest, Sha256};
 
@@ -19,6 +19,7 @@ pub(crate) struct Object {
     pub(super) secret_data: SecretData,
     /// The keys of a ConfigMap whose values fabkube has supplied, such as the files of a Job.
     pub(super) supplied_files: Vec<String>,
+    pub(super) repeats: Repeats,
 }
 
 /// The fields of a ConfigMap with its files.
@@ -36,8 +37,7 @@ impl Object {
     /// [`SecretData::take`] for `salt`.
     pub(super) fn new(
         mut fields: Value,
-        template: &str,
-        place: Place,
+        template: &Template,
         supplied: &Supplied,
         salt: &[u8],
     ) -> Result<Self, String> {
@@ -59,7 +59,13 @@ impl Object {
             supplied_files = find_supplied(&fields, supplied)?;
         }
 
-        let manifest = Manifest::new(&fields, template.to_owned(), place)?;
+        let manifest = Manifest::new(&fields, template.name.clone(), place(template, 0))?;
+        let mut repeats = supplied.repeats.of_object(&manifest.kind, manifest.text());
+        // Templates compute this one, so it could be anything in one of the user.
+        if let Origin::BuiltIn(_) = template.origin {
+            let annotations = &fields["spec"]["template"]["metadata"]["annotations"];
+            repeats.add_digest(annotations["checksum/config"].as_str().unwrap_or_default());
+        }
         let digest = Sha256::digest(manifest.text());
         Ok(Self {
             manifest,
@@ -67,6 +73,7 @@ impl Object {
             is_for_jobs: false,
             secret_data,
             supplied_files,
+            repeats,
         })
     }
 }

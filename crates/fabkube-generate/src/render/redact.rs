@@ -1,6 +1,7 @@
 //! Manifests for reviewers. Values that Kubernetes expects in base64 become text, so it refuses
 //! these objects.
 
+use super::repeats::REPEATED;
 use super::{Manifest, Object, REDACTED};
 use crate::crypto;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -15,7 +16,8 @@ pub(super) struct Redactor(Memo<String, String>);
 
 impl Redactor {
     /// Hides the private values of a Secret. Of what fabkube has supplied, it shows certificates
-    /// in words and binary files by their digests. All other output of templates stays.
+    /// in words and binary files by their digests, and leaves out what other manifests show. All
+    /// other output of templates stays.
     pub(super) fn redact(&self, object: Object) -> Manifest {
         let mut manifest = object.manifest;
         object.secret_data.redact(&mut manifest, |encoded| {
@@ -23,6 +25,9 @@ impl Redactor {
         });
         if !object.supplied_files.is_empty() {
             manifest.edit(|config_map| shorten_files(config_map, &object.supplied_files));
+        }
+        if !object.repeats.is_empty() {
+            manifest.edit(|fields| object.repeats.leave_out(fields));
         }
         manifest
     }
@@ -42,7 +47,7 @@ fn shorten_files(config_map: &mut Value, supplied: &[String]) {
     let mut binary = take("binaryData");
     for key in supplied {
         if text.shift_remove(key).is_some() {
-            binary.insert(key.as_str().into(), "(repeats the other manifests)".into());
+            binary.insert(key.as_str().into(), REPEATED.into());
         } else if let Some(Value::String(encoded)) = binary.get_mut(key) {
             *encoded = describe(encoded);
         }

@@ -2,6 +2,7 @@
 //! recognize these in their output: public files, and placeholders for keys and passwords.
 
 use super::REDACTED;
+use super::repeats::Repeats;
 use crate::crypto::Secret;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::yaml::{self, Value};
@@ -21,6 +22,7 @@ pub(super) struct Supplied {
     public_entries: BTreeMap<String, Vec<String>>,
     /// By placeholder; `None` if the private key is not here.
     secrets: BTreeMap<String, Option<Zeroizing<String>>>,
+    pub repeats: Repeats,
 }
 
 impl Supplied {

@@ -66,7 +66,9 @@ impl JobRenderer<'_> {
         let Self { renderer, .. } = self;
         let network = &self.generated.network;
         let mut objects = renderer.scope(of_agent, problems);
-        // The second call reports the same problems.
+        // The draft's name has the same form, so that the same patches match it. The second call
+        // reports the same problems.
+        job.workload.name = names::job(&network.name, "job", &"0".repeat(10));
         let draft = renderer
             .scopes
             .job(&job, of_agent, &scripts.without_contents());

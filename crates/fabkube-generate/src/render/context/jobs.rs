@@ -74,6 +74,10 @@ impl ScopeBuilder<'_> {
             parts.push(json!({"name": name, "text": text}));
             self.supplied().add_entry("files.json", text);
         }
+        self.supplied().repeats.add_digest(checksum);
+        for rule in agent.grants.iter().flat_map(|grant| &grant.rules) {
+            self.supplied().repeats.add_list(rule.names_for_nodes());
+        }
         let admins: Vec<_> = agent
             .admins
             .iter()
@@ -100,8 +104,27 @@ impl ScopeBuilder<'_> {
                 self.supplied().add_entry(name, content);
             }
         }
+        let files = scripts.config_maps.keys();
+        let files: Vec<_> = files.map(|name| json!({"configMap": {"name": name}})).collect();
+        let certificates: Vec<_> = scripts
+            .certificates
+            .iter()
+            .map(|(name, key)| json!({"secret": {"name": name, "items": [{"key": key, "path": name}]}}))
+            .collect();
+
+        let mut repeats = of_agent.supplied.repeats.clone();
+        repeats.add_digest(agent.workload.name.rsplit('-').next().unwrap_or_default());
+        repeats.add_digest(&scripts.checksum);
+        repeats.add_list(&files);
+        repeats.add_list(&certificates);
+        self.supplied().repeats = repeats;
+
         let mut own: Vec<_> = of_agent.variables.clone().into_iter().collect();
-        own.extend([("agent", variable(agent)), ("scripts", variable(scripts))]);
+        own.extend([
+            ("agent", variable(agent)),
+            ("scripts", variable(scripts)),
+            ("sources", variable(json!({"files": files, "certificates": certificates}))),
+        ]);
         self.workload_scope(ScopeKind::Job, &agent.workload, own)
     }
 

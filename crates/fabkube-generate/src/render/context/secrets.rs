@@ -77,7 +77,11 @@ impl ScopeBuilder<'_> {
     pub(super) fn checksum<T: AsRef<[u8]>>(&self, parts: impl IntoIterator<Item = T>) -> String {
         match self.masking {
             Masking::TypeNames => "<checksum>".to_owned(),
-            Masking::Digests => checksum(parts),
+            Masking::Digests => {
+                let digest = checksum(parts);
+                self.supplied().repeats.add_digest(&digest);
+                digest
+            }
         }
     }
 

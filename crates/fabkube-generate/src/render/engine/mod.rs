@@ -119,13 +119,7 @@ impl<'a> Engine<'a> {
             if scope.setting("openshift").is_true() {
                 openshift::remove_ids(&mut document);
             }
-            match Object::new(
-                document,
-                &template.name,
-                place(template, 0),
-                &scope.supplied,
-                self.salt,
-            ) {
+            match Object::new(document, template, &scope.supplied, self.salt) {
                 Ok(object) => objects.push(object),
                 Err(reason) => problems.push(not_an_object(template, scope, &reason)),
             }

@@ -25,6 +25,8 @@ pub struct Rule {
     #[serde(skip_serializing_if = "Option::is_none")]
     resource_names: Option<Vec<String>>,
     verbs: Vec<&'static str>,
+    #[serde(skip)]
+    is_for_nodes: bool,
 }
 
 impl Rule {
@@ -35,6 +37,7 @@ impl Rule {
             resources: resources.split(' ').collect(),
             resource_names: None,
             verbs: verbs.split(' ').collect(),
+            is_for_nodes: false,
         }
     }
 
@@ -42,6 +45,22 @@ impl Rule {
         Self {
             resource_names: Some(names.into_iter().collect()),
             ..self
+        }
+    }
+
+    /// Like [`Self::only`], for objects of each node in the namespace.
+    fn only_of_nodes(self, names: impl IntoIterator<Item = String>) -> Self {
+        Self {
+            is_for_nodes: true,
+            ..self.only(names)
+        }
+    }
+
+    /// The names of its objects if they follow from the list of nodes, and otherwise none.
+    pub fn names_for_nodes(&self) -> &[String] {
+        match &self.resource_names {
+            Some(names) if self.is_for_nodes => names,
+            _ => &[],
         }
     }
 }
@@ -98,10 +117,10 @@ pub(super) fn of_agent(network: &Network, agent: &Agent) -> Vec<Grant> {
     };
     let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
     rules.extend([
-        Rule::new("", "pods", "delete").only(nodes().map(|node| format!("{}-0", node.name))),
+        Rule::new("", "pods", "delete").only_of_nodes(nodes().map(|node| format!("{}-0", node.name))),
         // An annotation says whose ledgers a volume has.
         Rule::new("", "persistentvolumeclaims", "patch")
-            .only(nodes().map(|node| format!("data-{}-0", node.name))),
+            .only_of_nodes(nodes().map(|node| format!("data-{}-0", node.name))),
         // The names of earlier Jobs are unknown, and a Role cannot select by label.
         Rule::new("batch", "jobs", "list delete"),
     ]);
@@ -182,10 +201,10 @@ fn of_loop(network: &Network, namespace: &str) -> Vec<Rule> {
 
     let mut rules = observe();
     rules.extend([
-        Rule::new("", "secrets", "get").only(roots(network.orgs_in(namespace)).chain(of_nodes)),
+        Rule::new("", "secrets", "get").only_of_nodes(roots(network.orgs_in(namespace)).chain(of_nodes)),
         Rule::new("", "configmaps", "create patch").only(records),
         // Restarts the nodes that an interrupted backup has stopped.
-        Rule::new("apps", "statefulsets/scale", "patch").only(stateful.cloned()),
+        Rule::new("apps", "statefulsets/scale", "patch").only_of_nodes(stateful.cloned()),
     ]);
     rules
 }
