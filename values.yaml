@@ -156,7 +156,7 @@ peer:
       # Its `host:port` (UDP). Metric names start with the node's name.
       address: ""
   # The database for the world state: `couchdb` (in the peer's pod), `leveldb` (embedded in the peer, no rich queries) or `external`
-  # (your own CouchDB, see `couchdb.external`). Cannot be changed once the peer runs.
+  # (your own CouchDB, see `couchdb.external`). To change it for a running peer, see `fabkube explain settings`.
   stateDatabase: couchdb
   # How `fabkube apply` joins a new or empty peer to a channel. `genesis`: it fetches all blocks. `snapshot`: it copies the state of another
   # peer of its organization, if there is one, and has no older blocks (Fabric 2.3 or later).

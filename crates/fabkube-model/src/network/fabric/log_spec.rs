@@ -1,7 +1,41 @@
-//! Reads Fabric's logging specification, such as `info:gossip=debug`, to find out whether passwords
-//! are logged. Fabric's programs report an invalid specification themselves and stop.
+//! Reads Fabric's logging specification, such as `info:gossip=debug`, to find out whether it is
+//! valid, and whether passwords are logged.
 
+use crate::diag::{Code, Place, Problems};
 use crate::network::FabricVersion;
+
+/// The environment variable with the specification.
+pub(crate) const VARIABLE: &str = "FABRIC_LOGGING_SPEC";
+
+/// Fabric knows these in lower and in upper case (flogging's `levels.go`).
+const LEVELS: [&str; 11] = [
+    "payload", "debug", "info", "notice", "warn", "warning", "error", "critical", "dpanic", "panic", "fatal",
+];
+
+/// Reports a specification with which Fabric's programs panic when they start (flogging's
+/// `loggerlevels.go`, ActivateSpec).
+pub(crate) fn check(spec: &str, place: &Place, problems: &mut Problems) {
+    for part in spec.split(':').filter(|part| !part.is_empty()) {
+        let (loggers, level) = part.split_once('=').unwrap_or(("all", part));
+        let is_level = |known: &&str| level == *known || level == known.to_uppercase();
+        let message = if !LEVELS.iter().any(is_level) {
+            format!("unknown log level `{level}`")
+        } else if !loggers.split(',').all(is_logger) {
+            format!("invalid names of loggers `{loggers}`")
+        } else {
+            continue;
+        };
+        let help = "write `debug`, `info`, `warning`, `error` or `fatal`; single loggers can follow, \
+                    as in `info:gossip,msp=debug`";
+        problems.report_at(Code::InvalidSetting, place, message, help);
+    }
+}
+
+fn is_logger(name: &str) -> bool {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "_#-".contains(c);
+    let mut words = name.strip_suffix('.').unwrap_or(name).split('.');
+    words.all(|word| !word.is_empty() && word.chars().all(is_allowed))
+}
 
 /// Whether a logger prints messages of the level `debug`, by its own level or the default one
 /// (flogging's `loggerlevels.go`).

@@ -5,3 +5,4 @@ pub(super) mod image_reference;
 pub mod names;
 pub(crate) mod pod_security;
 pub(super) mod quantity;
+pub(crate) mod structures;

@@ -6,11 +6,13 @@ use crate::diag::{Code, Place, Problem, Problems, Severity, Stop};
 use crate::input::Inputs;
 use crate::input::values::{Values, is_default};
 use crate::lock::Lock;
+use crate::network::fabric::log_spec;
+use crate::network::kubernetes::structures;
 use crate::network::resolve::others::OtherNodes;
 use crate::network::resolve::wanted::{self, WantedChannels};
 use crate::network::{Addressing, FabricVersion, Period, Stage, Tls, addresses, names};
 use crate::project::AddressForm;
-use crate::yaml::Spanned;
+use crate::yaml::{FreeMap, Spanned};
 use std::cell::RefCell;
 use time::Duration;
 
@@ -103,6 +105,16 @@ impl<'a> Context<'a> {
     /// Adds a problem that several things can have: see [`Problems::push_listed`].
     pub(crate) fn report_listed(&self, problem: Problem, thing: &str) {
         self.problems.borrow_mut().push_listed(problem, thing);
+    }
+
+    /// Reports mistakes in one of Kubernetes' structures, such as a `Container`.
+    pub(crate) fn check_structure(&self, structure: &str, entries: &FreeMap) {
+        structures::check(&mut self.problems.borrow_mut(), structure, entries);
+    }
+
+    /// Reports a logging specification with which Fabric's programs do not start.
+    pub(crate) fn check_log_spec(&self, spec: &Spanned<String>) {
+        log_spec::check(spec, &spec.place, &mut self.problems.borrow_mut());
     }
 
     /// The full DNS name of a Service.

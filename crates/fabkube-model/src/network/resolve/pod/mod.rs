@@ -8,7 +8,6 @@ pub(super) mod own;
 mod references;
 pub(super) mod pod_security;
 pub(super) mod settings;
-pub(super) mod structures;
 
 use crate::diag::Code;
 use crate::input::choices::PodAntiAffinity;
@@ -143,9 +142,9 @@ fn pod(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) -> Pod {
 
 /// Reports misspelt fields and wrong types in structures that are passed on.
 fn check_fields(cx: &Context<'_>, settings: &NodeSettings) {
-    structures::check(cx, "Affinity", &settings.affinity);
-    structures::check(cx, "PodSecurityContext", &settings.pod_security_context);
-    structures::check(cx, "SecurityContext", &settings.security_context);
+    cx.check_structure("Affinity", &settings.affinity);
+    cx.check_structure("PodSecurityContext", &settings.pod_security_context);
+    cx.check_structure("SecurityContext", &settings.security_context);
     let lists = [
         ("Container", &settings.extra_init_containers),
         ("Container", &settings.extra_containers),
@@ -158,7 +157,7 @@ fn check_fields(cx: &Context<'_>, settings: &NodeSettings) {
     ];
     for (structure, list) in lists {
         for entries in list {
-            structures::check(cx, structure, entries);
+            cx.check_structure(structure, entries);
         }
     }
 }
@@ -243,7 +242,7 @@ pub(super) fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], base: &[EnvVa
             cx.report_at(Code::ManagedSetting, &name.place, message, remedy);
         }
         if let Some(from) = value_from {
-            structures::check(cx, "EnvVarSource", from);
+            cx.check_structure("EnvVarSource", from);
         }
         env.push(EnvVar {
             name: name.value.clone(),

@@ -6,7 +6,7 @@ use crate::input::choices::PullPolicy;
 use crate::input::given;
 use crate::input::values::{ImageSettings, ResourceSettings, StorageSettings, TolerationSettings};
 use crate::network::fabric::versions;
-use crate::network::kubernetes::image_reference;
+use crate::network::kubernetes::{image_reference, structures};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod;
 use crate::network::{
@@ -240,6 +240,9 @@ pub(crate) fn storage(cx: &Context<'_>, settings: &StorageSettings) -> Storage {
 
 /// Requests and limits.
 pub(crate) fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resources {
+    for (name, amount) in settings.requests.iter().chain(settings.limits.iter()) {
+        structures::check_quantity(name, amount, &mut cx.problems.borrow_mut());
+    }
     // Requests and limits can come from different levels. The last entry for a resource wins.
     let requests: BTreeMap<_, _> = settings
         .requests

@@ -21,6 +21,7 @@ pub(crate) fn cli(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft) -> Option<C
     if !own.enabled.value {
         return None;
     }
+    cx.check_log_spec(&own.log_spec);
     let name = names::cli(&org.name);
     org.check_name_of(cx, "CLI pod", &name, names::STATEFUL_SET_LIMIT);
     let labels = names::labels(&cx.network, "fabric-cli", "cli", Some(&org.name));

@@ -45,6 +45,7 @@ impl NodeBuilder<'_> {
     ) -> Node {
         let values = &self.cx.inputs.values;
         let mut settings = values.node(draft.role.as_str(), &self.org.domain, &draft.hostname);
+        self.cx.check_log_spec(&settings.log_spec);
         let hsm = hsm::env(self.cx, &settings.hsm, draft.role);
         if !hsm.is_empty() {
             settings.log_spec.value = hsm::log_spec(&settings.log_spec, draft.role);

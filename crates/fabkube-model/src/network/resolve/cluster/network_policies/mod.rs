@@ -4,7 +4,6 @@ use crate::diag::Code;
 use crate::input::given;
 use crate::input::values::NetworkPolicySettings;
 use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::structures;
 use crate::network::{
     ChaincodeRuntime, DockerHost, DockerServer, FabricCa, Ingress, Kafka, Labels, Listener,
     Namespace, NetworkPolicy, Node, Org, PodSource, Port, Role, Sources, Workload, agent, names,
@@ -24,7 +23,7 @@ pub(crate) fn check(cx: &Context<'_>) {
     } = &cx.inputs.values.settings.network_policies;
     for sources in [clients, monitoring, admins, chaincodes, consenters] {
         for source in sources {
-            structures::check(cx, "NetworkPolicyPeer", source);
+            cx.check_structure("NetworkPolicyPeer", source);
         }
     }
 }

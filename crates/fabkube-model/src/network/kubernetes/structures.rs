@@ -1,34 +1,41 @@
-//! Finds misspelt fields and wrong types in Kubernetes' own structures, to report them with their
+//! Finds misspelt fields, wrong types and invalid quantities in Kubernetes' own structures, to report them with their
 //! line. The cluster checks everything else.
 
-use crate::diag::{Code, near};
-use crate::network::resolve::context::Context;
+use super::quantity::quantity;
+use crate::diag::{Code, Problems, near};
+use crate::network::fabric::log_spec;
 use crate::yaml::{Free, FreeMap, Spanned};
 
 const STRUCTURES: &str = include_str!("structures.txt");
 const BRACKETS: [char; 4] = ['[', ']', '{', '}'];
 
 /// Reports misspelt fields and wrong types in a structure and in its nested structures.
-pub(crate) fn check(cx: &Context<'_>, structure: &str, entries: &FreeMap) {
+pub(crate) fn check(problems: &mut Problems, structure: &str, entries: &FreeMap) {
     if entries.is_empty() {
         return;
+    }
+    if structure == "EnvVar"
+        && entries.get("name").and_then(|name| name.text()) == Some(log_spec::VARIABLE)
+        && let Some(value) = entries.get("value")
+    {
+        log_spec::check(value.text().unwrap_or_default(), &value.place, problems);
     }
     let fields = fields(structure);
     let names: Vec<&str> = fields.iter().map(|field| field.name).collect();
 
     for (key, value) in entries.iter() {
         if let Some(field) = fields.iter().find(|field| field.name == key.value) {
-            check_value(cx, key, field.kind, value);
+            check_value(problems, key, field.kind, value);
         } else if let Some(meant) = near(key, &names) {
             let message = format!("unknown field `{key}` in `{structure}`");
             let help = format!("did you mean `{meant}`?");
-            cx.report_at(Code::UnknownKey, &key.place, message, help);
+            problems.report_at(Code::UnknownKey, &key.place, message, help);
         }
     }
 }
 
 /// `kind` is a type as structures.txt writes it.
-fn check_value(cx: &Context<'_>, key: &str, kind: &str, value: &Spanned<Free>) {
+fn check_value(problems: &mut Problems, key: &str, kind: &str, value: &Spanned<Free>) {
     let inner = kind.trim_matches(BRACKETS);
     match (kind, &value.value) {
         ("any", _)
@@ -37,23 +44,39 @@ fn check_value(cx: &Context<'_>, key: &str, kind: &str, value: &Spanned<Free>) {
         | ("int" | "scalar", Free::Int(_) | Free::Unsigned(_))
         | ("scalar", Free::Float(_))
         | ("bool", Free::Bool(_)) => {}
+        ("quantity", _) => {
+            let text = value.single().unwrap_or_default();
+            check_quantity(key, &Spanned::new(text, value.place.clone()), problems);
+        }
         ("int", Free::Float(number)) if number.fract() == 0.0 => {}
         (_, Free::List(items)) if kind.starts_with('[') => {
             for item in items {
-                check_value(cx, key, inner, item);
+                check_value(problems, key, inner, item);
             }
         }
         (_, Free::Map(entries)) if kind.starts_with('{') => {
             for (key, value) in entries.iter() {
-                check_value(cx, key, inner, value);
+                check_value(problems, key, inner, value);
             }
         }
-        (_, Free::Map(entries)) if kind.starts_with(char::is_uppercase) => check(cx, kind, entries),
-        _ => report_type(cx, key, kind, value),
+        (_, Free::Map(entries)) if kind.starts_with(char::is_uppercase) => check(problems, kind, entries),
+        _ => report_type(problems, key, kind, value),
     }
 }
 
-fn report_type(cx: &Context<'_>, key: &str, kind: &str, value: &Spanned<Free>) {
+/// Reports an amount that Kubernetes refuses. `key` is its resource or field, such as `memory`.
+pub(crate) fn check_quantity(key: &str, amount: &Spanned<String>, problems: &mut Problems) {
+    if quantity(amount).is_none() {
+        let message = format!("invalid quantity `{amount}` for `{key}`");
+        let help = match key {
+            "cpu" => "write a number of cores, such as `2` or `500m`",
+            _ => "write a Kubernetes quantity, such as `2Gi` or `512Mi`",
+        };
+        problems.report_at(Code::InvalidQuantity, &amount.place, message, help);
+    }
+}
+
+fn report_type(problems: &mut Problems, key: &str, kind: &str, value: &Spanned<Free>) {
     let (expected, help) = match kind {
         "text" => ("text", "write a single value, in quotes".to_owned()),
         "scalar" => ("text or a number", "write a single value".to_owned()),
@@ -74,7 +97,7 @@ fn report_type(cx: &Context<'_>, key: &str, kind: &str, value: &Spanned<Free>) {
         }
     };
     let message = format!("invalid value in `{key}`: expected {expected}");
-    cx.report_at(Code::WrongType, &value.place, message, help);
+    problems.report_at(Code::WrongType, &value.place, message, help);
 }
 
 struct Field {
@@ -108,7 +131,7 @@ mod tests {
             .filter_map(|word| word.split_once('='));
         for (field, kind) in held {
             let kind = kind.trim_matches(BRACKETS);
-            let is_simple = ["any", "bool", "int", "scalar", "text"].contains(&kind);
+            let is_simple = ["any", "bool", "int", "quantity", "scalar", "text"].contains(&kind);
             assert!(is_simple || !fields(kind).is_empty(), "{field}={kind}");
         }
     }
