@@ -603,6 +603,13 @@ backup:
   # How many scheduled backups to keep. Older ones are deleted.
   keep: 7
 
+# Changes to fields that have no setting, as in Kustomize: each has a `target`, and a strategic merge or a JSON patch. They can change pod
+# templates, Services, routes, labels and annotations (`fabkube explain templates`):
+#   patches:
+#     - target: {kind: StatefulSet, name: org1-peer.*}
+#       patch: {spec: {template: {spec: {containers: [{name: peer, livenessProbe: {periodSeconds: 30}}]}}}}
+patches: []
+
 # Settings for one org, by its Domain: `name` (the prefix of its objects' names), `peer`, `orderer`, `gateway`, `couchdb`, `chaincode`,
 # `ca`, `cli`, `nodes` for single nodes by hostname, and `users` for named users with a `role` (`client` or `admin`), `attributes`,
 # and a `secretNamespace`, in which an application gets the user's keys (`fabkube explain clients`):

@@ -119,6 +119,11 @@ fn workloads(network: &Network, org_names: &[String], volumes: &[Volume]) -> Vec
         .map(|server| Key::from(&server.workload))
         .collect();
     all.retain(|workload| !stopped.contains(&workload.key));
+    if network.patches.iter().any(|patch| patch.may_set_images) {
+        for workload in &mut all {
+            workload.image.clear();
+        }
+    }
     all
 }
 

@@ -169,7 +169,7 @@ impl Org {
 #[serde(rename_all = "camelCase")]
 pub struct Workload {
     pub key: Key,
-    /// Of its main container.
+    /// Of its main container; empty if a patch may have changed it.
     pub image: String,
     /// If others apply the manifests: see [`WorkloadSettings`].
     pub settings: BTreeSet<String>,

@@ -114,7 +114,7 @@ pub fn build_despite_faults(
         objects.extend(jobs.render_all(&content, &bundle, problems)?);
     }
 
-    render::check_unique(&objects, problems);
+    renderer.finish(&mut objects, problems);
     problems.stop_on_errors()?;
     Ok(Build {
         generated,

@@ -30,14 +30,14 @@ pub(super) fn protect(object: &mut Value, template: &str) {
             names::ARGO_CD_OPTIONS,
             "Force=true,ServerSideApply=false",
         );
-        annotate(object, "kustomize.toolkit.fluxcd.io/force", "enabled");
+        annotate(object, names::FLUX_FORCE, "enabled");
     }
 }
 
 /// Keeps Flux from changing the text of an object. Call it when the object is complete.
 pub(super) fn keep_variables(object: &mut Value) {
     if has_variables(object) {
-        annotate(object, "kustomize.toolkit.fluxcd.io/substitute", "disabled");
+        annotate(object, names::FLUX_SUBSTITUTE, "disabled");
     }
 }
 

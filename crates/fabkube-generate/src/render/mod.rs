@@ -13,6 +13,7 @@ mod mounts;
 mod object;
 mod openshift;
 mod overlay;
+mod patches;
 mod print;
 mod redact;
 mod repeats;
@@ -38,6 +39,7 @@ use engine::Engine;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::guard;
 use fabkube_model::network::Network;
+use patches::Patches;
 use std::collections::BTreeMap;
 
 /// Begins the digest that replaces a secret value.
@@ -55,10 +57,19 @@ impl<'a> Renderer<'a> {
         material: &'a Material,
         templates: &'a Templates,
     ) -> Result<Self, Stop> {
+        let mut engine = Engine::new(templates, material.public().salt())?;
+        engine.patches = Patches::new(&network.patches);
         Ok(Self {
             scopes: ScopeBuilder::new(network, material, templates, Masking::Digests),
-            engine: Engine::new(templates, material.public().salt())?,
+            engine,
         })
+    }
+
+    /// The last step, with all objects of the network.
+    pub(crate) fn finish(&self, objects: &mut [Object], problems: &mut Problems) {
+        patches::admit_pods(self.scopes.network, objects);
+        self.engine.patches.warn_of_unmatched(problems);
+        check_unique(objects, problems);
     }
 
     /// The objects of namespaces, orgs and nodes, scope by scope in the order of the model.

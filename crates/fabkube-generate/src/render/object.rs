@@ -4,6 +4,7 @@ use super::repeats::Repeats;
 use super::{Manifest, Origin, Template, place};
 use super::secret_data::SecretData;
 use super::supplied::Supplied;
+use fabkube_model::network::PodSecurity;
 use fabkube_model::yaml::Value;
 use sha2::{Digest, Sha256};
 
@@ -20,6 +21,8 @@ pub(crate) struct Object {
     /// The keys of a ConfigMap whose values fabkube has supplied, such as the files of a Job.
     pub(super) supplied_files: Vec<String>,
     pub(super) repeats: Repeats,
+    /// The level that its pods need, if a patch has weakened it.
+    pub(super) pod_security: Option<PodSecurity>,
 }
 
 /// The fields of a ConfigMap with its files.
@@ -66,16 +69,27 @@ impl Object {
             let annotations = &fields["spec"]["template"]["metadata"]["annotations"];
             repeats.add_digest(annotations["checksum/config"].as_str().unwrap_or_default());
         }
-        let digest = Sha256::digest(manifest.text());
         Ok(Self {
+            checksum: checksum(&manifest),
             manifest,
-            checksum: format!("sha256-{}", hex::encode(&digest[..10])),
             is_for_jobs: false,
             secret_data,
             supplied_files,
             repeats,
+            pod_security: None,
         })
     }
+
+    /// Changes its fields, and so its checksum.
+    pub(super) fn edit(&mut self, change: impl FnOnce(&mut Value)) {
+        self.manifest.edit(change);
+        self.checksum = checksum(&self.manifest);
+    }
+}
+
+fn checksum(manifest: &Manifest) -> String {
+    let digest = Sha256::digest(manifest.text());
+    format!("sha256-{}", hex::encode(&digest[..10]))
 }
 
 fn find_supplied(config_map: &Value, supplied: &Supplied) -> Result<Vec<String>, String> {

@@ -4,10 +4,8 @@ use super::manifests::collection;
 use super::workloads::read_pod;
 use super::{Cluster, Error, objects};
 use crate::reconcile::observed::{Job, JobState};
+use fabkube_model::network::names;
 use kube::api::ListParams;
-
-/// The names of the container that does the work. Admission webhooks can put others before it.
-const MAIN: [&str; 2] = ["main", "fabkube"];
 
 impl Cluster {
     /// `None` if the namespace has no such Job.
@@ -63,7 +61,7 @@ fn end_of_work(pod: &objects::Pod) -> Option<&objects::StateDetails> {
     let main = pod
         .status
         .containers()
-        .find(|one| MAIN.contains(&one.name.as_str()))?;
+        .find(|one| names::is_main_container(&one.name))?;
     main.state.terminated.as_ref()
 }
 

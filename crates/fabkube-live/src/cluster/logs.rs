@@ -50,7 +50,7 @@ impl Process {
         // As for kubectl: service meshes set this when they put their container first.
         let annotations = &pod.metadata.annotations;
         let named = annotations.get("kubectl.kubernetes.io/default-container");
-        let container = named.unwrap_or(&pod.spec.containers.first()?.name);
+        let container = named.unwrap_or(&pod.spec.main()?.name);
         let statuses = &pod.status.container_statuses;
         let status = statuses.iter().find(|status| status.name == *container)?;
         let last_end = status.last_state.terminated.as_ref();

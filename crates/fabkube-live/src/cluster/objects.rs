@@ -203,6 +203,14 @@ pub(super) struct PodSpec {
     pub volumes: Vec<Volume>,
 }
 
+impl PodSpec {
+    /// The container that does the work. In a template of the user, that is the first.
+    pub(super) fn main(&self) -> Option<&Container> {
+        let mut all = self.containers.iter();
+        all.find(|one| names::is_main_container(&one.name)).or(self.containers.first())
+    }
+}
+
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Container {

@@ -49,12 +49,18 @@ pub enum RelayEvent {
     Refused,
 }
 
+fn server_container(deployment: &Value) -> &Value {
+    let containers = deployment["spec"]["template"]["spec"]["containers"].as_array();
+    let mut containers = containers.into_iter().flatten();
+    containers.find(|one| one["name"] == CONTAINER).unwrap_or(&Value::Null)
+}
+
 impl Cluster {
     /// Replaces a server's pods. It changes only fields that manifests have, so `apply` and kubectl
     /// undo it. Returns `None` if a relay was already in place.
     pub async fn divert(&self, relay: &Relay<'_>) -> Result<Option<Replaced>, Error> {
         let deployment = self.deployment(&relay.server).await?;
-        let container = &deployment["spec"]["template"]["spec"]["containers"][0];
+        let container = server_container(&deployment);
         let mut old = json!({"name": CONTAINER, "image": container["image"], "stdin": null});
         // With an open input, the image's shell keeps running.
         let mut new = json!({"name": CONTAINER, "image": relay.image, "stdin": true});
@@ -71,7 +77,7 @@ impl Cluster {
     /// Undoes [`Self::divert`], unless `apply` has done so.
     pub async fn restore(&self, relay: &Relay<'_>, replaced: &Replaced) -> Result<(), Error> {
         let deployment = self.deployment(&relay.server).await?;
-        if deployment["spec"]["template"]["spec"]["containers"][0]["image"] == relay.image {
+        if server_container(&deployment)["image"] == relay.image {
             self.patch_server(&relay.server, &replaced.0).await?;
         }
         Ok(())

@@ -93,8 +93,7 @@ impl Cluster {
         all: &[objects::Pod],
     ) -> Workload {
         let revision = found.status.update_revision.as_ref();
-        // Admission webhooks can put their own containers first in a pod.
-        let main = found.spec.template.spec.containers.first();
+        let main = found.spec.template.spec.main();
         let name = main.map_or("", |container| &container.name);
         let mut pods = Vec::new();
         let mut has_old_image = false;
@@ -254,7 +253,7 @@ fn read_workload(found: &objects::Workload, pods: Vec<Pod>) -> Workload {
         spec,
         status,
     } = found;
-    let main = spec.template.spec.containers.first();
+    let main = spec.template.spec.main();
     let package = main.and_then(|main| main.env.iter().find(|env| env.name == "CHAINCODE_ID"));
     // Argo CD can replace this label, except in the pod template.
     let network = spec.template.metadata.labels.get(NETWORK);

@@ -233,6 +233,9 @@ codes! {
     FK0505 Error DuplicateObject
     FK0506 Note LargeObject
     FK0507 Error ObjectTooLarge
+    FK0520 Error InvalidPatch
+    FK0521 Error ForbiddenPatch
+    FK0522 Warning UnusedPatch
 
     // Commands and their output.
     FK0601 Error UnknownName

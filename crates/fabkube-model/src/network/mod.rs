@@ -28,6 +28,7 @@ mod node_changes;
 mod operations;
 mod org;
 mod overrides;
+mod patch;
 mod period;
 pub(crate) mod pod;
 mod resolve;
@@ -88,8 +89,10 @@ pub(crate) use org::{
 };
 pub use org::{KeyAlgorithm, NamedUser, Org, OrgId, OrgKind, User};
 pub(crate) use overrides::Overrides;
+pub use patch::Patch;
 pub use period::Period;
-pub(crate) use pod::{AffinityMode, AffinityNamespaces, AntiAffinity, HostAlias, Pod, PodSecurity};
+pub use pod::PodSecurity;
+pub(crate) use pod::{AffinityMode, AffinityNamespaces, AntiAffinity, HostAlias, Pod};
 pub use resolve::{cluster_domain, named_version, organization, resolve};
 pub use roots::OrgRoot;
 pub use stage::Stage;
@@ -123,6 +126,9 @@ pub struct Network {
     pub common_labels: Labels,
     /// The user's annotations for all objects.
     pub common_annotations: BTreeMap<String, String>,
+    /// The user's changes to rendered objects, in their order.
+    #[serde(skip)]
+    pub patches: Vec<Patch>,
     /// `cluster.local` in most clusters.
     pub cluster_domain: String,
     /// Whether the cluster is OpenShift, which assigns the user and group IDs of pods.

@@ -1,6 +1,7 @@
 //! Values that fabkube passes on unchanged, such as Kubernetes structures and Fabric's settings,
 //! with their places.
 
+use crate::diag::Place;
 use super::{Mapping, Ordered, Spanned, Value};
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
@@ -24,6 +25,47 @@ pub enum Free {
 }
 
 impl Free {
+    /// Data that has no places of its own, with one for all its parts.
+    pub(crate) fn at(value: &Value, place: &Place) -> Self {
+        let placed = |value| Spanned::new(Self::at(value, place), place.clone());
+        match value {
+            Value::Null | Value::Tagged(_) => Free::Null,
+            Value::Bool(word) => Free::Bool(*word),
+            Value::Number(number) => match number.as_i64() {
+                Some(number) => Free::Int(number),
+                None => Free::Float(number.as_f64().unwrap_or_default()),
+            },
+            Value::String(text) => Free::Text(text.clone()),
+            Value::Sequence(items) => Free::List(items.iter().map(placed).collect()),
+            Value::Mapping(fields) => {
+                let entries = fields.iter().map(|(key, value)| {
+                    let key = key.as_str().unwrap_or_default().to_owned();
+                    (Spanned::new(key, place.clone()), placed(value))
+                });
+                Free::Map(Ordered(entries.collect()))
+            }
+        }
+    }
+
+    /// As data with its nulls, which remove fields in a patch.
+    pub(crate) fn data_with_nulls(&self) -> Value {
+        match self {
+            Free::List(items) => items.iter().map(|item| item.data_with_nulls()).collect(),
+            Free::Map(map) => {
+                let entries = map
+                    .iter()
+                    .map(|(key, value)| (key.as_str().into(), value.data_with_nulls()));
+                Value::Mapping(entries.collect())
+            }
+            single => single.data(),
+        }
+    }
+
+    /// The entries, if this is a map.
+    pub(crate) fn entries(&self) -> Option<&FreeMap> {
+        if let Free::Map(map) = self { Some(map) } else { None }
+    }
+
     /// The text, if this is one.
     pub fn text(&self) -> Option<&str> {
         if let Free::Text(text) = self {

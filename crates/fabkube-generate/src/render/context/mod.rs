@@ -55,6 +55,7 @@ fn network_variable(network: &Network) -> Variable {
         cluster_domain,
         common_labels,
         common_annotations,
+        patches: _,
         openshift,
         external_secrets: _,
         common_namespace: _,

@@ -5,6 +5,7 @@
 mod tests;
 
 use super::filters::{canonical, is_none, overlaid, properties, script, write_value};
+use super::patches::Patches;
 use super::{Object, Scope, Template, Templates, gitops, metadata, openshift, place};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -25,6 +26,8 @@ pub(super) struct Engine<'a> {
     templates: &'a Templates,
     /// For the digests of private values in Secrets.
     salt: &'a [u8],
+    /// There are none at first.
+    pub patches: Patches<'a>,
 }
 
 impl<'a> Engine<'a> {
@@ -64,6 +67,7 @@ impl<'a> Engine<'a> {
             environment,
             templates,
             salt,
+            patches: Patches::default(),
         })
     }
 
@@ -115,12 +119,13 @@ impl<'a> Engine<'a> {
         for mut document in documents {
             gitops::protect(&mut document, &template.name);
             metadata::add_common(&mut document, scope);
-            gitops::keep_variables(&mut document);
             if scope.setting("openshift").is_true() {
                 openshift::remove_ids(&mut document);
             }
+            let pod_security = self.patches.apply(&mut document, problems);
+            gitops::keep_variables(&mut document);
             match Object::new(document, template, &scope.supplied, self.salt) {
-                Ok(object) => objects.push(object),
+                Ok(object) => objects.push(Object { pod_security, ..object }),
                 Err(reason) => problems.push(not_an_object(template, scope, &reason)),
             }
         }

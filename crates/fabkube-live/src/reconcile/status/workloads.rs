@@ -224,7 +224,7 @@ impl Diagnosis<'_> {
                 deploy()
             );
             findings.push(Cause::Outdated.finding(message, help));
-        } else if !is_same_image(&found.image, &desired.image) {
+        } else if !desired.image.is_empty() && !is_same_image(&found.image, &desired.image) {
             let message = format!(
                 "deployed with the image `{}`, but your files say `{}`",
                 found.image, desired.image

@@ -12,6 +12,7 @@ mod levels;
 mod network_policies;
 mod nulls;
 mod operations;
+mod patches;
 mod placement;
 
 pub use agents::{
@@ -29,6 +30,7 @@ pub use operations::{
     DashboardSettings, MetricsSettings, MonitoringSettings, OperationsSettings,
     OperationsTlsSettings, PrometheusRuleSettings, ServiceMonitorSettings,
 };
+pub use patches::{PatchSettings, TargetSettings};
 pub use placement::PlacementSettings;
 
 use crate::diag::Problems;
@@ -106,6 +108,7 @@ pub struct Settings {
     pub jobs: JobSettings,
     pub operator: OperatorSettings,
     pub backup: BackupSettings,
+    pub patches: Vec<Spanned<PatchSettings>>,
     pub orgs: Ordered<Spanned<OrgSettings>>,
 }
 

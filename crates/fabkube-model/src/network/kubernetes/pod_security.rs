@@ -84,6 +84,51 @@ impl Found {
     }
 }
 
+/// The kernel's settings that `baseline` allows.
+const BASELINE_SYSCTLS: &[&str] = &[
+    "kernel.shm_rmid_forced",
+    "net.ipv4.ip_local_port_range",
+    "net.ipv4.ip_local_reserved_ports",
+    "net.ipv4.ip_unprivileged_port_start",
+    "net.ipv4.ping_group_range",
+    "net.ipv4.tcp_fin_timeout",
+    "net.ipv4.tcp_keepalive_intvl",
+    "net.ipv4.tcp_keepalive_probes",
+    "net.ipv4.tcp_keepalive_time",
+    "net.ipv4.tcp_syncookies",
+];
+
+/// Checks a whole pod template.
+pub(crate) fn of_pod(template: &Free) -> Found {
+    let spec = template.get("spec");
+    let context = spec.get("securityContext");
+    let maps = |field| spec.get(field).items().iter().filter_map(|item| item.entries());
+    let annotations = template.get("metadata").get("annotations").entries();
+    let profiles = annotations
+        .into_iter()
+        .flat_map(|all| all.iter())
+        .filter(|(key, _)| key.starts_with(APPARMOR_ANNOTATION));
+    let parts = maps("initContainers")
+        .chain(maps("containers"))
+        .map(of_container)
+        .chain(maps("volumes").map(of_volume))
+        .chain(context.entries().map(of_overrides))
+        .chain(profiles.map(|(_, profile)| of_apparmor(profile.text().unwrap_or_default())));
+
+    let mut found = Found::default();
+    for part in parts {
+        found.beyond_baseline.extend(part.beyond_baseline);
+        found.beyond_restricted.extend(part.beyond_restricted);
+    }
+    if ["hostNetwork", "hostPID", "hostIPC"].iter().any(|field| spec.get(field) == &Free::Bool(true)) {
+        found.beyond_baseline.push("a namespace of its machine");
+    }
+    if context.get("runAsNonRoot") == NOTHING || context.get("seccompProfile") == NOTHING {
+        found.beyond_restricted.push("no `runAsNonRoot` or no `seccompProfile`");
+    }
+    found
+}
+
 /// Checks a container in a pod that itself meets the strictest level.
 pub(crate) fn of_container(container: &FreeMap) -> Found {
     let context = container
@@ -147,6 +192,10 @@ fn with_context(container: &FreeMap, context: &Free) -> Found {
     }
     if context.get("appArmorProfile").get("type").text() == Some("Unconfined") {
         beyond_baseline.push("an unconfined `appArmorProfile`");
+    }
+    let mut sysctls = context.get("sysctls").items().iter();
+    if sysctls.any(|one| !BASELINE_SYSCTLS.contains(&one.get("name").text().unwrap_or_default())) {
+        beyond_baseline.push("unsafe `sysctls`");
     }
     if !is_confined(context.get("seLinuxOptions")) {
         beyond_baseline.push("custom `seLinuxOptions`");

@@ -21,7 +21,7 @@ pub(super) mod testing;
 #[cfg(test)]
 pub(super) mod tests;
 
-use super::{Network, Stage, StandaloneOrg};
+use super::{Network, Patch, Stage, StandaloneOrg};
 use crate::diag::{Problems, Stop};
 use crate::input::Inputs;
 use crate::lock::Lock;
@@ -64,6 +64,7 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
         cluster_domain: cx.cluster_domain.clone(),
         common_labels: metadata::labels(cx),
         common_annotations: metadata::annotations(cx),
+        patches: patches(cx),
         external_secrets: external_secrets::external_secrets(cx),
         openshift: cx.inputs.values.settings.openshift.enabled,
         common_namespace: plan.roster.placement.common_namespace(),
@@ -85,6 +86,17 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
     };
     checks::run(cx, &plan.roster, &network)?;
     Ok(network)
+}
+
+fn patches(cx: &Context<'_>) -> Vec<Patch> {
+    let mut patches = Vec::new();
+    for settings in &cx.inputs.values.settings.patches {
+        match Patch::new(settings) {
+            Ok(patch) => patches.push(patch),
+            Err(problem) => cx.report(problem),
+        }
+    }
+    patches
 }
 
 /// Resolves a single organization of configtx.yaml, by its `Name` or `ID` there, or by its name or

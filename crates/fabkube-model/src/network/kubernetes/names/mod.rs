@@ -17,6 +17,12 @@ pub const HELM_KEEP: (&str, &str) = ("helm.sh/resource-policy", "keep");
 /// The annotation that keeps Flux from deleting an object.
 pub const FLUX_KEEP: (&str, &str) = ("kustomize.toolkit.fluxcd.io/prune", "disabled");
 
+/// The annotation that lets Flux replace an object that cannot be changed.
+pub const FLUX_FORCE: &str = "kustomize.toolkit.fluxcd.io/force";
+
+/// The annotation that keeps Flux from replacing `${name}` in an object.
+pub const FLUX_SUBSTITUTE: &str = "kustomize.toolkit.fluxcd.io/substitute";
+
 /// The annotation that tells Argo CD how to apply and delete an object.
 pub const ARGO_CD_OPTIONS: &str = "argocd.argoproj.io/sync-options";
 
@@ -382,15 +388,40 @@ pub fn chaincode_labels(network: &str, org: Option<&str>) -> Labels {
 /// The namespace label with the Pod Security level that Kubernetes enforces.
 pub const POD_SECURITY: &str = "pod-security.kubernetes.io/enforce";
 
+/// The same, and those for warnings when a workload is applied: `enforce` only checks pods.
+pub const POD_SECURITY_LABELS: [&str; 3] = [
+    POD_SECURITY,
+    "pod-security.kubernetes.io/warn",
+    "pod-security.kubernetes.io/audit",
+];
+
+/// fabkube finds objects by these labels, so even an object that lacks one must not get it.
+pub(crate) const OWN_LABELS: &[&str] = &[
+    COMPONENT,
+    NODE_LABEL,
+    "app.kubernetes.io/instance",
+    "app.kubernetes.io/managed-by",
+    "app.kubernetes.io/name",
+    "app.kubernetes.io/part-of",
+    "org",
+];
+
+/// Whether the key of a label or an annotation begins as only those of fabkube do.
+pub(crate) fn has_own_prefix(key: &str) -> bool {
+    key.starts_with("fabkube/") || key.starts_with("checksum/")
+}
+
+/// Whether a container does the work of one of fabkube's pods. Patches and admission webhooks can
+/// put others before it.
+pub fn is_main_container(name: &str) -> bool {
+    const NAMES: [&str; 10] = [CA, CHAINCODE, "cli", "dind", "fabkube", "kafka", "main", "orderer", "peer", "zookeeper"];
+    NAMES.contains(&name)
+}
+
 /// The labels of a namespace, with its Pod Security level, and its org if it belongs to one.
 pub fn namespace_labels(network: &str, pod_security: PodSecurity, org: Option<&str>) -> Labels {
     let mut labels = labels(network, "fabric", "network", org);
-    for label in [
-        POD_SECURITY,
-        // For warnings when a workload is applied: `enforce` only checks pods.
-        "pod-security.kubernetes.io/warn",
-        "pod-security.kubernetes.io/audit",
-    ] {
+    for label in POD_SECURITY_LABELS {
         labels.insert(label.to_owned(), pod_security.as_str().to_owned());
     }
     labels

@@ -7,22 +7,11 @@ use crate::network::{Labels, names};
 use crate::yaml::Spanned;
 use std::collections::BTreeMap;
 
-/// fabkube finds objects by these labels, so even an object that lacks one must not get it.
-const OWN_LABELS: &[&str] = &[
-    names::COMPONENT,
-    "app",
-    "app.kubernetes.io/instance",
-    "app.kubernetes.io/managed-by",
-    "app.kubernetes.io/name",
-    "app.kubernetes.io/part-of",
-    "org",
-];
-
 /// The labels for all objects.
 pub(crate) fn labels(cx: &Context<'_>) -> Labels {
     let labels = &cx.inputs.values.settings.common_labels;
     for (key, _) in labels.iter() {
-        check_key(cx, key, "label", OWN_LABELS);
+        check_key(cx, key, "label", names::OWN_LABELS);
     }
     checked_labels(cx, labels)
 }
@@ -37,7 +26,7 @@ pub(crate) fn annotations(cx: &Context<'_>) -> BTreeMap<String, String> {
 }
 
 fn check_key(cx: &Context<'_>, key: &Spanned<String>, what: &str, own: &[&str]) {
-    if own.contains(&key.as_str()) || key.starts_with("fabkube/") || key.starts_with("checksum/") {
+    if own.contains(&key.as_str()) || names::has_own_prefix(key) {
         let message = format!("the {what} `{key}` is reserved by fabkube");
         let name = key.rsplit('/').next().unwrap_or_default();
         let help = format!("use your own domain, as in `example.com/{name}`");

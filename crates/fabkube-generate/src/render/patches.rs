@@ -1,0 +1,67 @@
+//! Applies the user's patches to rendered objects, before these get their checksums.
+
+use super::Object;
+use fabkube_model::diag::{Code, Problems};
+use fabkube_model::network::{Network, Patch, PodSecurity, names};
+use fabkube_model::yaml::Value;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// The patches of a network, each with whether it has matched an object.
+#[derive(Default)]
+pub(super) struct Patches<'a>(Vec<(&'a Patch, AtomicBool)>);
+
+impl<'a> Patches<'a> {
+    pub(super) fn new(patches: &'a [Patch]) -> Self {
+        Self(patches.iter().map(|patch| (patch, false.into())).collect())
+    }
+
+    /// Returns the Pod Security level of the object's pods, if the patches have weakened it.
+    pub(super) fn apply(&self, object: &mut Value, problems: &mut Problems) -> Option<PodSecurity> {
+        let mut level = None;
+        for (patch, has_matched) in &self.0 {
+            if patch.matches(object) {
+                has_matched.store(true, Ordering::Relaxed);
+                level = level.max(patch.apply(object, problems));
+            }
+        }
+        level
+    }
+
+    /// Call it when all objects are rendered.
+    pub(super) fn warn_of_unmatched(&self, problems: &mut Problems) {
+        for (patch, has_matched) in &self.0 {
+            if !has_matched.load(Ordering::Relaxed) {
+                let message = "this patch matches no object";
+                let help = "correct its `target`; `name` is a regular expression for the whole name, \
+                            such as `org1-peer.*`";
+                problems.report_at(Code::UnusedPatch, &patch.place, message, help);
+            }
+        }
+    }
+}
+
+/// Weakens the Pod Security level of namespaces that would refuse their patched pods.
+pub(super) fn admit_pods(network: &Network, objects: &mut [Object]) {
+    for namespace in &network.namespaces {
+        let needed = objects
+            .iter()
+            .filter(|object| object.manifest.namespace.as_ref() == Some(&namespace.name))
+            .filter_map(|object| object.pod_security)
+            .max();
+        let Some(level) = needed.filter(|level| *level > namespace.pod_security) else {
+            continue;
+        };
+        for object in &mut *objects {
+            if object.manifest.kind == "Namespace" && object.manifest.name == namespace.name {
+                object.edit(|fields| {
+                    for key in names::POD_SECURITY_LABELS {
+                        let labels = fields.get_mut("metadata").and_then(|all| all.get_mut("labels"));
+                        if let Some(label) = labels.and_then(|labels| labels.get_mut(key)) {
+                            *label = level.as_str().into();
+                        }
+                    }
+                });
+            }
+        }
+    }
+}

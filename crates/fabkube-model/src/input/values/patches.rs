@@ -1,0 +1,25 @@
+//! `patches`, with the keys of Kustomize.
+
+use crate::yaml::{Free, Spanned};
+use serde::Deserialize;
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct PatchSettings {
+    pub target: Option<TargetSettings>,
+    /// A strategic merge or a JSON patch, also as text.
+    pub patch: Spanned<Free>,
+}
+
+/// An empty field matches every object.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct TargetSettings {
+    pub group: Spanned<String>,
+    pub version: Spanned<String>,
+    pub kind: Spanned<String>,
+    pub name: Spanned<String>,
+    pub namespace: Spanned<String>,
+    pub label_selector: Spanned<String>,
+    pub annotation_selector: Spanned<String>,
+}

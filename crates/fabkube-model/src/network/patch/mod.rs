@@ -1,0 +1,180 @@
+//! The user's patches for rendered objects. They mean what they mean in Kustomize, but `limits`
+//! keeps them away from what fabkube relies on.
+
+mod limits;
+mod merge;
+mod target;
+
+use super::PodSecurity;
+use super::kubernetes::{pod_security, structures};
+use crate::diag::{Code, Place, Problem, Problems};
+use crate::input::values::PatchSettings;
+use crate::yaml::{self, Dialect, Free, Rules, Spanned, Value};
+use json_patch::PatchOperation;
+use std::path::Path;
+use target::Target;
+
+/// Kubernetes refuses larger objects.
+const LARGEST_SIZE: usize = 1024 * 1024;
+
+/// An entry of `patches` in values.yaml.
+#[derive(Clone, Debug)]
+pub struct Patch {
+    target: Target,
+    body: Body,
+    /// Whether the images in the manifests may differ from those in the model.
+    pub may_set_images: bool,
+    pub place: Place,
+}
+
+#[derive(Clone, Debug)]
+enum Body {
+    /// Without the fields that only name the object.
+    Merge(Value),
+    /// RFC 6902.
+    Json(Vec<PatchOperation>),
+}
+
+impl Patch {
+    /// Fails if it is invalid for any object.
+    pub(super) fn new(settings: &Spanned<PatchSettings>) -> Result<Self, Problem> {
+        let place = &settings.place;
+        let invalid = |reason: &str, help: &str| {
+            let message = format!("invalid patch: {reason}");
+            Problem::new(Code::InvalidPatch, message).at(place).help(help)
+        };
+        let forms = "write a part of the object, or a list of operations such as `{op: add, path: \
+                     /metadata/labels/team, value: ledger}`, under `patch`";
+        let mut data = match &settings.patch.value {
+            Free::Text(text) => parse(text).map_err(|reason| invalid(&reason, forms))?,
+            written => written.data_with_nulls(),
+        };
+
+        let target = match &settings.target {
+            Some(target) => Target::new(target)?,
+            None => Target::named_in(&data).ok_or_else(|| {
+                let help = "add one, such as `target: {kind: StatefulSet, name: org1-peer0}`";
+                invalid("it has no `target`", help)
+            })?,
+        };
+        let may_set_images = yaml::to_text(&data).contains("image");
+        let body = match &mut data {
+            Value::Mapping(fields) => {
+                fields.shift_remove("apiVersion");
+                fields.shift_remove("kind");
+                if let Some(Value::Mapping(metadata)) = fields.get_mut("metadata") {
+                    metadata.shift_remove("name");
+                    metadata.shift_remove("namespace");
+                }
+                if let Some(directive) = merge::unsupported_directive(&data) {
+                    let help = "use `$patch: delete` or `$patch: replace`, or write a JSON patch";
+                    return Err(invalid(&format!("unsupported directive `{directive}`"), help));
+                }
+                Body::Merge(data)
+            }
+            Value::Sequence(_) => {
+                let operations = serde_json::to_value(&data).and_then(serde_json::from_value);
+                Body::Json(operations.map_err(|error| invalid(&error.to_string(), forms))?)
+            }
+            _ => return Err(invalid("it is neither a map nor a list", forms)),
+        };
+        Ok(Self {
+            target,
+            body,
+            may_set_images,
+            place: place.clone(),
+        })
+    }
+
+    /// Whether its target selects an object.
+    pub fn matches(&self, object: &Value) -> bool {
+        self.target.matches(object)
+    }
+
+    /// Changes an object, or reports why it cannot. Returns the Pod Security level of the object's
+    /// pods, if they need a weaker one than before.
+    pub fn apply(&self, object: &mut Value, problems: &mut Problems) -> Option<PodSecurity> {
+        let kind = object["kind"].as_str().unwrap_or_default();
+        let name = object["metadata"]["name"].as_str().unwrap_or_default();
+        let what = format!("the {kind} `{name}`");
+        let patched = match self.patched(object) {
+            Ok(patched) => patched,
+            Err(reason) => {
+                let message = format!("the patch does not fit {what}: {reason}");
+                let help = "correct the patch, or narrow its `target`";
+                problems.report_at(Code::InvalidPatch, &self.place, message, help);
+                return None;
+            }
+        };
+        if let Some(part) = limits::forbidden_change(object, &patched) {
+            let message = format!("a patch cannot change {part} of {what}");
+            let help = "patches change only pod templates, Services, routes, and your own labels and \
+                        annotations: narrow its `target`, or use a setting from `fabkube values`";
+            problems.report_at(Code::ForbiddenPatch, &self.place, message, help);
+            return None;
+        }
+        let before = std::mem::replace(object, patched);
+        self.check_pod(&before, object, &what, problems)
+    }
+
+    fn patched(&self, object: &Value) -> Result<Value, String> {
+        let operations = match &self.body {
+            Body::Merge(patch) => return merge::strategic(object.clone(), patch),
+            Body::Json(operations) => operations,
+        };
+        let mut json = serde_json::to_value(object).map_err(|error| error.to_string())?;
+        for operation in operations {
+            json_patch::patch_unsafe(&mut json, std::slice::from_ref(operation))
+                .map_err(|error| format!("`{}`: {}", error.path, error.kind))?;
+            // Each copy can double the object.
+            if matches!(operation, PatchOperation::Copy(_)) && json.to_string().len() > LARGEST_SIZE {
+                return Err("it becomes too large".to_owned());
+            }
+        }
+        yaml::value_of(&json)
+    }
+
+    /// Checks a patched pod as if it had these fields from settings.
+    fn check_pod(
+        &self,
+        before: &Value,
+        after: &Value,
+        what: &str,
+        problems: &mut Problems,
+    ) -> Option<PodSecurity> {
+        let old = limits::pod_template(before)?;
+        let new = limits::pod_template(after)?;
+        if old == new {
+            return None;
+        }
+        let [old, new] = [old, new].map(|template| Free::at(template, &self.place));
+        structures::check(problems, "PodTemplateSpec", new.entries()?);
+
+        let found = pod_security::of_pod(&new);
+        let level = found.level();
+        if level <= pod_security::of_pod(&old).level() {
+            return None;
+        }
+        let message = format!(
+            "with this patch, {what} needs the Pod Security level `{}`: it has {}",
+            level.as_str(),
+            found.reasons()
+        );
+        let help = "give each container `securityContext: {allowPrivilegeEscalation: false, \
+                    capabilities: {drop: [ALL]}}`, and the pod no other privileges";
+        problems.report_at(Code::PodSecurityLevel, &self.place, message, help);
+        Some(level)
+    }
+}
+
+/// Reads the text of a patch as the rest of values.yaml is read.
+fn parse(text: &str) -> Result<Value, String> {
+    let mut problems = Problems::new();
+    let tree = yaml::parse(Path::new("patch"), text, &mut problems);
+    let tree = tree.map(|tree| tree.merged(Dialect::Strict, &mut problems));
+    let read = tree.and_then(|tree| yaml::read::<Free>(&tree, Rules::STRICT, &mut problems));
+    match problems.iter().next() {
+        Some(problem) => Err(problem.message.clone()),
+        None => Ok(read.unwrap_or_default().data_with_nulls()),
+    }
+}

@@ -1,0 +1,166 @@
+//! Selects the objects of a patch (kustomize `api/types/selector.go`).
+
+use crate::diag::{Code, Problem};
+use crate::input::values::TargetSettings;
+use crate::yaml::{Spanned, Value};
+use regex::bytes::{Regex, RegexBuilder};
+
+/// All its parts must match.
+#[derive(Clone, Debug)]
+pub(super) struct Target {
+    /// For the fields of [`identity`]; `None` matches everything.
+    patterns: [Option<Regex>; 5],
+    labels: Vec<Requirement>,
+    annotations: Vec<Requirement>,
+}
+
+/// A part of a selector, such as `org in (org1, org2)`.
+#[derive(Clone, Debug)]
+struct Requirement {
+    key: String,
+    /// `None` accepts any value.
+    values: Option<Vec<String>>,
+    is_negated: bool,
+}
+
+/// The group, version, kind, name and namespace of an object; empty where it has none.
+fn identity(object: &Value) -> [&str; 5] {
+    let metadata = &object["metadata"];
+    let [api, kind, name, namespace] =
+        [&object["apiVersion"], &object["kind"], &metadata["name"], &metadata["namespace"]]
+            .map(|field| field.as_str().unwrap_or_default());
+    let (group, version) = api.split_once('/').unwrap_or(("", api));
+    [group, version, kind, name, namespace]
+}
+
+impl Target {
+    pub(super) fn new(settings: &TargetSettings) -> Result<Self, Problem> {
+        let pattern = |text: &Spanned<String>| {
+            whole_text(text).map_err(|_| {
+                let message = format!("invalid regular expression `{text}`");
+                let help = "write a whole name, or use `.*` for any text, as in `org1-.*`";
+                Problem::new(Code::InvalidPatch, message).at(&text.place).help(help)
+            })
+        };
+        Ok(Self {
+            patterns: [
+                pattern(&settings.group)?,
+                pattern(&settings.version)?,
+                pattern(&settings.kind)?,
+                pattern(&settings.name)?,
+                pattern(&settings.namespace)?,
+            ],
+            labels: selector(&settings.label_selector)?,
+            annotations: selector(&settings.annotation_selector)?,
+        })
+    }
+
+    /// The object that a strategic merge names itself; `None` if it lacks a kind or a name.
+    pub(super) fn named_in(patch: &Value) -> Option<Self> {
+        let identity @ [_, _, kind, name, _] = identity(patch);
+        if kind.is_empty() || name.is_empty() {
+            return None;
+        }
+        Some(Self {
+            patterns: identity.map(|text| whole_text(&regex::escape(text)).ok().flatten()),
+            labels: Vec::new(),
+            annotations: Vec::new(),
+        })
+    }
+
+    pub(super) fn matches(&self, object: &Value) -> bool {
+        let metadata = &object["metadata"];
+        let mut fields = self.patterns.iter().zip(identity(object));
+        fields.all(|(pattern, text)| pattern.as_ref().is_none_or(|pattern| pattern.is_match(text.as_bytes())))
+            && self.labels.iter().all(|one| one.holds(&metadata["labels"]))
+            && self.annotations.iter().all(|one| one.holds(&metadata["annotations"]))
+    }
+}
+
+fn whole_text(pattern: &str) -> Result<Option<Regex>, regex::Error> {
+    if pattern.is_empty() {
+        return Ok(None);
+    }
+    // Names are ASCII, and the tables of Unicode would make the program larger.
+    RegexBuilder::new(&format!("^(?:{pattern})$")).unicode(false).build().map(Some)
+}
+
+/// Parses a selector as `kubectl -l` takes it.
+fn selector(text: &Spanned<String>) -> Result<Vec<Requirement>, Problem> {
+    let mut is_in_list = false;
+    let parts = text.split(|c| {
+        is_in_list = c == '(' || is_in_list && c != ')';
+        c == ',' && !is_in_list
+    });
+    let parts = parts.map(str::trim).filter(|part| !part.is_empty());
+    parts.map(Requirement::parse).collect::<Option<_>>().ok_or_else(|| {
+        let message = format!("invalid selector `{text}`");
+        let help = "write it as for `kubectl -l`, such as `org=org1` or `org in (org1, org2)`";
+        Problem::new(Code::InvalidPatch, message).at(&text.place).help(help)
+    })
+}
+
+impl Requirement {
+    fn parse(text: &str) -> Option<Self> {
+        let is_of_word = |c: char| c.is_ascii_alphanumeric() || "-_./".contains(c);
+        let negated = text.strip_prefix('!').map(str::trim);
+        let text = negated.unwrap_or(text);
+        let (key, rest) = text.split_at(text.find(|c| !is_of_word(c)).unwrap_or(text.len()));
+        let rest = rest.trim();
+
+        let (is_negated, values) = if rest.is_empty() {
+            (negated.is_some(), None)
+        } else if negated.is_some() {
+            return None;
+        } else if let Some((operator, list)) = rest.strip_suffix(')').and_then(|rest| rest.split_once('(')) {
+            match operator.trim() {
+                "in" => (false, Some(list)),
+                "notin" => (true, Some(list)),
+                _ => return None,
+            }
+        } else if let Some(value) = rest.strip_prefix("!=") {
+            (true, Some(value))
+        } else {
+            (false, Some(rest.strip_prefix("==").or(rest.strip_prefix('='))?))
+        };
+        let values: Option<Vec<_>> = values.map(|list| list.split(',').map(|value| value.trim().to_owned()).collect());
+        let is_valid = !key.is_empty() && values.iter().flatten().all(|value| value.chars().all(is_of_word));
+        is_valid.then(|| Self {
+            key: key.to_owned(),
+            values,
+            is_negated,
+        })
+    }
+
+    fn holds(&self, entries: &Value) -> bool {
+        let has_it = entries[&self.key].as_str().is_some_and(|found| {
+            let values = self.values.as_ref();
+            values.is_none_or(|values| values.iter().any(|value| value == found))
+        });
+        has_it != self.is_negated
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::yaml;
+
+    #[test]
+    fn selectors_work_as_in_kubectl() {
+        let labels = yaml::documents("{org: a, example.com/b: c}").unwrap().remove(0);
+        let holds = |text: &str| {
+            let all = selector(&Spanned::nowhere(text.to_owned())).ok()?;
+            Some(all.iter().all(|one| one.holds(&labels)))
+        };
+        for text in ["", "org", "!x", "org == a", "x!=a", "org in (b, a),example.com/b=c", "x notin (a)"] {
+            assert_eq!(holds(text), Some(true), "{text}");
+        }
+        for text in ["x", "!org", "org=b", "org!=a", "org notin (a)", "org=a,x"] {
+            assert_eq!(holds(text), Some(false), "{text}");
+        }
+        for text in ["org: a", "=a", "!org=a", "org in (a", "org=a b", "org of (a)"] {
+            assert_eq!(holds(text), None, "{text}");
+        }
+    }
+}
