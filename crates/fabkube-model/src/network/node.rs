@@ -177,7 +177,7 @@ impl Paths {
     /// `/etc/hyperledger/fabric`.
     pub const STANDARD: Paths = Paths {
         config: "/etc/hyperledger/config",
-        scripts: "/etc/hyperledger/scripts",
+        scripts: "/opt/fabkube/scripts",
         msp: "/etc/hyperledger/msp",
         tls: "/etc/hyperledger/tls",
         genesis: "/etc/hyperledger/genesis",

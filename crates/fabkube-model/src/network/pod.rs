@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 pub(crate) const CONTAINERS: &[&str] =
     &["couchdb", "dind", "hosts", "k8s-builder", "orderer", "peer"];
 /// Names of volumes that every pod has.
-pub(crate) const VOLUMES: &[&str] = &["config", "data", "msp", "scripts", "tls", "tmp"];
+pub(crate) const VOLUMES: &[&str] = &["config", "data", "fabkube-scripts", "msp", "tls", "tmp"];
 /// Names of volumes that only some pods have.
 pub(crate) const SOME_VOLUMES: &[&str] = &[
     "couchdb",
