@@ -610,9 +610,9 @@ backup:
 #       patch: {spec: {template: {spec: {containers: [{name: peer, livenessProbe: {periodSeconds: 30}}]}}}}
 patches: []
 
-# Settings for one org, by its Domain: `name` (the prefix of its objects' names), `peer`, `orderer`, `gateway`, `couchdb`, `chaincode`,
-# `ca`, `cli`, `nodes` for single nodes by hostname, and `users` for named users with a `role` (`client` or `admin`), `attributes`,
-# and a `secretNamespace`, in which an application gets the user's keys (`fabkube explain clients`):
+# Settings for one org, by its Domain: `name` (the prefix of its objects' names), `defaults` for all its pods, `peer`, `orderer`, `gateway`,
+# `couchdb`, `chaincode`, `ca`, `cli`, `nodes` for single nodes by hostname, and `users` for named users with a `role` (`client` or `admin`),
+# `attributes`, and a `secretNamespace`, in which an application gets the user's keys (`fabkube explain clients`):
 #   orgs:
 #     org1.example.com:
 #       name: org1

@@ -145,8 +145,8 @@ pub struct Network {
     pub chaincodes: Vec<Chaincode>,
     /// Kafka, if channels use it and fabkube runs it.
     pub kafka: Option<Kafka>,
-    /// Settings for the Jobs, flows and backups. Its image has curl.
-    pub job_pod: PodTemplate,
+    /// Settings for the Jobs, flows and backups, for each namespace with orgs. Their image has curl.
+    pub job_pods: BTreeMap<String, PodTemplate>,
     #[serde(skip)]
     pub agents: agent::Settings,
     /// How many brokers should store a channel's topic; `None` if no channel uses Kafka.

@@ -64,7 +64,7 @@ fn network_variable(network: &Network) -> Variable {
         channels,
         chaincodes: _,
         kafka: _,
-        job_pod: _,
+        job_pods: _,
         agents: _,
         topic_replicas,
         monitoring: _,

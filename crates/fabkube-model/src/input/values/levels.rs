@@ -78,6 +78,7 @@ impl Values {
         let levels = [
             self.tree.get("defaults"),
             self.tree.get(component),
+            self.of_org(domain, "defaults"),
             self.of_org(domain, component),
             self.of_node(domain, hostname),
         ];
@@ -136,6 +137,7 @@ impl Values {
         merged([
             self.tree.get("defaults"),
             self.tree.get(component),
+            self.of_org(domain, "defaults"),
             self.of_org(domain, component),
         ])
     }
@@ -165,7 +167,20 @@ impl Values {
         self.of_one(domain, "gateway")
     }
 
-    /// The settings that `kafka`, `zookeeper`, `operator` or `jobs` share with nodes.
+    /// The settings of `jobs` or `operator` in a namespace with the orgs of these domains. That pod
+    /// acts for all of them, so it gets their `defaults` only if they agree.
+    pub fn pod_for(&self, domains: &[&str], component: &str) -> NodeSettings {
+        let defaults = |domain| self.of_org(domain, "defaults");
+        if let [first, others @ ..] = domains
+            && let Some(common) = defaults(first)
+            && others.iter().all(|other| defaults(other).is_some_and(|own| own.same_as(common)))
+        {
+            return self.pod_of(first, component);
+        }
+        self.pod(component)
+    }
+
+    /// The settings that a component without an org, such as `kafka`, shares with nodes.
     pub fn pod(&self, component: &str) -> NodeSettings {
         merged([self.tree.get("defaults"), self.tree.get(component)])
     }
@@ -186,7 +201,9 @@ impl Values {
 
     fn level(&self, component: &str, domain: &str, hostname: &str) -> Level {
         let of_node = self.of_node(domain, hostname);
-        let of_org = of_node.or(self.of_org(domain, component));
+        let of_org = of_node
+            .or(self.of_org(domain, component))
+            .or(self.of_org(domain, "defaults"));
         Level {
             component: component.to_owned(),
             domain: of_org.map(|_| domain.to_owned()),

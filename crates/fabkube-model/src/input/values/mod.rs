@@ -352,6 +352,7 @@ pub struct ConnectionProfileSettings {
 #[serde(default, rename_all = "camelCase")]
 pub struct OrgSettings {
     pub name: Spanned<String>,
+    pub defaults: PlacementSettings,
     pub peer: PeerSettings,
     pub orderer: OrdererSettings,
     /// Only for peer orgs.

@@ -11,7 +11,7 @@ use super::{Image, Labels, Network, Org, OrgId, OrgKind, PodTemplate, Workload, 
 use crate::diag::{Code, Problem};
 use crate::{advice, command};
 use serde::Serialize;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A pod mounts each administrator's `msp` and `tls` below this folder and the name of the org's
 /// MSP Secret. Common names are not unique: orderers and peers can have the same domain.
@@ -36,11 +36,11 @@ pub struct Settings {
     pub backups: Backups,
 }
 
-/// What the operators of all namespaces have in common.
+/// The operators of all namespaces.
 #[derive(Clone, Debug)]
 pub struct Operator {
-    /// Without a namespace.
-    pub workload: Workload,
+    /// For each namespace with orgs.
+    pub workloads: BTreeMap<String, Workload>,
     pub service_monitor: Option<ServiceMonitor>,
 }
 
@@ -145,22 +145,25 @@ impl Network {
         let Some(operator) = &self.agents.operator else {
             return Vec::new();
         };
-        let kind = Kind::Operator {
-            port: PORT,
-            service_monitor: operator.service_monitor.clone().map(Box::new),
-            rule_labels: self.monitoring.rule.as_ref().map(|rule| {
-                let mut labels = rule.labels.clone();
-                labels.extend(operator.workload.labels.clone());
-                labels
-            }),
-        };
-        self.in_each_namespace(&Agent {
-            kind,
-            workload: operator.workload.clone(),
-            account: names::operator(&self.name),
-            arguments: vec![names::OPERATOR.to_owned()],
-            admins: Vec::new(),
-            grants: Vec::new(),
+        self.in_each_namespace(|namespace| {
+            let workload = operator.workloads[namespace].clone();
+            let kind = Kind::Operator {
+                port: PORT,
+                service_monitor: operator.service_monitor.clone().map(Box::new),
+                rule_labels: self.monitoring.rule.as_ref().map(|rule| {
+                    let mut labels = rule.labels.clone();
+                    labels.extend(workload.labels.clone());
+                    labels
+                }),
+            };
+            Agent {
+                kind,
+                workload,
+                account: names::operator(&self.name),
+                arguments: vec![names::OPERATOR.to_owned()],
+                admins: Vec::new(),
+                grants: Vec::new(),
+            }
         })
     }
 
@@ -173,24 +176,25 @@ impl Network {
         let scripts = Kind::Scripts {
             peer_image: peers.map(|org| org.nodes[0].image.clone()),
         };
-        let (kind, image) = match &self.agents.image {
-            Some(image) => (Kind::Job, image),
-            None => (scripts, &self.job_pod.image),
-        };
         let account = names::job_account(&self.name);
-        let mut workload = self.job(account.clone(), names::FLOW, image);
-        let template = &mut workload.template;
-        for labels in [&mut template.labels, &mut template.pod.labels] {
-            labels.insert(names::JOB.to_owned(), self.name.clone());
-        }
-
-        self.in_each_namespace(&Agent {
-            kind,
-            workload,
-            account,
-            arguments: vec!["job".to_owned()],
-            admins: Vec::new(),
-            grants: Vec::new(),
+        self.in_each_namespace(|namespace| {
+            let (kind, image) = match &self.agents.image {
+                Some(image) => (Kind::Job, image),
+                None => (scripts.clone(), &self.job_pods[namespace].image),
+            };
+            let mut workload = self.job(&account, namespace, names::FLOW, image);
+            let template = &mut workload.template;
+            for labels in [&mut template.labels, &mut template.pod.labels] {
+                labels.insert(names::JOB.to_owned(), self.name.clone());
+            }
+            Agent {
+                kind,
+                workload,
+                account: account.clone(),
+                arguments: vec!["job".to_owned()],
+                admins: Vec::new(),
+                grants: Vec::new(),
+            }
         })
     }
 
@@ -212,21 +216,22 @@ impl Network {
                     .map(|name| format!("--chaincode={name}")),
             ),
         }
-        self.in_each_namespace(&Agent {
+        let name = names::job(&self.name, what, &flow.mark);
+        self.in_each_namespace(|namespace| Agent {
             kind: Kind::Workflow,
-            workload: self.job(names::job(&self.name, what, &flow.mark), names::FLOW, image),
+            workload: self.job(&name, namespace, names::FLOW, image),
             account: format!("{}-{}", self.name, names::FLOW),
-            arguments,
+            arguments: arguments.clone(),
             admins: Vec::new(),
             grants: Vec::new(),
         })
     }
 
-    fn in_each_namespace(&self, agent: &Agent) -> Vec<Agent> {
+    /// Adds the administrators and the rights of each namespace to its agent.
+    fn in_each_namespace(&self, agent_in: impl Fn(&str) -> Agent) -> Vec<Agent> {
         let mut agents = Vec::new();
         for namespace in self.org_namespaces() {
-            let mut agent = agent.clone();
-            namespace.clone_into(&mut agent.workload.namespace);
+            let mut agent = agent_in(namespace);
             agent.admins = self.orgs_in(namespace).map(|org| org.id).collect();
             agent.grants = rights::of_agent(self, &agent);
             agents.push(agent);
@@ -248,8 +253,7 @@ impl Network {
             store => (None, store.clone()),
         };
         let name = format!("{}-{}", self.name, names::BACKUP);
-        let mut workload = self.job(name.clone(), names::BACKUP, image);
-        workload.namespace.clone_from(&self.orgs.first()?.namespace);
+        let workload = self.job(&name, &self.orgs.first()?.namespace, names::BACKUP, image);
         let admins = self
             .orgs_in(&workload.namespace)
             .filter(|org| needs_admin_for_backups(org));
@@ -271,18 +275,18 @@ impl Network {
         })
     }
 
-    /// A pod with the settings of `jobs`, without a namespace.
-    fn job(&self, name: String, component: &str, image: &Image) -> Workload {
+    /// A pod with the settings of `jobs`, in a namespace with orgs.
+    fn job(&self, name: &str, namespace: &str, component: &str, image: &Image) -> Workload {
         let mut template = PodTemplate {
             image: image.clone(),
-            ..self.job_pod.clone()
+            ..self.job_pods[namespace].clone()
         };
         for labels in [&mut template.labels, &mut template.pod.labels] {
             labels.insert(names::COMPONENT.to_owned(), component.to_owned());
         }
         Workload {
-            name,
-            namespace: String::new(),
+            name: name.to_owned(),
+            namespace: namespace.to_owned(),
             selector: Labels::new(),
             template,
         }

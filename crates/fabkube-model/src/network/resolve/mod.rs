@@ -69,8 +69,8 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
         openshift: cx.inputs.values.settings.openshift.enabled,
         common_namespace: plan.roster.placement.common_namespace(),
         namespaces: namespaces::build(cx, &plan, &orgs),
-        job_pod: agents::job_pod(cx, &plan.external.hosts),
-        agents: agents::settings(cx),
+        job_pods: agents::job_pods(cx, &orgs, &plan.external.hosts),
+        agents: agents::settings(cx, &orgs),
         topic_replicas: plan
             .ordering
             .by_kafka

@@ -8,7 +8,7 @@ use crate::network::agent::{Operator, Settings, missing_image};
 use crate::network::backup::{Backups, Schedule, Store};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
-use crate::network::{Image, PodTemplate, addresses, names};
+use crate::network::{Image, Org, PodTemplate, addresses, names};
 use crate::yaml::Spanned;
 use crate::{advice, command};
 use std::collections::BTreeMap;
@@ -23,15 +23,36 @@ const WITHOUT_MESH: [(&str, &str); 2] = [
     ("sidecar.istio.io/inject", "false"),
 ];
 
-/// The pods of all Jobs. `hosts` has the IP address of each host that DNS does not resolve.
-pub(crate) fn job_pod(cx: &Context<'_>, hosts: &BTreeMap<String, String>) -> PodTemplate {
+/// The domains of the orgs in each namespace.
+fn domains_by_namespace(orgs: &[Org]) -> BTreeMap<&str, Vec<&str>> {
+    let mut all = BTreeMap::<_, Vec<_>>::new();
+    for org in orgs {
+        all.entry(&*org.namespace).or_default().push(&*org.domain);
+    }
+    all
+}
+
+/// The pod of the Jobs in each namespace with orgs. `hosts` has the IP address of each host that DNS
+/// does not resolve.
+pub(crate) fn job_pods(
+    cx: &Context<'_>,
+    orgs: &[Org],
+    hosts: &BTreeMap<String, String>,
+) -> BTreeMap<String, PodTemplate> {
+    domains_by_namespace(orgs)
+        .into_iter()
+        .map(|(namespace, domains)| (namespace.to_owned(), job_pod(cx, &domains, hosts)))
+        .collect()
+}
+
+fn job_pod(cx: &Context<'_>, domains: &[&str], hosts: &BTreeMap<String, String>) -> PodTemplate {
     let image = settings::image(cx, &cx.inputs.values.settings.jobs.image, "");
     let labels = names::labels(&cx.network, "fabric-flow", names::FLOW, None);
     let base = pod::Base {
         hosts: Some(hosts),
         ..pod::Base::new(labels, image)
     };
-    let mut template = pod::template(cx, &cx.inputs.values.pod("jobs"), base);
+    let mut template = pod::template(cx, &cx.inputs.values.pod_for(domains, "jobs"), base);
     // A Job has only one pod.
     template.pod.topology_spread_constraints.clear();
     for (key, value) in WITHOUT_MESH {
@@ -42,7 +63,7 @@ pub(crate) fn job_pod(cx: &Context<'_>, hosts: &BTreeMap<String, String>) -> Pod
 }
 
 /// Everything that runs fabkube in the cluster.
-pub(crate) fn settings(cx: &Context<'_>) -> Settings {
+pub(crate) fn settings(cx: &Context<'_>, orgs: &[Org]) -> Settings {
     let all = &cx.inputs.values.settings;
     let image = &all.fabkube.image;
     let is_named = given(&image.repository) && (given(&image.tag) || given(&image.digest));
@@ -75,7 +96,7 @@ pub(crate) fn settings(cx: &Context<'_>) -> Settings {
     Settings {
         has_jobs: all.jobs.enabled != Some(false) && !all.operator.enabled.value,
         operator: match &image {
-            Some(image) if enabled.value => Some(operator(cx, image.clone())),
+            Some(image) if enabled.value => Some(operator(cx, orgs, image)),
             _ => None,
         },
         allowed: all
@@ -89,15 +110,19 @@ pub(crate) fn settings(cx: &Context<'_>) -> Settings {
     }
 }
 
-fn operator(cx: &Context<'_>, image: Image) -> Operator {
+fn operator(cx: &Context<'_>, orgs: &[Org], image: &Image) -> Operator {
     let labels = names::labels(&cx.network, "fabkube", names::OPERATOR, None);
     let name = names::operator(&cx.network);
-    let settings = cx.inputs.values.pod(names::OPERATOR);
-    let base = pod::Base::new(labels.clone(), image);
-    let mut workload = pod::workload(cx, &name, "", &settings, base);
-    workload.template.pod.topology_spread_constraints.clear();
+    let mut workloads = BTreeMap::new();
+    for (namespace, domains) in domains_by_namespace(orgs) {
+        let settings = cx.inputs.values.pod_for(&domains, names::OPERATOR);
+        let base = pod::Base::new(labels.clone(), image.clone());
+        let mut workload = pod::workload(cx, &name, namespace, &settings, base);
+        workload.template.pod.topology_spread_constraints.clear();
+        workloads.insert(namespace.to_owned(), workload);
+    }
     Operator {
-        workload,
+        workloads,
         service_monitor: monitoring::of_operator(cx, labels),
     }
 }
