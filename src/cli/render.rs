@@ -104,7 +104,7 @@ impl Args {
                 Ok(())
             }
             Some((dir, folder)) => {
-                let next = self.write(&selected, &rendered, dir, folder)?;
+                let next = self.write(&rendered, dir, folder)?;
                 project.reporter.next(&next);
                 Ok(())
             }
@@ -137,7 +137,6 @@ impl Args {
     /// Returns the next steps.
     fn write(
         &self,
-        project: &Project,
         rendered: &Rendered,
         dir: &Path,
         folder: &Dir,
@@ -150,12 +149,6 @@ impl Args {
         ));
         let mut next = rendered.next.clone();
         if written.has_changed {
-            if project.has_overrides() && !self.frozen {
-                next.push(advice!(
-                    "to keep the settings of this preview, move them to `{}`",
-                    project.env_path("values.yaml").display()
-                ));
-            }
             let dir = command::quoted(dir.display());
             next.push(match self.secrets {
                 SecretsArg::Redact => advice!("commit the folder for reviews"),
@@ -196,8 +189,8 @@ impl Args {
     }
 
     /// Whether the manifests are only looked at, so that the lock file must not learn their nodes.
-    fn is_preview(&self, project: &Project) -> bool {
-        project.has_overrides() || !self.show_only.is_empty()
+    fn is_preview(&self) -> bool {
+        !self.show_only.is_empty()
     }
 
     fn options<'a>(&self, project: &'a Project, progress: &'a Bar) -> Options<'a> {
@@ -205,7 +198,7 @@ impl Args {
             Mode::Frozen
         } else if self.new_network {
             Mode::Generate(LockPolicy::Replace)
-        } else if self.is_preview(project) {
+        } else if self.is_preview() {
             Mode::Generate(LockPolicy::Use)
         } else {
             Mode::Generate(LockPolicy::Merge)
@@ -228,18 +221,11 @@ impl Args {
         mut stores: Stores,
         problems: &mut Problems,
     ) -> Result<Saved, Stop> {
-        if self.is_preview(project) {
+        if self.is_preview() {
             stores.treat_as_preview();
         }
         let saved = stores.save(problems)?;
         report::additions(project, &saved.additions);
-        if self.is_preview(project) && saved.has_new_lock {
-            report::line(format!(
-                "note: what this preview has generated is kept, and new certificates and blocks \
-                 contain its addresses; settings for the cluster belong in `{}`",
-                project.env_path("values.yaml").display()
-            ));
-        }
         Ok(saved)
     }
 

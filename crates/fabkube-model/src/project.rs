@@ -145,14 +145,6 @@ impl Project {
         self.named(self.env_path("proposals"))
     }
 
-    /// Whether the command line overrides a setting.
-    pub fn has_overrides(&self) -> bool {
-        !self.values.is_empty()
-            || !self.assignments.is_empty()
-            || self.namespace.is_some()
-            || self.fabric_version.is_some()
-    }
-
     /// The folder from which the paths in a file start. For the files of an environment, this is
     /// the project, so that a copy of the project's file means the same.
     pub fn base_of(&self, file: &Path) -> PathBuf {

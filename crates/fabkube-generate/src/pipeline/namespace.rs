@@ -42,8 +42,9 @@ pub(super) fn check_blocks(
         "the first blocks were generated for orderers in the namespace `{from}`, not in `{to}`"
     );
     let help = start_again_or(advice!(
-        "leave its orderers in `{from}`: set `namespaces` in {}, and omit `-n`; a second network \
-         needs an environment (`fabkube explain environments`)\n\
+        "leave its orderers in `{from}`: use the same `-f`, `--set` and `-n` as before, or set \
+         `namespaces` in {}; a second network needs an environment (`fabkube explain \
+         environments`)\n\
          to delete all its ledgers, run {}, and then start again",
         project.env_path("values.yaml").display(),
         command::on_cluster(format!("destroy --delete-volumes -n {from}")).without("-n")

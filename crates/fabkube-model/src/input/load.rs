@@ -8,7 +8,8 @@ use super::{ConfigTxFile, Inputs, NetworkInput, collections, find, org_names, pi
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs;
 use crate::project::{Assignment, Project};
-use crate::yaml::{self, Content, Dialect, Keys, Node, Rules, SetKind, Spanned, Typing, Unknown};
+use crate::words::names_or;
+use crate::yaml::{Step, self, Content, Dialect, Keys, Node, Rules, SetKind, Spanned, Typing, Unknown};
 use std::path::{Path, PathBuf};
 
 /// cryptogen ignores unknown keys, and network.yaml can contain any Helm value of PIVT.
@@ -173,7 +174,7 @@ fn load_configtx_tree(
 /// `--set` overrides network.yaml.
 struct OfNetwork {
     below: Node,
-    above: Node,
+    above: Vec<yaml::Assignment>,
 }
 
 fn load_network(
@@ -186,19 +187,20 @@ fn load_network(
     if found.is_none() {
         report_missing(project.network.as_deref(), problems);
     }
-    let exists = found.is_some() || has_value(&values.below) || has_value(&values.above);
+    let exists = found.is_some() || has_value(&values.below) || !values.above.is_empty();
     let mut tree = values.below;
     if let Some(found) = found.and_then(|bytes| parse_shown(project, &file, bytes, problems)) {
         let mut found = found.merged(Dialect::V2, problems);
-        if !matches!(found.content, Content::Mapping(_)) {
-            // The overlays below would hide that the file has the wrong type.
-            yaml::read::<NetworkFile>(&found, LENIENT, problems);
-        }
         pivt::take_out(&mut found, problems);
         pivt::warn_of_difference(&tree, &found, problems);
         tree.overlay(found);
     }
-    tree.overlay(values.above);
+    for yaml::Assignment { mut path, value } in values.above {
+        match select_by_name(&tree, &mut path) {
+            Ok(()) => tree.set(&path, value),
+            Err(problem) => problems.push(problem.at(&value.place)),
+        }
+    }
     let dir = project.named(project.base_of(&file));
     if let Some(network) = tree.get_mut("network") {
         expand_channels(network);
@@ -215,6 +217,33 @@ fn load_network(
         return Ok(None);
     }
     Ok(Some(NetworkInput::new(content, dir, project)))
+}
+
+/// Turns `network.chaincodes.assets` into `network.chaincodes[0]`, and the same for channels. An
+/// index would select another entry as soon as someone adds one.
+fn select_by_name(tree: &Node, path: &mut [Step]) -> Result<(), Problem> {
+    let [Step::Key(section), Step::Key(list), step, ..] = path else {
+        return Ok(());
+    };
+    let Step::Key(wanted) = step else {
+        return Ok(());
+    };
+    let entries = match tree.get(section).and_then(|section| section.get(list)) {
+        Some(Node { content: Content::Sequence(entries), .. }) => entries.as_slice(),
+        _ => &[],
+    };
+    let names: Vec<&str> = entries
+        .iter()
+        .map(|entry| entry.get("name").unwrap_or(entry).text().unwrap_or_default())
+        .collect();
+    // The last version of a chaincode is the one that its channels get.
+    let Some(index) = names.iter().rposition(|name| name == wanted) else {
+        let message = format!("`{section}.{list}` has no entry `{wanted}`");
+        let help = names_or("choose from", &names, "add it to network.yaml");
+        return Err(Problem::new(Code::InvalidSet, message).help(help));
+    };
+    *step = Step::Index(index);
+    Ok(())
 }
 
 /// The channel of `--channel` and `--profile`, which replaces the channels of the file.
@@ -289,12 +318,16 @@ fn load_values(project: &Project, problems: &mut Problems) -> Result<LoadedValue
         }
     }
     let below = pivt::take_network(&mut own);
-    for assignment in &project.assignments {
-        for yaml::Assignment { path, value } in assigned(project, assignment, problems)? {
-            own.set(&path, value);
+    let mut above = Vec::new();
+    for option in &project.assignments {
+        for assignment in assigned(project, option, problems)? {
+            if pivt::is_of_network(&assignment.path) {
+                above.push(assignment);
+            } else {
+                own.set(&assignment.path, assignment.value);
+            }
         }
     }
-    let above = pivt::take_network(&mut own);
     values::take_back(&mut own).map_err(Stop::Internal)?;
     values::check(&own, problems);
     tree.overlay(own);

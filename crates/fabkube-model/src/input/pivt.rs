@@ -211,6 +211,14 @@ pub(super) fn take_network(values: &mut Node) -> Node {
     network
 }
 
+/// Whether a path of `--set` leads into network.yaml.
+pub(super) fn is_of_network(path: &[Step]) -> bool {
+    OF_NETWORK.iter().any(|keys| {
+        let keys: Vec<_> = keys.split('.').map(|key| Step::Key(key.to_owned())).collect();
+        path.starts_with(&keys)
+    })
+}
+
 /// Warns if a key has different values in values.yaml and in network.yaml, which takes precedence.
 pub(super) fn warn_of_difference(values: &Node, network: &Node, problems: &mut Problems) {
     for path in OF_NETWORK {

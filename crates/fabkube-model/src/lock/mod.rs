@@ -363,7 +363,7 @@ impl Lock {
                 let message = "`fabkube.lock` has a merge conflict";
                 let help = advice!(
                     "render your folder of manifests as usual, or run {}, and commit the result; \
-                     previews, `--frozen` and `--check` do not resolve it",
+                     `-s`, `--frozen` and `--check` do not resolve it",
                     command::fabkube("render >/dev/null")
                 );
                 problems.report_at(Code::GeneratedFileConflict, &merge.place, message, help);

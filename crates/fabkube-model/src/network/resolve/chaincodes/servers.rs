@@ -82,8 +82,12 @@ impl ChaincodeReader<'_> {
                  server `{name}`",
                 chaincode.name
             );
-            let help = "write `path: FOLDER` to build it from source, or `image: \
-                        registry.example.com/basic:1.0`";
+            let help = format!(
+                "write `path: FOLDER` to build it from source, or `image: \
+                 registry.example.com/basic:1.0`; if CI builds it, add `--set \
+                 network.chaincodes.{}.image=IMAGE`",
+                chaincode.name
+            );
             self.cx
                 .report_at(Code::UnusedChaincode, &self.entry.place, message, help);
             return None;
