@@ -64,7 +64,8 @@ compare_definition() {
   found=$(get '$committed | definition | select(. != chaincode.definition) // empty' --argjson committed "$committed")
   [[ -n $found ]] || return 0
   check_origin "chaincode $chaincode" "$found"
-  obstacle=$(with_record 'chaincode | definition_obstacle($record; $committed)' --argjson committed "$committed")
+  obstacle=$(with_record 'chaincode | definition_obstacle($record; $committed; $network.instantiates)' \
+    --argjson committed "$committed")
   [[ -z $obstacle ]] || stop "$obstacle"
 }
 
@@ -179,6 +180,9 @@ commit() {
   [[ -z $lacking ]] || fail "$chaincode lacks the approval of $lacking"
   if holds chaincode.is_sent_here; then
     exclusively change_chaincode transact 'chaincode.committers[]' lifecycle chaincode commit "${options[@]}"
+    if [[ $(with_record 'chaincode | is_rollback($record; $committed)' --argjson committed "$committed") == true ]]; then
+      say "$channel: $chaincode is committed as a rollback from version $(jq -r .version <<<"$committed")"
+    fi
   fi
   fail "$chaincode is not committed yet"
 }

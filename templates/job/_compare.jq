@@ -37,12 +37,17 @@ def definition:
 def is_older_than($other):
   [., $other] | all(test("^v*[0-9]+(\\.[0-9]+)*$")) and (map([scan("[0-9]+") | tonumber]) | .[0] < .[1]);
 
-# Why a chaincode must not replace another, committed definition, or nothing.
-def definition_obstacle($record; $committed):
-  if .definition.version != $committed.version
-    and ($record[.history] or (.definition.version | is_older_than($committed.version))) then
-    "your files go back from version \($committed.version) to \(.definition.version): give the old image a new "
-    + "`version`, or run `fabkube apply --allow-destructive`"
+# Whether a chaincode has an earlier version than the committed definition.
+def is_rollback($record; $committed):
+  ($committed.version // .definition.version) != .definition.version
+  and ($record[.history] or (.definition.version | is_older_than($committed.version)));
+
+# Why a chaincode must not replace another, committed definition, or nothing. Old files may be a
+# mistake, so they must not make Fabric call `Init`, which Fabric 1.4 does `$always`.
+def definition_obstacle($record; $committed; $always):
+  if is_rollback($record; $committed) and (.definition.init_required or $always) then
+    "your files go back from version \($committed.version) to \(.definition.version), and Fabric would call "
+    + "`Init`: give the old code a new `version`, or run `fabkube apply --allow-destructive`"
   elif .sequence > 0 and .sequence <= $committed.sequence then
     "the channel already has sequence \($committed.sequence): remove `sequence` from network.yaml"
   else empty end;

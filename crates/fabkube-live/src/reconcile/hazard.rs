@@ -23,6 +23,7 @@ pub enum Harm {
     OverwritesUnknown {
         what: String,
     },
+    /// A rollback for which Fabric calls `Init`, or that changes collections.
     Downgrade {
         chaincode: String,
         from: String,
@@ -136,8 +137,8 @@ impl fmt::Display for Harm {
             } => {
                 write!(
                     f,
-                    "takes `{chaincode}` back from version {from} to {to} (to roll back, give the \
-                     old code a version above {from})"
+                    "takes `{chaincode}` back from version {from} to {to}, with its earlier `Init` or \
+                     collections"
                 )
             }
             Self::SharesData {

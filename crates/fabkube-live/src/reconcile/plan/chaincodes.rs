@@ -1,6 +1,6 @@
 //! Approves, commits and initializes chaincode definitions.
 
-use super::definitions::{check_definition, missing_arguments, record_key};
+use super::definitions::{Replacement, check_definition, missing_arguments, record_key};
 use super::draft::Draft;
 use super::planner::Planner;
 use super::view::View;
@@ -83,7 +83,7 @@ impl<'a> Planner<'a> {
             view, chaincode, ..
         } = *rollout;
         let committed = rollout.found.committed.as_ref();
-        let Some(hazards) = check_definition(view, chaincode, committed, out) else {
+        let Some(Replacement { hazards, is_rollback }) = check_definition(view, chaincode, committed, out) else {
             return;
         };
 
@@ -102,6 +102,11 @@ impl<'a> Planner<'a> {
             Lifecycle::Definition if is_in_effect || awaits_init => self.complete(rollout),
             Lifecycle::Definition => self.define(rollout, out),
         };
+        if is_rollback && let Some(committed) = committed {
+            let (from, to) = (&committed.version, &chaincode.definition.version);
+            let reason = format!("a rollback from version {from} to {to}");
+            steps = steps.into_iter().map(|step| step.because(&reason)).collect();
+        }
         if !hazards.is_empty() {
             match steps.last_mut() {
                 Some(last) => last.hazards = hazards,

@@ -18,21 +18,29 @@ pub(super) fn record_key(chaincode: &Chaincode) -> String {
     format!("chaincode {}", chaincode.name)
 }
 
-/// Compares the committed definition with the files and the record. Returns the hazards of
-/// replacing it, or `None` if it must stay, which is then reported.
+/// What it means to replace the committed definition.
+#[derive(Default)]
+pub(super) struct Replacement {
+    pub hazards: Vec<Hazard>,
+    /// Whether the files have an earlier version.
+    pub is_rollback: bool,
+}
+
+/// Compares the committed definition with the files and the record. Returns `None` if it must stay,
+/// which is then reported.
 pub(super) fn check_definition(
     view: &View<'_>,
     chaincode: &Chaincode,
     committed: Option<&Definition>,
     out: &mut Draft<'_>,
-) -> Option<Vec<Hazard>> {
+) -> Option<Replacement> {
     let name = &chaincode.name;
     let wanted = &chaincode.definition;
     let new = definition_digest(wanted);
     // The first definition replaces an instantiation of Fabric 1.4, which is not visible.
     let Some(committed) = committed else {
         out.record.announce(record_key(chaincode), None, Some(&new));
-        return Some(Vec::new());
+        return Some(Replacement::default());
     };
     let old = definition_digest(&committed.content);
     let origin = out
@@ -45,10 +53,10 @@ pub(super) fn check_definition(
             .digests
             .iter()
             .any(|all| all.has_version(name, &wanted.version));
-    let is_older = committed.version != wanted.version
+    let is_rollback = committed.version != wanted.version
         && is_older(&wanted.version, &committed.version).unwrap_or(has_run);
     let Some(origin) = origin else {
-        return Some(Vec::new());
+        return Some(Replacement::default());
     };
     let mut origin = view.origin(origin, &record_key(chaincode), Some(&old), Some(&new));
 
@@ -83,7 +91,8 @@ pub(super) fn check_definition(
         out.plan.refuse(problem.at(&chaincode.place));
     }
     let mut harms = check_collections(chaincode, committed, out);
-    if is_older {
+    // Old files may be a mistake, so they need consent where they change more than the code.
+    if is_rollback && (requires_init(chaincode) || collections(wanted) != collections(&committed.content)) {
         harms.push(Harm::Downgrade {
             chaincode: name.clone(),
             from: committed.version.clone(),
@@ -95,7 +104,15 @@ pub(super) fn check_definition(
     // With the sequence, consent for one change is not valid for the same change a year later.
     let change = [view.name(), name, &next.to_string(), &old, &new];
     let hazards = harms.into_iter().map(|harm| harm.of(&change));
-    (out.plan.refusals.len() == refusals).then(|| hazards.collect())
+    (out.plan.refusals.len() == refusals).then(|| Replacement {
+        hazards: hazards.collect(),
+        is_rollback,
+    })
+}
+
+/// Whether Fabric calls `Init` for each new version.
+fn requires_init(chaincode: &Chaincode) -> bool {
+    chaincode.definition.init_required || chaincode.lifecycle == Lifecycle::Instantiation
 }
 
 /// Refuses an upgrade for which Fabric calls `Init`, if the files only say how to start without data.
@@ -107,8 +124,7 @@ pub(super) fn missing_arguments(
     found: &observed::Chaincode,
 ) -> Option<Problem> {
     let wanted = &chaincode.definition;
-    let requires_init = wanted.init_required || chaincode.lifecycle == Lifecycle::Instantiation;
-    if !requires_init || chaincode.upgrade_arguments.is_some() {
+    if !requires_init(chaincode) || chaincode.upgrade_arguments.is_some() {
         return None;
     }
     let finds_data = match &found.committed {
