@@ -16,6 +16,7 @@ mod flow;
 mod formats;
 mod given_file;
 mod graph;
+mod helm;
 mod help;
 mod images;
 mod import;
@@ -276,7 +277,9 @@ struct Exit(u8);
 /// The whole program: 0 done, 1 the input is wrong or `--check` differs, 3 waiting for other
 /// companies, 130 Ctrl-C, 2 anything else. A closed pipe is 0.
 pub fn main() -> ExitCode {
-    let matches = help::grouped(Cli::command()).get_matches();
+    let matches = help::grouped(Cli::command())
+        .try_get_matches()
+        .unwrap_or_else(|error| helm::with_tip(error, &Cli::command()).exit());
     let Cli {
         mut project,
         command,

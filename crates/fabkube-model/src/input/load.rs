@@ -26,6 +26,7 @@ const CONFIGTXGEN: Rules = Rules {
     typing: Typing::Weak,
     dialect: Dialect::V2,
     forms: &[],
+    other_keys: &[],
 };
 
 /// Loads all files of the project, or reports all problems with them.

@@ -132,6 +132,7 @@ impl NetworkInput {
 /// For files with settings, with examples in help texts.
 pub const STRICT: Rules = Rules {
     forms: values::forms::FORMS,
+    other_keys: values::forms::HELM_KEYS,
     ..Rules::STRICT
 };
 /// For a part of a file that was already read with [`STRICT`].

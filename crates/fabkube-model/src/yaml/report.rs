@@ -103,11 +103,22 @@ impl Context {
             Unknown::Error => Code::UnknownKey,
         };
         let text = key.text().unwrap_or_default();
-        let help = match (near(text, known), self.rules.keys) {
-            // An example with the same key is only for places where that key is known.
-            (None, _) if self.form(path).is_some_and(|form| !form.starts_with(text)) => {
-                format!("write `{}`", self.form(path).unwrap_or_default())
-            }
+        let mut others = self.rules.other_keys.iter();
+        let help = match others.find(|(keys, _)| keys.split(' ').any(|key| key == text)) {
+            Some((_, help)) => help.replace("KEY", text),
+            None => self.guess(key, known),
+        };
+        self.push(path, |path| {
+            Problem::new(code, format!("unknown key {path}"))
+                .at(&key.place)
+                .help(&help)
+        });
+    }
+
+    /// The help for an unknown key: the one that is probably meant, or all that are `known`.
+    fn guess(&self, key: &Node, known: &[&str]) -> String {
+        let text = key.text().unwrap_or_default();
+        match (near(text, known), self.rules.keys) {
             (Some(name), Keys::Exact) if name.eq_ignore_ascii_case(text) => {
                 format!(
                     "write `{name}`, or move this into an existing `{name}`: keys are \
@@ -125,12 +136,7 @@ impl Context {
                 )
             }
             (None, _) => format!("known keys: `{}`", known.join("`, `")),
-        };
-        self.push(path, |path| {
-            Problem::new(code, format!("unknown key {path}"))
-                .at(&key.place)
-                .help(&help)
-        });
+        }
     }
 
     /// Reports a key that Go's YAML library does not read as a string.

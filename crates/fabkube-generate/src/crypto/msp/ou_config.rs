@@ -109,6 +109,7 @@ const FABRIC: Rules = Rules {
     typing: Typing::Go,
     dialect: Dialect::V2,
     forms: &[],
+    other_keys: &[],
 };
 
 impl OuConfig {

@@ -1,5 +1,5 @@
-//! Examples for settings that users often write in another form, such as that of Helm charts or
-//! Kubernetes.
+//! Help for settings that users often write in another form or place, such as that of Helm charts
+//! or Kubernetes.
 
 /// The end of the path of a setting, and an example.
 pub(crate) const FORMS: &[(&str, &str)] = &[
@@ -8,10 +8,7 @@ pub(crate) const FORMS: &[(&str, &str)] = &[
         "image: {repository: hyperledger/fabric-peer, tag: 2.5.16}",
     ),
     (".pullSecrets", "pullSecrets: [regcred]"),
-    (".imagePullSecrets", "image: {pullSecrets: [regcred]}"),
     (".storage", "storage: {size: 10Gi, className: fast}"),
-    (".storageClass", "className: fast"),
-    (".storageClassName", "className: fast"),
     (
         ".resources",
         "resources: {requests: {cpu: 500m}, limits: {memory: 1Gi}}",
@@ -61,4 +58,62 @@ pub(crate) const FORMS: &[(&str, &str)] = &[
     (".clients", "clients: [{ipBlock: {cidr: 10.0.0.0/8}}]"),
     (".admins", "admins: [{ipBlock: {cidr: 10.0.0.0/8}}]"),
     (".consenters", "consenters: [{ipBlock: {cidr: 10.0.0.0/8}}]"),
+];
+
+/// Keys that most charts have, and their help wherever fabkube does not know them.
+pub(crate) const HELM_KEYS: &[(&str, &str)] = &[
+    (
+        "affinity nodeSelector podAnnotations podLabels podSecurityContext priorityClassName \
+         securityContext tolerations topologySpreadConstraints",
+        "move it to `defaults.KEY` for all pods, or to a component, such as `peer.KEY`",
+    ),
+    (
+        "extraContainers extraEnv extraInitContainers extraVolumeMounts extraVolumes resources \
+         serviceAccount",
+        "move it to `peer.KEY` or `orderer.KEY`; other pods can get it from `patches`",
+    ),
+    ("env extraEnvVars", "use `extraEnv` of a component, such as `peer.extraEnv`"),
+    ("volumes volumeMounts", "use `extraVolumes` and `extraVolumeMounts` of `peer` or `orderer`"),
+    ("initContainers sidecars", "use `extraInitContainers` and `extraContainers` of `peer` or `orderer`"),
+    (
+        "dnsConfig dnsPolicy envFrom lifecycle livenessProbe readinessProbe runtimeClassName \
+         schedulerName startupProbe",
+        "set this field of a pod with `patches` (`fabkube explain templates`)",
+    ),
+    (
+        "imagePullSecrets pullSecrets",
+        "write `image: {pullSecrets: [regcred]}` at the top level; it applies to all images",
+    ),
+    (
+        "imagePullPolicy pullPolicy",
+        "write `image: {pullPolicy: Always}` at the top level; it applies to all images",
+    ),
+    (
+        "repository tag",
+        "move it to a component, such as `peer.image.KEY`; `fabric.version` selects all of Fabric's \
+         images",
+    ),
+    (
+        "autoscaling replicaCount replicas",
+        "each node has its own keys, so set `Count` in crypto-config.yaml; for chaincodes, use \
+         `chaincode.replicas`",
+    ),
+    (
+        "storageClass storageClassName",
+        "write `storage: {className: fast}` under `peer`, `orderer` or `couchdb`",
+    ),
+    ("fullnameOverride nameOverride", "use `network.name`, and `orgs.<Domain>.name` for the names of nodes"),
+    ("namespaceOverride", "use `namespaces.name`, or `-n`"),
+    ("global", "use `image` for all images, and `defaults` for all pods"),
+    (
+        "service",
+        "to expose nodes, use `peer.expose` (`fabkube explain exposure`); `patches` can change other \
+         fields of Services",
+    ),
+    ("serviceMonitor", "use `monitoring.serviceMonitor`"),
+    ("pdb podDisruptionBudget rbac", "remove it: fabkube renders these objects where they are needed"),
+    (
+        "extraDeploy extraManifests extraObjects",
+        "put these manifests into the project's folder `templates`",
+    ),
 ];

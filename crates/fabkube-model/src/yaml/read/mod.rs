@@ -22,6 +22,9 @@ pub struct Rules {
     /// Examples of correct settings for help texts, by the end of their path: `(".pullSecrets",
     /// "pullSecrets: [regcred]")`.
     pub forms: &'static [(&'static str, &'static str)],
+    /// The help for unknown keys that other tools have. An entry has keys that are separated by
+    /// spaces, and a text in which `KEY` stands for the one that was found.
+    pub other_keys: &'static [(&'static str, &'static str)],
 }
 
 impl Rules {
@@ -32,6 +35,7 @@ impl Rules {
         typing: Typing::Go,
         dialect: Dialect::Strict,
         forms: &[],
+        other_keys: &[],
     };
 }
 

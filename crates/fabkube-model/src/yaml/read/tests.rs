@@ -45,6 +45,7 @@ const CONFIGTX: Rules = Rules {
     typing: Typing::Weak,
     dialect: Dialect::V2,
     forms: &[],
+    other_keys: &[],
 };
 
 /// The value, and the problems with their first place and their help.
