@@ -17,7 +17,7 @@ pub fn stream(objects: &[Manifest], out: &mut dyn Write) -> io::Result<()> {
 }
 
 /// The first lines of every document, by which fabkube recognizes its own manifests.
-pub(super) const MARK: &str = "---\n# Source: ";
+pub(crate) const MARK: &str = "---\n# Source: ";
 
 /// An object as a YAML document.
 pub(super) fn document(object: &Manifest) -> String {

@@ -1,9 +1,32 @@
-//! Adds labels and annotations to the output of templates, before it becomes text. Only the
-//! object's own `metadata` changes: selectors and claim templates are immutable, and a change to a
+//! Adds a namespace, labels and annotations to the output of templates, before it becomes text. Only
+//! the object's own `metadata` changes: selectors and claim templates are immutable, and a change to a
 //! pod template would restart the pods.
 
 use super::Scope;
 use fabkube_model::yaml::{Mapping, Value};
+
+/// Kubernetes' kinds without a namespace, besides those whose names begin with `Cluster`.
+const CLUSTER_WIDE: &[&str] = &[
+    "APIService", "CSIDriver", "CustomResourceDefinition", "FlowSchema", "GatewayClass", "IngressClass",
+    "MutatingAdmissionPolicy", "MutatingAdmissionPolicyBinding", "MutatingWebhookConfiguration", "Namespace", "Node", "PersistentVolume", "PriorityClass",
+    "PriorityLevelConfiguration", "RuntimeClass", "StorageClass", "ValidatingAdmissionPolicy",
+    "ValidatingAdmissionPolicyBinding", "ValidatingWebhookConfiguration", "VolumeAttributesClass",
+    "VolumeSnapshotClass", "VolumeSnapshotContent",
+];
+
+/// Gives an object a namespace unless it has one, because kubectl would use its own default. An
+/// empty one stays, for cluster-wide kinds that are not known here.
+pub(super) fn add_namespace(object: &mut Value, namespace: &str) {
+    let kind = object["kind"].as_str().unwrap_or_default();
+    if kind.starts_with("Cluster") && kind != "Cluster" || CLUSTER_WIDE.contains(&kind) {
+        return;
+    }
+    if let Some(Value::Mapping(metadata)) = object.get_mut("metadata")
+        && metadata.get("namespace").is_none_or(Value::is_null)
+    {
+        metadata.insert("namespace".into(), namespace.into());
+    }
+}
 
 /// Adds `commonLabels` and `commonAnnotations`.
 pub(super) fn add_common(object: &mut Value, scope: &Scope) {

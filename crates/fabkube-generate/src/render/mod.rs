@@ -152,7 +152,8 @@ fn duplicate(object: &Manifest, other: &Manifest) -> Problem {
     }
 
     // The folder of a template has the name of its variable.
-    let variable = object.template.split('/').next().unwrap_or_default();
+    let scope = ScopeKind::of_template(&object.template);
+    let variable = scope.unwrap_or(ScopeKind::Network).folder();
     let message = format!("the template renders more than one {kind} `{name}`");
     Problem::new(Code::DuplicateObject, message).help(format!(
         "the template is rendered once for each {variable}: give each object its own name, such \

@@ -13,7 +13,8 @@ use std::path::{Path, PathBuf};
 
 static EMBEDDED: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../templates");
 
-/// The extension of templates. Other files in a user's folder are ignored, except for scripts.
+/// The extension of templates. Other files in a user's folder are ignored, except for scripts and
+/// plain manifests.
 const EXTENSION: &str = ".j2";
 
 /// Where a template comes from.
@@ -54,10 +55,27 @@ impl Template {
         is_script(&self.name)
     }
 
-    /// The scope in which it is rendered, from its folder.
-    pub fn scope(&self) -> Option<ScopeKind> {
-        ScopeKind::of_template(&self.name)
+    /// A plain manifest has no Jinja, so it can contain the templates of other tools, as alerts do.
+    pub fn is_plain(&self) -> bool {
+        is_plain(&self.name)
     }
+
+    /// The scope in which it is rendered, from its folder. As in a chart, other manifests are
+    /// rendered once. A template in an unknown folder has none, because that is probably a typo.
+    pub fn scope(&self) -> Option<ScopeKind> {
+        let is_single = self.is_plain() || !self.name.contains('/');
+        ScopeKind::of_template(&self.name).or(is_single.then_some(ScopeKind::Network))
+    }
+}
+
+fn is_plain(name: &str) -> bool {
+    let extension = Path::new(name).extension();
+    extension.is_some_and(|end| end == "yaml" || end == "yml")
+}
+
+/// Whether a text has objects for Kubernetes, which are not fabkube's own output.
+fn has_objects(text: &str) -> bool {
+    text.contains("apiVersion") && !text.starts_with(crate::output::MARK)
 }
 
 fn is_partial(name: &str) -> bool {
@@ -149,12 +167,14 @@ impl Templates {
     fn read(opened: &fs::Dir, folder: Folder, problems: &mut Problems) -> Result<Self, Stop> {
         let mut templates = Self::built_in();
         let files = opened.walk(Path::new(""))?;
-        if !opened.real().with_file_name("Chart.yaml").exists() {
+        let is_of_chart = opened.real().with_file_name("Chart.yaml").exists();
+        if !is_of_chart {
             templates.warn_of_misnamed(opened, &files, problems);
         }
         for below in files {
             let name = below.to_string_lossy().replace('\\', "/");
-            if !name.ends_with(EXTENSION) && !is_script(&name) {
+            let is_manifest = is_plain(&name) && !is_of_chart && templates.meant_by(&name).is_none();
+            if !name.ends_with(EXTENSION) && !is_script(&name) && !is_manifest {
                 continue;
             }
             let path = opened.path(&below);
@@ -182,10 +202,12 @@ impl Templates {
                 origin: Origin::User(path.clone()),
                 is_linked: opened.is_linked(&below),
             };
+            let may_be_foreign = template.is_plain()
+                || folder == Folder::Shared && ScopeKind::of_template(&name).is_none() && !template.is_partial();
+            if may_be_foreign && !has_objects(&template.text) {
+                continue;
+            }
             if template.scope().is_none() && !template.is_partial() {
-                if folder == Folder::Shared && !template.text.contains("apiVersion:") {
-                    continue;
-                }
                 problems.push(never_rendered(&name).at(&Place::file(&path)));
             }
             templates.files.insert(name, template);
@@ -193,26 +215,30 @@ impl Templates {
         Ok(templates)
     }
 
-    /// Warns of files that are not read as templates, and of partials that replace none of these
-    /// because of a typo.
+    /// Warns of files that are not read, or replace no template, because of their names.
     fn warn_of_misnamed(&self, dir: &fs::Dir, files: &[PathBuf], problems: &mut Problems) {
         for file in files {
-            let name = fs::slashed(file);
-            let right = match name.rsplit_once('.') {
-                Some((stem, "yaml" | "yml" | "jinja" | "jinja2")) => Some(format!(
-                    "{}.yaml{EXTENSION}",
-                    stem.trim_end_matches(".yaml")
-                )),
-                Some((_, "j2" | "sh" | "jq")) if self.get(&name).is_none() => self
-                    .files
-                    .keys()
-                    .find(|known| is_partial(known) && is_almost(&name, known))
-                    .cloned(),
-                _ => None,
-            };
-            if let Some(right) = right {
+            if let Some(right) = self.meant_by(&fs::slashed(file)) {
                 problems.push(misnamed(&dir.path(file), &dir.path(right.as_ref())));
             }
+        }
+    }
+
+    /// The right name of a file with a wrong extension, or of a partial with a typo.
+    fn meant_by(&self, name: &str) -> Option<String> {
+        let (stem, extension) = name.rsplit_once('.')?;
+        let template = format!("{}.yaml{EXTENSION}", stem.trim_end_matches(".yaml"));
+        match extension {
+            "jinja" | "jinja2" => Some(template),
+            "yaml" | "yml" => {
+                let known = self.get(&template)?;
+                matches!(known.origin, Origin::BuiltIn(_)).then_some(template)
+            }
+            "j2" | "sh" | "jq" if self.get(name).is_none() => {
+                let mut partials = self.files.keys().filter(|known| is_partial(known));
+                partials.find(|known| is_almost(name, known)).cloned()
+            }
+            _ => None,
         }
     }
 
@@ -234,12 +260,8 @@ impl Templates {
 
     /// The templates that are rendered in a scope, by name.
     pub fn of(&self, scope: ScopeKind) -> impl Iterator<Item = &Template> {
-        let folder = format!("{}/", scope.folder());
-        self.files
-            .range(folder.clone()..)
-            .map(|(_, template)| template)
-            .take_while(move |template| template.name.starts_with(&folder))
-            .filter(|template| !template.is_partial())
+        self.iter()
+            .filter(move |template| template.scope() == Some(scope) && !template.is_partial())
     }
 }
 

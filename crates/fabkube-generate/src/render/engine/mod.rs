@@ -73,7 +73,7 @@ impl<'a> Engine<'a> {
 
     /// Compiles the user's templates and reports those that fail.
     pub(super) fn check(&self, problems: &mut Problems) {
-        for template in self.templates.users().filter(|file| !file.is_script()) {
+        for template in self.templates.users().filter(|file| !file.is_script() && !file.is_plain()) {
             if let Err(error) = self.environment.get_template(&template.name) {
                 problems.push(report(&error, template, self.templates));
             }
@@ -99,8 +99,7 @@ impl<'a> Engine<'a> {
         variables: &Value,
         problems: &mut Problems,
     ) -> Vec<Object> {
-        let compiled = self.environment.get_template(&template.name);
-        let text = match compiled.and_then(|compiled| compiled.render(variables)) {
+        let text = match self.text(template, variables) {
             Ok(text) => text,
             Err(error) => {
                 problems.push(report(&error, template, self.templates));
@@ -117,6 +116,7 @@ impl<'a> Engine<'a> {
 
         let mut objects = Vec::new();
         for mut document in documents {
+            metadata::add_namespace(&mut document, &scope.namespace);
             gitops::protect(&mut document, &template.name);
             metadata::add_common(&mut document, scope);
             if scope.setting("openshift").is_true() {
@@ -131,6 +131,13 @@ impl<'a> Engine<'a> {
         }
         objects
     }
+
+    fn text(&self, template: &Template, variables: &Value) -> Result<String, Error> {
+        if template.is_plain() {
+            return Ok(template.text.clone());
+        }
+        self.environment.get_template(&template.name)?.render(variables)
+    }
 }
 
 fn invalid_yaml(template: &Template, scope: &Scope, text: &str, line: u32, why: &str) -> Problem {
@@ -138,6 +145,11 @@ fn invalid_yaml(template: &Template, scope: &Scope, text: &str, line: u32, why: 
         "the template `{}` does not render valid YAML for `{}`: {why}",
         template.name, scope.name
     );
+    if template.is_plain() {
+        let help = "correct it; to use variables, write Jinja in a file that ends with `.yaml.j2` \
+                    (`fabkube explain templates`)";
+        return Problem::new(Code::InvalidRenderedYaml, message).at(&place(template, line)).help(help);
+    }
     let index = line.saturating_sub(1) as usize;
     let shown = text.lines().nth(index).unwrap_or_default().trim();
     let help = format!(
