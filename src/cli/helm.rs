@@ -9,22 +9,33 @@ const WORDS: [(&str, &str); 13] = [
     ("template", "`fabkube render`"),
     ("lint", "`fabkube check`"),
     ("diff --dry-run", "`fabkube plan`"),
-    ("install upgrade --install", "`fabkube render | kubectl apply -f -`, or `fabkube apply`"),
+    (
+        "install upgrade --install",
+        "`fabkube render | kubectl apply -f -`, or `fabkube apply`",
+    ),
     ("uninstall delete", "`fabkube destroy`"),
     ("create", "`fabkube init`"),
     ("list ls test", "`fabkube status`"),
-    ("get", "`fabkube render` for the manifests, or `fabkube values` for the settings"),
+    (
+        "get",
+        "`fabkube render` for the manifests, or `fabkube values` for the settings",
+    ),
     ("rollback", "`git revert`, and deploy again"),
     ("--kube-context", "`--context`"),
     ("--kubeconfig", "the variable `KUBECONFIG`"),
-    ("--create-namespace", "only `-n`: the manifests contain the namespace"),
+    (
+        "--create-namespace",
+        "only `-n`: the manifests contain the namespace",
+    ),
     ("--set-json", "`--set`, or a file with `-f`"),
 ];
 
 /// Replaces clap's guess if the unknown command or option is one of Helm.
 pub(super) fn with_tip(mut error: Error, fabkube: &Command) -> Error {
     // `delete` means something else after `backup`.
-    let has_command = std::env::args_os().skip(1).any(|word| fabkube.find_subcommand(word).is_some());
+    let has_command = std::env::args_os()
+        .skip(1)
+        .any(|word| fabkube.find_subcommand(word).is_some());
     let unknown = match error.get(ContextKind::InvalidSubcommand) {
         Some(command) if !has_command => Some(command),
         _ => error.get(ContextKind::InvalidArg),
@@ -37,7 +48,10 @@ pub(super) fn with_tip(mut error: Error, fabkube: &Command) -> Error {
         let tip = format!("instead of Helm's `{unknown}`, use {ours}");
         error.remove(ContextKind::SuggestedSubcommand);
         error.remove(ContextKind::SuggestedArg);
-        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
+        error.insert(
+            ContextKind::Suggested,
+            ContextValue::StyledStrs(vec![tip.into()]),
+        );
     }
     error
 }

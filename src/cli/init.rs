@@ -3,6 +3,7 @@
 use super::project_args::{ProjectArgs, select_dir};
 use super::report::{self, Reporter};
 use clap::ValueEnum;
+use fabkube_generate::pipeline;
 use fabkube_model::advice;
 use fabkube_model::advice::Advice;
 use fabkube_model::command::{self, Selection};
@@ -10,6 +11,7 @@ use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir, Mode, NamedPath};
 use fabkube_model::input::choices::DatabaseKind;
 use fabkube_model::input::sources::misplaced;
+use fabkube_model::project::Project;
 use fabkube_model::scaffold::sample::{self, Sample};
 use fabkube_model::scaffold::{self, Chaincode, Channel, Choices, Consensus, NewFile, Origin};
 use std::path::{Path, PathBuf};
@@ -34,9 +36,9 @@ pub(super) struct Args {
     /// folder's name)
     #[arg(long = "org", value_name = "NAME")]
     orgs: Vec<String>,
-    /// Peers of each organization
-    #[arg(long, value_name = "N", default_value_t = 2, value_parser = clap::value_parser!(u32).range(1..=100))]
-    peers: u32,
+    /// Peers of each organization (default: 2)
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100))]
+    peers: Option<u32>,
     /// Orderers (default: 3 for Raft, 4 for BFT)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100))]
     orderers: Option<u32>,
@@ -56,9 +58,9 @@ pub(super) struct Args {
     /// Where to push the chaincode's image; not needed with kind, k3d or minikube
     #[arg(long, value_name = "HOST/PATH")]
     registry: Option<String>,
-    /// The domain of the network; each organization gets a subdomain
-    #[arg(long, value_name = "DOMAIN", default_value = "example.com")]
-    domain: String,
+    /// The domain of the network; each organization gets a subdomain (default: example.com)
+    #[arg(long, value_name = "DOMAIN")]
+    domain: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -157,7 +159,12 @@ impl Args {
             (None, at) => at.to_path_buf(),
         };
         let choices = self.choices(project, &dir)?;
-        let files = project.reported(|problems| write(&choices, &dir, problems))?;
+        let files = if self.completes(&dir)? {
+            project.quietly(|problems| missing_files(&choices, &dir, problems))?
+        } else {
+            project.reported(|problems| scaffold::files(&choices, problems))?
+        };
+        let files = project.reported(|problems| write(files, &dir, problems))?;
         for file in &files {
             report::line(format!("wrote {}", file.display()));
         }
@@ -186,6 +193,16 @@ impl Args {
             ));
         }
         Ok(())
+    }
+
+    /// Whether the folder has a crypto-config.yaml, and no option asks for another one.
+    fn completes(&self, dir: &Path) -> Result<bool, fs::Error> {
+        let names_nodes = !self.orgs.is_empty() || self.peers.is_some() || self.orderers.is_some();
+        let has = |name| fs::named::exists(&NamedPath::without_project(&dir.join(name)));
+        Ok(!names_nodes
+            && self.domain.is_none()
+            && has("crypto-config.yaml")?
+            && !has("configtx.yaml")?)
     }
 
     fn choices(&self, project: &ProjectArgs, dir: &Path) -> anyhow::Result<Choices> {
@@ -229,7 +246,7 @@ impl Args {
             name,
             consensus,
             orgs,
-            peers: self.peers,
+            peers: self.peers.unwrap_or(2),
             orderers: if self.join {
                 0
             } else {
@@ -246,7 +263,7 @@ impl Args {
                 SampleArg::Node => Sample::Node,
                 SampleArg::Java => Sample::Java,
             }),
-            domain: self.domain.clone(),
+            domain: self.domain.as_deref().unwrap_or("example.com").to_owned(),
             namespace: project.namespace.clone(),
             fabric_version: project.fabric_version.clone(),
             registry: self.registry.clone(),
@@ -281,10 +298,40 @@ fn relative(to: &Path, from: &Path) -> anyhow::Result<String> {
     })
 }
 
+/// The other files for the crypto-config.yaml in a folder.
+fn missing_files(
+    choices: &Choices,
+    dir: &Path,
+    problems: &mut Problems,
+) -> Result<Vec<NewFile>, Stop> {
+    let project = Project::in_dir(dir);
+    let network = pipeline::network(&project, problems)?;
+    if let Some(channel) = network.channels.first() {
+        let message = format!("the project already has the channel `{}`", channel.name);
+        let help = "`fabkube init NAME` creates a new network in the folder `NAME`";
+        problems.report_at(Code::FileExists, &channel.place, message, help);
+        return Err(Stop::Reported);
+    }
+
+    // Keys and volumes may already have the default name and namespace.
+    let mut choices = choices.clone();
+    if fs::named::exists(&project.lock_file())? {
+        choices.name.clone_from(&network.name);
+    }
+    let mut files = scaffold::missing_files(&choices, &network, problems)?;
+    if fs::named::exists(&project.named(project.at("values.yaml")))? {
+        files.retain(|file| file.name != "values.yaml");
+    }
+    Ok(files)
+}
+
 /// Writes all files, or none if one of them exists. Returns their paths; a folder stands for all
 /// its files.
-fn write(choices: &Choices, dir: &Path, problems: &mut Problems) -> Result<Vec<NamedPath>, Stop> {
-    let mut files = scaffold::files(choices, problems)?;
+fn write(
+    mut files: Vec<NewFile>,
+    dir: &Path,
+    problems: &mut Problems,
+) -> Result<Vec<NamedPath>, Stop> {
     let dir = if dir == Path::new(".") {
         Path::new("")
     } else {

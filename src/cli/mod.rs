@@ -74,7 +74,8 @@ struct Cli {
 enum Command {
     /// Write the files of a new network
     ///
-    /// Saves `-n` and `--fabric-version` in values.yaml. Existing files are never overwritten.
+    /// Saves `-n` and `--fabric-version` in values.yaml. Existing files are never overwritten: a
+    /// folder that has only crypto-config.yaml gets the other files for its organizations.
     #[command(after_help = "Examples:\n  \
                             fabkube init my-network --sample node\n  \
                             fabkube init --org Acme --org Bolt --channel trade\n  \

@@ -135,12 +135,7 @@ impl Args {
     }
 
     /// Returns the next steps.
-    fn write(
-        &self,
-        rendered: &Rendered,
-        dir: &Path,
-        folder: &Dir,
-    ) -> anyhow::Result<Vec<Advice>> {
+    fn write(&self, rendered: &Rendered, dir: &Path, folder: &Dir) -> anyhow::Result<Vec<Advice>> {
         let written = output::write(&rendered.objects, folder, self.secrets.into())?;
         report::line(format!(
             "wrote {} manifests to `{}`",

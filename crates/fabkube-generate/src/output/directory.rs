@@ -156,7 +156,10 @@ pub(super) fn kustomization(
         return Ok(None);
     }
 
-    let paths: BTreeSet<_> = files(objects).keys().map(|path| fs::slashed(path)).collect();
+    let paths: BTreeSet<_> = files(objects)
+        .keys()
+        .map(|path| fs::slashed(path))
+        .collect();
     let mut resources = String::new();
     for path in paths {
         resources.push_str(&format!("- {}\n", json!(path)));

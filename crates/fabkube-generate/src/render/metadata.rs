@@ -7,11 +7,28 @@ use fabkube_model::yaml::{Mapping, Value};
 
 /// Kubernetes' kinds without a namespace, besides those whose names begin with `Cluster`.
 const CLUSTER_WIDE: &[&str] = &[
-    "APIService", "CSIDriver", "CustomResourceDefinition", "FlowSchema", "GatewayClass", "IngressClass",
-    "MutatingAdmissionPolicy", "MutatingAdmissionPolicyBinding", "MutatingWebhookConfiguration", "Namespace", "Node", "PersistentVolume", "PriorityClass",
-    "PriorityLevelConfiguration", "RuntimeClass", "StorageClass", "ValidatingAdmissionPolicy",
-    "ValidatingAdmissionPolicyBinding", "ValidatingWebhookConfiguration", "VolumeAttributesClass",
-    "VolumeSnapshotClass", "VolumeSnapshotContent",
+    "APIService",
+    "CSIDriver",
+    "CustomResourceDefinition",
+    "FlowSchema",
+    "GatewayClass",
+    "IngressClass",
+    "MutatingAdmissionPolicy",
+    "MutatingAdmissionPolicyBinding",
+    "MutatingWebhookConfiguration",
+    "Namespace",
+    "Node",
+    "PersistentVolume",
+    "PriorityClass",
+    "PriorityLevelConfiguration",
+    "RuntimeClass",
+    "StorageClass",
+    "ValidatingAdmissionPolicy",
+    "ValidatingAdmissionPolicyBinding",
+    "ValidatingWebhookConfiguration",
+    "VolumeAttributesClass",
+    "VolumeSnapshotClass",
+    "VolumeSnapshotContent",
 ];
 
 /// Gives an object a namespace unless it has one, because kubectl would use its own default. An

@@ -1,9 +1,9 @@
 //! The objects of a build. Every form of output selects from them, and prints them.
 
 use super::repeats::Repeats;
-use super::{Manifest, Origin, Template, place};
 use super::secret_data::SecretData;
 use super::supplied::Supplied;
+use super::{Manifest, Origin, Template, place};
 use fabkube_model::network::PodSecurity;
 use fabkube_model::yaml::Value;
 use sha2::{Digest, Sha256};

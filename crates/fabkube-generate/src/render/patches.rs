@@ -55,7 +55,9 @@ pub(super) fn admit_pods(network: &Network, objects: &mut [Object]) {
             if object.manifest.kind == "Namespace" && object.manifest.name == namespace.name {
                 object.edit(|fields| {
                     for key in names::POD_SECURITY_LABELS {
-                        let labels = fields.get_mut("metadata").and_then(|all| all.get_mut("labels"));
+                        let labels = fields
+                            .get_mut("metadata")
+                            .and_then(|all| all.get_mut("labels"));
                         if let Some(label) = labels.and_then(|labels| labels.get_mut(key)) {
                             *label = level.as_str().into();
                         }

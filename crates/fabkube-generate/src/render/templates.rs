@@ -173,7 +173,8 @@ impl Templates {
         }
         for below in files {
             let name = below.to_string_lossy().replace('\\', "/");
-            let is_manifest = is_plain(&name) && !is_of_chart && templates.meant_by(&name).is_none();
+            let is_manifest =
+                is_plain(&name) && !is_of_chart && templates.meant_by(&name).is_none();
             if !name.ends_with(EXTENSION) && !is_script(&name) && !is_manifest {
                 continue;
             }
@@ -203,7 +204,9 @@ impl Templates {
                 is_linked: opened.is_linked(&below),
             };
             let may_be_foreign = template.is_plain()
-                || folder == Folder::Shared && ScopeKind::of_template(&name).is_none() && !template.is_partial();
+                || folder == Folder::Shared
+                    && ScopeKind::of_template(&name).is_none()
+                    && !template.is_partial();
             if may_be_foreign && !has_objects(&template.text) {
                 continue;
             }

@@ -207,7 +207,8 @@ impl PodSpec {
     /// The container that does the work. In a template of the user, that is the first.
     pub(super) fn main(&self) -> Option<&Container> {
         let mut all = self.containers.iter();
-        all.find(|one| names::is_main_container(&one.name)).or(self.containers.first())
+        all.find(|one| names::is_main_container(&one.name))
+            .or(self.containers.first())
     }
 }
 

@@ -52,7 +52,9 @@ pub enum RelayEvent {
 fn server_container(deployment: &Value) -> &Value {
     let containers = deployment["spec"]["template"]["spec"]["containers"].as_array();
     let mut containers = containers.into_iter().flatten();
-    containers.find(|one| one["name"] == CONTAINER).unwrap_or(&Value::Null)
+    containers
+        .find(|one| one["name"] == CONTAINER)
+        .unwrap_or(&Value::Null)
 }
 
 impl Cluster {

@@ -9,7 +9,9 @@ use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs;
 use crate::project::{Assignment, Project};
 use crate::words::names_or;
-use crate::yaml::{Step, self, Content, Dialect, Keys, Node, Rules, SetKind, Spanned, Typing, Unknown};
+use crate::yaml::{
+    self, Content, Dialect, Keys, Node, Rules, SetKind, Spanned, Step, Typing, Unknown,
+};
 use std::path::{Path, PathBuf};
 
 /// cryptogen ignores unknown keys, and network.yaml can contain any Helm value of PIVT.
@@ -230,12 +232,21 @@ fn select_by_name(tree: &Node, path: &mut [Step]) -> Result<(), Problem> {
         return Ok(());
     };
     let entries = match tree.get(section).and_then(|section| section.get(list)) {
-        Some(Node { content: Content::Sequence(entries), .. }) => entries.as_slice(),
+        Some(Node {
+            content: Content::Sequence(entries),
+            ..
+        }) => entries.as_slice(),
         _ => &[],
     };
     let names: Vec<&str> = entries
         .iter()
-        .map(|entry| entry.get("name").unwrap_or(entry).text().unwrap_or_default())
+        .map(|entry| {
+            entry
+                .get("name")
+                .unwrap_or(entry)
+                .text()
+                .unwrap_or_default()
+        })
         .collect();
     // The last version of a chaincode is the one that its channels get.
     let Some(index) = names.iter().rposition(|name| name == wanted) else {

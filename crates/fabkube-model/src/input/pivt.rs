@@ -214,7 +214,10 @@ pub(super) fn take_network(values: &mut Node) -> Node {
 /// Whether a path of `--set` leads into network.yaml.
 pub(super) fn is_of_network(path: &[Step]) -> bool {
     OF_NETWORK.iter().any(|keys| {
-        let keys: Vec<_> = keys.split('.').map(|key| Step::Key(key.to_owned())).collect();
+        let keys: Vec<_> = keys
+            .split('.')
+            .map(|key| Step::Key(key.to_owned()))
+            .collect();
         path.starts_with(&keys)
     })
 }

@@ -1,6 +1,8 @@
 //! crypto-config.yaml and configtx.yaml of a new project.
 
 use super::{Channel, Choices, Consensus};
+use crate::fs;
+use crate::network::{Org, OrgKind};
 use std::fmt::Write;
 
 const POLICIES: &str = "    Readers: {Type: ImplicitMeta, Rule: \"ANY Readers\"}
@@ -53,39 +55,93 @@ fn of_org(org: &str, domain: &str) -> String {
     format!("{}.{domain}", org.to_ascii_lowercase())
 }
 
-pub(super) fn configtx(choices: &Choices) -> String {
-    let Choices {
-        orgs,
-        orderers,
-        domain,
-        channels,
-        ..
-    } = choices;
-    if channels.is_empty() {
+/// An organization as configtx.yaml needs it.
+#[derive(Clone, Debug)]
+pub(super) struct Member {
+    pub(super) kind: OrgKind,
+    /// What `--channel` calls it.
+    pub(super) name: String,
+    /// Its anchor in YAML.
+    anchor: String,
+    msp_id: String,
+    /// Its folder in `crypto-config`.
+    dir: String,
+    /// Whether its certificates have roles, such as `peer`.
+    has_roles: bool,
+    /// The common names of its nodes.
+    pub(super) hosts: Vec<String>,
+}
+
+impl From<&Org> for Member {
+    fn from(org: &Org) -> Self {
+        Self {
+            kind: org.kind,
+            name: org.short_name.clone(),
+            anchor: org.name.clone(),
+            msp_id: org.msp_id.clone(),
+            dir: fs::slashed(&org.dir()),
+            has_roles: org.node_ous.has_roles(org.kind),
+            hosts: org
+                .nodes
+                .iter()
+                .map(|node| node.common_name.clone())
+                .collect(),
+        }
+    }
+}
+
+/// The organizations of [`crypto_config`].
+pub(super) fn members(choices: &Choices) -> Vec<Member> {
+    let member = |kind: OrgKind, name: &str, domain: &str, hostname: &str, count: u32| Member {
+        kind,
+        name: name.to_owned(),
+        anchor: name.to_owned(),
+        msp_id: format!("{name}MSP"),
+        dir: fs::slashed(&kind.dir(domain)),
+        has_roles: true,
+        hosts: (0..count)
+            .map(|i| format!("{hostname}{i}.{domain}"))
+            .collect(),
+    };
+    let mut all = Vec::new();
+    if choices.orderers > 0 {
+        all.push(member(
+            OrgKind::Orderer,
+            "Orderer",
+            &choices.domain,
+            "orderer",
+            choices.orderers,
+        ));
+    }
+    for org in &choices.orgs {
+        all.push(member(
+            OrgKind::Peer,
+            org,
+            &of_org(org, &choices.domain),
+            "peer",
+            choices.peers,
+        ));
+    }
+    all
+}
+
+pub(super) fn configtx(choices: &Choices, members: &[Member]) -> String {
+    let (orderers, peers): (Vec<_>, Vec<_>) =
+        members.iter().partition(|org| org.kind == OrgKind::Orderer);
+    let organizations: Vec<_> = members.iter().map(organization).collect();
+    let organizations = organizations.join("\n");
+    if choices.channels.is_empty() {
         return format!(
             "# Your organization. Once the channel's members have added it to their configtx.yaml, use their file instead.
-Organizations:{}",
-            peer_orgs(choices)
+Organizations:
+{organizations}"
         );
     }
     let mut text = format!(
         "# The channels and their rules, in the format of Fabric's configtxgen.
 Organizations:
-  - &Orderer
-    Name: OrdererMSP
-    ID: OrdererMSP
-    MSPDir: crypto-config/ordererOrganizations/{domain}/msp
-    Policies:
-      Readers: {{Type: Signature, Rule: \"OR('OrdererMSP.member')\"}}
-      Writers: {{Type: Signature, Rule: \"OR('OrdererMSP.member')\"}}
-      Admins: {{Type: Signature, Rule: \"OR('OrdererMSP.admin')\"}}
-    OrdererEndpoints:
-"
+{organizations}"
     );
-    for i in 0..*orderers {
-        let _ = writeln!(text, "      - orderer{i}.{domain}:7050");
-    }
-    text += &peer_orgs(choices);
     let _ = write!(
         text,
         "
@@ -115,54 +171,99 @@ Channel: &ChannelDefaults
 # One profile for each channel.
 Profiles:
 ",
-        consenters(choices),
+        consenters(choices.consensus, &orderers),
         match choices.consensus {
             Consensus::Raft => "V2_0",
             Consensus::Bft => "V3_0",
         }
     );
-    for Channel { name, orgs: of } in channels {
-        let members = if of.is_empty() { orgs } else { of };
-        let members: Vec<String> = members.iter().map(|org| format!("*{org}")).collect();
+    for Channel { name, orgs } in &choices.channels {
+        let members: Vec<_> = match &orgs[..] {
+            [] => peers.clone(),
+            names => names
+                .iter()
+                .filter_map(|name| peers.iter().copied().find(|org| org.name == *name))
+                .collect(),
+        };
         let _ = write!(
             text,
             "  {name}:
     <<: *ChannelDefaults
     Orderer:
       <<: *OrdererDefaults
-      Organizations: [*Orderer]
+      Organizations: [{}]
     Application:
       <<: *ApplicationDefaults
       Organizations: [{}]
 ",
-            members.join(", ")
+            aliases(&orderers),
+            aliases(&members)
         );
     }
     text
 }
 
-/// Entries for `Organizations`, each after an empty line.
-fn peer_orgs(choices: &Choices) -> String {
-    let Choices { orgs, domain, .. } = choices;
-    let mut text = String::new();
-    for org in orgs {
-        let msp = format!("{org}MSP");
-        let of_org = of_org(org, domain);
+fn aliases(members: &[&Member]) -> String {
+    let all: Vec<_> = members
+        .iter()
+        .map(|org| format!("*{}", org.anchor))
+        .collect();
+    all.join(", ")
+}
+
+/// An entry of `Organizations`.
+fn organization(org: &Member) -> String {
+    let Member {
+        anchor,
+        msp_id,
+        dir,
+        hosts,
+        ..
+    } = org;
+    let policy = |name: &str, roles: &[&str]| {
+        let roles: Vec<_> = roles
+            .iter()
+            .map(|role| format!("'{msp_id}.{role}'"))
+            .collect();
+        format!(
+            "      {name}: {{Type: Signature, Rule: \"OR({})\"}}\n",
+            roles.join(", ")
+        )
+    };
+    let mut text = format!(
+        "  - &{anchor}
+    Name: {msp_id}
+    ID: {msp_id}
+    MSPDir: crypto-config/{dir}/msp
+    Policies:
+"
+    );
+    if org.kind == OrgKind::Peer && org.has_roles {
+        text += &policy("Readers", &["admin", "peer", "client"]);
+        text += &policy("Writers", &["admin", "client"]);
+    } else {
+        text += &policy("Readers", &["member"]);
+        text += &policy("Writers", &["member"]);
+    }
+    text += &policy("Admins", &["admin"]);
+
+    if org.kind == OrgKind::Orderer {
+        text += "    OrdererEndpoints:\n";
+        for host in hosts {
+            let _ = writeln!(text, "      - {host}:7050");
+        }
+        return text;
+    }
+    text += &policy(
+        "Endorsement",
+        &[if org.has_roles { "peer" } else { "member" }],
+    );
+    if let Some(first) = hosts.first() {
         let _ = write!(
             text,
-            "
-  - &{org}
-    Name: {msp}
-    ID: {msp}
-    MSPDir: crypto-config/peerOrganizations/{of_org}/msp
-    Policies:
-      Readers: {{Type: Signature, Rule: \"OR('{msp}.admin', '{msp}.peer', '{msp}.client')\"}}
-      Writers: {{Type: Signature, Rule: \"OR('{msp}.admin', '{msp}.client')\"}}
-      Admins: {{Type: Signature, Rule: \"OR('{msp}.admin')\"}}
-      Endorsement: {{Type: Signature, Rule: \"OR('{msp}.peer')\"}}
-    # Peers of other organizations first connect to this peer.
+            "    # Peers of other organizations first connect to this peer.
     AnchorPeers:
-      - {{Host: peer0.{of_org}, Port: 7051}}
+      - {{Host: {first}, Port: 7051}}
 "
         );
     }
@@ -170,18 +271,19 @@ fn peer_orgs(choices: &Choices) -> String {
 }
 
 /// The orderers that agree on the order of transactions.
-fn consenters(choices: &Choices) -> String {
-    let domain = &choices.domain;
-    let mut text = match choices.consensus {
+fn consenters(consensus: Consensus, orgs: &[&Member]) -> String {
+    let mut text = match consensus {
         Consensus::Raft => "  OrdererType: etcdraft\n  EtcdRaft:\n    Consenters:\n",
         Consensus::Bft => "  OrdererType: BFT\n  ConsenterMapping:\n",
     }
     .to_owned();
-    for i in 0..choices.orderers {
-        let host = format!("orderer{i}.{domain}");
-        let dir = format!("crypto-config/ordererOrganizations/{domain}/orderers/{host}");
+    let orderers = orgs
+        .iter()
+        .flat_map(|org| org.hosts.iter().map(move |host| (org, host)));
+    for (id, (org, host)) in (1..).zip(orderers) {
+        let dir = format!("crypto-config/{}/orderers/{host}", org.dir);
         let tls = format!("{dir}/tls/server.crt");
-        let _ = match choices.consensus {
+        let _ = match consensus {
             Consensus::Raft => write!(
                 text,
                 "      - Host: {host}
@@ -192,15 +294,15 @@ fn consenters(choices: &Choices) -> String {
             ),
             Consensus::Bft => write!(
                 text,
-                "    - ID: {}
+                "    - ID: {id}
       Host: {host}
       Port: 7050
-      MSPID: OrdererMSP
+      MSPID: {}
       Identity: {dir}/msp/signcerts/{host}-cert.pem
       ClientTLSCert: {tls}
       ServerTLSCert: {tls}
 ",
-                i + 1
+                org.msp_id
             ),
         };
     }

@@ -5,8 +5,9 @@ pub mod sample;
 
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::input::choices::DatabaseKind;
-use crate::network::{named_version, names};
+use crate::network::{Network, OrgKind, named_version, names};
 use crate::yaml::Spanned;
+use fabric::Member;
 use sample::Sample;
 use serde_json::json;
 use std::fmt::Write;
@@ -78,13 +79,44 @@ pub struct NewFile {
 
 /// The files for these choices. Invalid names and unknown organizations are reported.
 pub fn files(choices: &Choices, problems: &mut Problems) -> Result<Vec<NewFile>, Stop> {
-    check(choices, problems);
+    check_names(choices, problems);
+    let mut files = vec![NewFile {
+        name: "crypto-config.yaml",
+        text: fabric::crypto_config(choices),
+    }];
+    files.extend(other_files(choices, &fabric::members(choices), problems)?);
+    Ok(files)
+}
+
+/// The same for an existing crypto-config.yaml, whose organizations replace those in `choices`.
+/// Without orderers or peers, it gets no channel.
+pub fn missing_files(
+    choices: &Choices,
+    existing: &Network,
+    problems: &mut Problems,
+) -> Result<Vec<NewFile>, Stop> {
+    let mut members: Vec<_> = existing.orgs.iter().map(Member::from).collect();
+    members.retain(|org| org.kind == OrgKind::Peer || !org.hosts.is_empty());
+    let has = |kind| members.iter().any(|org| org.kind == kind);
+    let mut choices = choices.clone();
+    if !has(OrgKind::Orderer) || !has(OrgKind::Peer) {
+        choices.channels.clear();
+    }
+    other_files(&choices, &members, problems)
+}
+
+/// All files but crypto-config.yaml.
+fn other_files(
+    choices: &Choices,
+    members: &[Member],
+    problems: &mut Problems,
+) -> Result<Vec<NewFile>, Stop> {
+    check(choices, members, problems);
     check_version(choices, problems);
     problems.stop_on_errors()?;
     let file = |name, text| NewFile { name, text };
     let mut files = vec![
-        file("crypto-config.yaml", fabric::crypto_config(choices)),
-        file("configtx.yaml", fabric::configtx(choices)),
+        file("configtx.yaml", fabric::configtx(choices, members)),
         file("values.yaml", values(choices)),
     ];
     if let Some(first) = choices.channels.first() {
@@ -177,7 +209,8 @@ fn is_taken<'a>(name: &str, all: impl Iterator<Item = &'a String>) -> bool {
         || TAKEN.contains(&name.to_ascii_lowercase().as_str())
 }
 
-fn check(choices: &Choices, problems: &mut Problems) {
+/// Checks what only crypto-config.yaml needs.
+fn check_names(choices: &Choices, problems: &mut Problems) {
     let mut refuse = |message: String, help: &str| {
         problems.push(Problem::new(Code::UnknownName, message).help(help));
     };
@@ -185,12 +218,6 @@ fn check(choices: &Choices, problems: &mut Problems) {
         let message = format!("invalid domain `{}`: {reason}", choices.domain);
         let help = "write a domain in lower-case letters: `example.com`";
         refuse(message, help);
-    }
-    if let Some(name) = &choices.namespace
-        && let Err(reason) = names::check_namespace(name)
-    {
-        let help = "use lower-case letters, digits and `-`";
-        refuse(format!("invalid namespace `{name}`: {reason}"), help);
     }
     for org in &choices.orgs {
         if !is_word(org) {
@@ -201,12 +228,28 @@ fn check(choices: &Choices, problems: &mut Problems) {
             refuse(message, "choose another name");
         }
     }
+}
+
+fn check(choices: &Choices, members: &[Member], problems: &mut Problems) {
+    let mut refuse = |message: String, help: &str| {
+        problems.push(Problem::new(Code::UnknownName, message).help(help));
+    };
+    if let Some(name) = &choices.namespace
+        && let Err(reason) = names::check_namespace(name)
+    {
+        let help = "use lower-case letters, digits and `-`";
+        refuse(format!("invalid namespace `{name}`: {reason}"), help);
+    }
     for Channel { name, orgs } in &choices.channels {
         if is_taken(name, choices.channels.iter().map(|channel| &channel.name)) {
             let message = format!("the channel name `{name}` is already used or reserved");
             refuse(message, "choose another name");
         }
-        for org in orgs.iter().filter(|org| !choices.orgs.contains(org)) {
+        for org in orgs.iter().filter(|name| {
+            !members
+                .iter()
+                .any(|org| org.kind == OrgKind::Peer && org.name == **name)
+        }) {
             let message = format!("unknown organization `{org}` in the channel `{name}`");
             refuse(message, &format!("`--org {org}` adds it"));
         }

@@ -1,8 +1,8 @@
 //! Values that fabkube passes on unchanged, such as Kubernetes structures and Fabric's settings,
 //! with their places.
 
-use crate::diag::Place;
 use super::{Mapping, Ordered, Spanned, Value};
+use crate::diag::Place;
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use std::fmt;
@@ -63,7 +63,11 @@ impl Free {
 
     /// The entries, if this is a map.
     pub(crate) fn entries(&self) -> Option<&FreeMap> {
-        if let Free::Map(map) = self { Some(map) } else { None }
+        if let Free::Map(map) = self {
+            Some(map)
+        } else {
+            None
+        }
     }
 
     /// The text, if this is one.

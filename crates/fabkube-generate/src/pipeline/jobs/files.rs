@@ -187,7 +187,10 @@ fn in_parts(name: &str, files: Files) -> BTreeMap<String, Files> {
             continue;
         }
         let parts: Vec<&[u8]> = match str::from_utf8(&content) {
-            Ok(text) => config_map_parts(text).into_iter().map(str::as_bytes).collect(),
+            Ok(text) => config_map_parts(text)
+                .into_iter()
+                .map(str::as_bytes)
+                .collect(),
             Err(_) => content.chunks(PART_SIZE).collect(),
         };
         for (index, part) in parts.into_iter().enumerate() {
@@ -204,7 +207,9 @@ fn in_parts(name: &str, files: Files) -> BTreeMap<String, Files> {
             current = format!("{name}.{}", maps.len() + 1);
             size = content.len();
         }
-        maps.entry(current.clone()).or_default().insert(file, content);
+        maps.entry(current.clone())
+            .or_default()
+            .insert(file, content);
     }
     maps
 }

@@ -105,7 +105,9 @@ impl ScopeBuilder<'_> {
             }
         }
         let files = scripts.config_maps.keys();
-        let files: Vec<_> = files.map(|name| json!({"configMap": {"name": name}})).collect();
+        let files: Vec<_> = files
+            .map(|name| json!({"configMap": {"name": name}}))
+            .collect();
         let certificates: Vec<_> = scripts
             .certificates
             .iter()
@@ -123,7 +125,10 @@ impl ScopeBuilder<'_> {
         own.extend([
             ("agent", variable(agent)),
             ("scripts", variable(scripts)),
-            ("sources", variable(json!({"files": files, "certificates": certificates}))),
+            (
+                "sources",
+                variable(json!({"files": files, "certificates": certificates})),
+            ),
         ]);
         self.workload_scope(ScopeKind::Job, &agent.workload, own)
     }

@@ -111,7 +111,12 @@ pub struct ScopeBuilder<'a> {
 
 impl<'a> ScopeBuilder<'a> {
     /// Its variables never contain a secret value.
-    pub fn new(network: &'a Network, material: &'a Material, templates: &Templates, masking: Masking) -> Self {
+    pub fn new(
+        network: &'a Network,
+        material: &'a Material,
+        templates: &Templates,
+        masking: Masking,
+    ) -> Self {
         Self {
             network,
             material,

@@ -73,7 +73,11 @@ impl<'a> Engine<'a> {
 
     /// Compiles the user's templates and reports those that fail.
     pub(super) fn check(&self, problems: &mut Problems) {
-        for template in self.templates.users().filter(|file| !file.is_script() && !file.is_plain()) {
+        for template in self
+            .templates
+            .users()
+            .filter(|file| !file.is_script() && !file.is_plain())
+        {
             if let Err(error) = self.environment.get_template(&template.name) {
                 problems.push(report(&error, template, self.templates));
             }
@@ -125,7 +129,10 @@ impl<'a> Engine<'a> {
             let pod_security = self.patches.apply(&mut document, problems);
             gitops::keep_variables(&mut document);
             match Object::new(document, template, &scope.supplied, self.salt) {
-                Ok(object) => objects.push(Object { pod_security, ..object }),
+                Ok(object) => objects.push(Object {
+                    pod_security,
+                    ..object
+                }),
                 Err(reason) => problems.push(not_an_object(template, scope, &reason)),
             }
         }
@@ -136,7 +143,9 @@ impl<'a> Engine<'a> {
         if template.is_plain() {
             return Ok(template.text.clone());
         }
-        self.environment.get_template(&template.name)?.render(variables)
+        self.environment
+            .get_template(&template.name)?
+            .render(variables)
     }
 }
 
@@ -148,7 +157,9 @@ fn invalid_yaml(template: &Template, scope: &Scope, text: &str, line: u32, why: 
     if template.is_plain() {
         let help = "correct it; to use variables, write Jinja in a file that ends with `.yaml.j2` \
                     (`fabkube explain templates`)";
-        return Problem::new(Code::InvalidRenderedYaml, message).at(&place(template, line)).help(help);
+        return Problem::new(Code::InvalidRenderedYaml, message)
+            .at(&place(template, line))
+            .help(help);
     }
     let index = line.saturating_sub(1) as usize;
     let shown = text.lines().nth(index).unwrap_or_default().trim();

@@ -83,7 +83,11 @@ impl<'a> Planner<'a> {
             view, chaincode, ..
         } = *rollout;
         let committed = rollout.found.committed.as_ref();
-        let Some(Replacement { hazards, is_rollback }) = check_definition(view, chaincode, committed, out) else {
+        let Some(Replacement {
+            hazards,
+            is_rollback,
+        }) = check_definition(view, chaincode, committed, out)
+        else {
             return;
         };
 
@@ -105,7 +109,10 @@ impl<'a> Planner<'a> {
         if is_rollback && let Some(committed) = committed {
             let (from, to) = (&committed.version, &chaincode.definition.version);
             let reason = format!("a rollback from version {from} to {to}");
-            steps = steps.into_iter().map(|step| step.because(&reason)).collect();
+            steps = steps
+                .into_iter()
+                .map(|step| step.because(&reason))
+                .collect();
         }
         if !hazards.is_empty() {
             match steps.last_mut() {

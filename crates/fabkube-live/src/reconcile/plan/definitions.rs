@@ -92,7 +92,9 @@ pub(super) fn check_definition(
     }
     let mut harms = check_collections(chaincode, committed, out);
     // Old files may be a mistake, so they need consent where they change more than the code.
-    if is_rollback && (requires_init(chaincode) || collections(wanted) != collections(&committed.content)) {
+    if is_rollback
+        && (requires_init(chaincode) || collections(wanted) != collections(&committed.content))
+    {
         harms.push(Harm::Downgrade {
             chaincode: name.clone(),
             from: committed.version.clone(),

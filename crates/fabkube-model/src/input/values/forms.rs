@@ -72,9 +72,18 @@ pub(crate) const HELM_KEYS: &[(&str, &str)] = &[
          serviceAccount",
         "move it to `peer.KEY` or `orderer.KEY`; other pods can get it from `patches`",
     ),
-    ("env extraEnvVars", "use `extraEnv` of a component, such as `peer.extraEnv`"),
-    ("volumes volumeMounts", "use `extraVolumes` and `extraVolumeMounts` of `peer` or `orderer`"),
-    ("initContainers sidecars", "use `extraInitContainers` and `extraContainers` of `peer` or `orderer`"),
+    (
+        "env extraEnvVars",
+        "use `extraEnv` of a component, such as `peer.extraEnv`",
+    ),
+    (
+        "volumes volumeMounts",
+        "use `extraVolumes` and `extraVolumeMounts` of `peer` or `orderer`",
+    ),
+    (
+        "initContainers sidecars",
+        "use `extraInitContainers` and `extraContainers` of `peer` or `orderer`",
+    ),
     (
         "dnsConfig dnsPolicy envFrom lifecycle livenessProbe readinessProbe runtimeClassName \
          schedulerName startupProbe",
@@ -102,16 +111,25 @@ pub(crate) const HELM_KEYS: &[(&str, &str)] = &[
         "storageClass storageClassName",
         "write `storage: {className: fast}` under `peer`, `orderer` or `couchdb`",
     ),
-    ("fullnameOverride nameOverride", "use `network.name`, and `orgs.<Domain>.name` for the names of nodes"),
+    (
+        "fullnameOverride nameOverride",
+        "use `network.name`, and `orgs.<Domain>.name` for the names of nodes",
+    ),
     ("namespaceOverride", "use `namespaces.name`, or `-n`"),
-    ("global", "use `image` for all images, and `defaults` for all pods"),
+    (
+        "global",
+        "use `image` for all images, and `defaults` for all pods",
+    ),
     (
         "service",
         "to expose nodes, use `peer.expose` (`fabkube explain exposure`); `patches` can change other \
          fields of Services",
     ),
     ("serviceMonitor", "use `monitoring.serviceMonitor`"),
-    ("pdb podDisruptionBudget rbac", "remove it: fabkube renders these objects where they are needed"),
+    (
+        "pdb podDisruptionBudget rbac",
+        "remove it: fabkube renders these objects where they are needed",
+    ),
     (
         "extraDeploy extraManifests extraObjects",
         "put these manifests into the project's folder `templates`",

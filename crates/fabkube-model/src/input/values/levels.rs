@@ -89,7 +89,13 @@ impl Values {
     /// Whether a node itself has a setting that reaches core.yaml or the file of its CouchDB. This
     /// does not depend on other nodes, so an edit of one never moves the others to another ConfigMap.
     pub fn has_own_config(&self, domain: &str, hostname: &str) -> bool {
-        const SETTINGS: [&str; 5] = ["config", "extraEnv", "hsm", "couchdb.config", "couchdb.logLevel"];
+        const SETTINGS: [&str; 5] = [
+            "config",
+            "extraEnv",
+            "hsm",
+            "couchdb.config",
+            "couchdb.logLevel",
+        ];
         let Some(node) = self.of_node(domain, hostname) else {
             return false;
         };
@@ -173,7 +179,9 @@ impl Values {
         let defaults = |domain| self.of_org(domain, "defaults");
         if let [first, others @ ..] = domains
             && let Some(common) = defaults(first)
-            && others.iter().all(|other| defaults(other).is_some_and(|own| own.same_as(common)))
+            && others
+                .iter()
+                .all(|other| defaults(other).is_some_and(|own| own.same_as(common)))
         {
             return self.pod_of(first, component);
         }

@@ -117,7 +117,8 @@ pub(super) fn of_agent(network: &Network, agent: &Agent) -> Vec<Grant> {
     };
     let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
     rules.extend([
-        Rule::new("", "pods", "delete").only_of_nodes(nodes().map(|node| format!("{}-0", node.name))),
+        Rule::new("", "pods", "delete")
+            .only_of_nodes(nodes().map(|node| format!("{}-0", node.name))),
         // An annotation says whose ledgers a volume has.
         Rule::new("", "persistentvolumeclaims", "patch")
             .only_of_nodes(nodes().map(|node| format!("data-{}-0", node.name))),
@@ -201,7 +202,8 @@ fn of_loop(network: &Network, namespace: &str) -> Vec<Rule> {
 
     let mut rules = observe();
     rules.extend([
-        Rule::new("", "secrets", "get").only_of_nodes(roots(network.orgs_in(namespace)).chain(of_nodes)),
+        Rule::new("", "secrets", "get")
+            .only_of_nodes(roots(network.orgs_in(namespace)).chain(of_nodes)),
         Rule::new("", "configmaps", "create patch").only(records),
         // Restarts the nodes that an interrupted backup has stopped.
         Rule::new("apps", "statefulsets/scale", "patch").only_of_nodes(stateful.cloned()),

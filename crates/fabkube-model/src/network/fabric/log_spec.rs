@@ -9,7 +9,8 @@ pub(crate) const VARIABLE: &str = "FABRIC_LOGGING_SPEC";
 
 /// Fabric knows these in lower and in upper case (flogging's `levels.go`).
 const LEVELS: [&str; 11] = [
-    "payload", "debug", "info", "notice", "warn", "warning", "error", "critical", "dpanic", "panic", "fatal",
+    "payload", "debug", "info", "notice", "warn", "warning", "error", "critical", "dpanic",
+    "panic", "fatal",
 ];
 
 /// Reports a specification with which Fabric's programs panic when they start (flogging's

@@ -102,7 +102,12 @@ const BASELINE_SYSCTLS: &[&str] = &[
 pub(crate) fn of_pod(template: &Free) -> Found {
     let spec = template.get("spec");
     let context = spec.get("securityContext");
-    let maps = |field| spec.get(field).items().iter().filter_map(|item| item.entries());
+    let maps = |field| {
+        spec.get(field)
+            .items()
+            .iter()
+            .filter_map(|item| item.entries())
+    };
     let annotations = template.get("metadata").get("annotations").entries();
     let profiles = annotations
         .into_iter()
@@ -120,11 +125,16 @@ pub(crate) fn of_pod(template: &Free) -> Found {
         found.beyond_baseline.extend(part.beyond_baseline);
         found.beyond_restricted.extend(part.beyond_restricted);
     }
-    if ["hostNetwork", "hostPID", "hostIPC"].iter().any(|field| spec.get(field) == &Free::Bool(true)) {
+    if ["hostNetwork", "hostPID", "hostIPC"]
+        .iter()
+        .any(|field| spec.get(field) == &Free::Bool(true))
+    {
         found.beyond_baseline.push("a namespace of its machine");
     }
     if context.get("runAsNonRoot") == NOTHING || context.get("seccompProfile") == NOTHING {
-        found.beyond_restricted.push("no `runAsNonRoot` or no `seccompProfile`");
+        found
+            .beyond_restricted
+            .push("no `runAsNonRoot` or no `seccompProfile`");
     }
     found
 }

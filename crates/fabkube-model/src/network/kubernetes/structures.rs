@@ -59,7 +59,9 @@ fn check_value(problems: &mut Problems, key: &str, kind: &str, value: &Spanned<F
                 check_value(problems, key, inner, value);
             }
         }
-        (_, Free::Map(entries)) if kind.starts_with(char::is_uppercase) => check(problems, kind, entries),
+        (_, Free::Map(entries)) if kind.starts_with(char::is_uppercase) => {
+            check(problems, kind, entries)
+        }
         _ => report_type(problems, key, kind, value),
     }
 }

@@ -48,7 +48,9 @@ pub(super) fn forbidden_change(before: &Value, after: &Value) -> Option<String> 
     for container in items(&old["spec"]["containers"]) {
         let name = container["name"].as_str().unwrap_or_default();
         if !items(&new["spec"]["containers"]).any(|kept| kept["name"] == name) {
-            return Some(format!("the name or the existence of the container `{name}`"));
+            return Some(format!(
+                "the name or the existence of the container `{name}`"
+            ));
         }
     }
     items(&before["spec"]["volumeClaimTemplates"])
@@ -69,14 +71,19 @@ fn first_difference(old: &Value, new: &Value, path: &[&str], free: &[&[&str]]) -
     let Some((old_fields, new_fields)) = old.as_mapping().zip(new.as_mapping()) else {
         return Some(path.join("."));
     };
-    let mut keys = old_fields.keys().chain(new_fields.keys()).filter_map(Value::as_str);
+    let mut keys = old_fields
+        .keys()
+        .chain(new_fields.keys())
+        .filter_map(Value::as_str);
     keys.find_map(|key| first_difference(&old[key], &new[key], &[path, &[key]].concat(), free))
 }
 
 /// A label or an annotation of fabkube that differs in two `metadata`.
 fn changed_own_key(old: &Value, new: &Value) -> Option<String> {
     let changed = |field: &str, is_own: fn(&str) -> bool| {
-        let maps = [&old[field], &new[field]].into_iter().filter_map(Value::as_mapping);
+        let maps = [&old[field], &new[field]]
+            .into_iter()
+            .filter_map(Value::as_mapping);
         maps.flat_map(|map| map.keys().filter_map(Value::as_str))
             .find(|key| is_own(key) && old[field][key] != new[field][key])
             .map(str::to_owned)
@@ -88,7 +95,9 @@ fn changed_own_key(old: &Value, new: &Value) -> Option<String> {
 }
 
 fn is_own_label(key: &str) -> bool {
-    names::OWN_LABELS.contains(&key) || names::has_own_prefix(key) || names::POD_SECURITY_LABELS.contains(&key)
+    names::OWN_LABELS.contains(&key)
+        || names::has_own_prefix(key)
+        || names::POD_SECURITY_LABELS.contains(&key)
 }
 
 fn is_own_annotation(key: &str) -> bool {
@@ -104,13 +113,20 @@ fn keeps_mounts(claim: &str, old: &Value, new: &Value) -> bool {
         return false;
     }
     let new = mounts_by_container(new);
-    mounts_by_container(old).into_iter().all(|(container, mounts)| {
-        let kept = new.get(container).copied().unwrap_or(&Value::Null);
-        items(mounts).filter(|mount| mount["name"] == claim).all(|ledger| {
-            let is_within = |mount: &&Value| mount_path(mount).starts_with(mount_path(ledger));
-            items(mounts).filter(is_within).eq(items(kept).filter(is_within))
+    mounts_by_container(old)
+        .into_iter()
+        .all(|(container, mounts)| {
+            let kept = new.get(container).copied().unwrap_or(&Value::Null);
+            items(mounts)
+                .filter(|mount| mount["name"] == claim)
+                .all(|ledger| {
+                    let is_within =
+                        |mount: &&Value| mount_path(mount).starts_with(mount_path(ledger));
+                    items(mounts)
+                        .filter(is_within)
+                        .eq(items(kept).filter(is_within))
+                })
         })
-    })
 }
 
 fn mounts_by_container(pod: &Value) -> BTreeMap<&str, &Value> {

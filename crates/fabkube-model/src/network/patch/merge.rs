@@ -38,7 +38,9 @@ impl Merger {
     fn value(&self, old: Value, patch: &Value, field: &str) -> Result<Value, String> {
         match (old, patch) {
             (_, Value::Mapping(_)) if patch[DIRECTIVE] == "delete" => Ok(Value::Null),
-            (_, Value::Mapping(new)) if patch[DIRECTIVE] == "replace" => self.map(Mapping::new(), new),
+            (_, Value::Mapping(new)) if patch[DIRECTIVE] == "replace" => {
+                self.map(Mapping::new(), new)
+            }
             (Value::Mapping(old), Value::Mapping(new)) => self.map(old, new),
             (Value::Null, Value::Mapping(new)) => self.map(Mapping::new(), new),
             (Value::Sequence(old), Value::Sequence(new)) => self.list(old, new, field),
@@ -46,7 +48,9 @@ impl Merger {
             (_, Value::Null) => Ok(Value::Null),
             (Value::Mapping(_), _) => Err(format!("`{field}` must be a map")),
             (Value::Sequence(_), _) => Err(format!("`{field}` must be a list")),
-            (_, Value::Mapping(_) | Value::Sequence(_)) => Err(format!("`{field}` must be a single value")),
+            (_, Value::Mapping(_) | Value::Sequence(_)) => {
+                Err(format!("`{field}` must be a single value"))
+            }
             (_, single) => Ok(single.clone()),
         }
     }
@@ -68,7 +72,11 @@ impl Merger {
             item.as_mapping()
                 .is_some_and(|fields| fields.len() == 1 && fields.contains_key(DIRECTIVE))
         };
-        match patch.iter().find(is_for_list).and_then(|item| item[DIRECTIVE].as_str()) {
+        match patch
+            .iter()
+            .find(is_for_list)
+            .and_then(|item| item[DIRECTIVE].as_str())
+        {
             Some("delete") => return Ok(Value::Null),
             Some("replace") => old.clear(),
             _ => {}
@@ -76,7 +84,9 @@ impl Merger {
         let items = patch.iter().filter(|item| !is_for_list(item));
         let Some((key, others)) = self.merge_keys(field).split_first() else {
             if items.clone().any(|item| item.get(DIRECTIVE).is_some()) {
-                return Err(format!("the items of `{field}` have no key, so write the whole list"));
+                return Err(format!(
+                    "the items of `{field}` have no key, so write the whole list"
+                ));
             }
             return Ok(items.cloned().collect());
         };
@@ -87,7 +97,8 @@ impl Merger {
                 return Err(format!("each item of `{field}` needs a `{key}`"));
             }
             let is_same = |known: &Value| {
-                let agrees = |key| item[key].is_null() || known[key].is_null() || known[key] == item[key];
+                let agrees =
+                    |key| item[key].is_null() || known[key].is_null() || known[key] == item[key];
                 known[key] == item[key] && others.iter().all(agrees)
             };
             let known = old.iter().position(is_same).map(|index| old.remove(index));

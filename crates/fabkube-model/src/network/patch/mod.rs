@@ -41,7 +41,9 @@ impl Patch {
         let place = &settings.place;
         let invalid = |reason: &str, help: &str| {
             let message = format!("invalid patch: {reason}");
-            Problem::new(Code::InvalidPatch, message).at(place).help(help)
+            Problem::new(Code::InvalidPatch, message)
+                .at(place)
+                .help(help)
         };
         let forms = "write a part of the object, or a list of operations such as `{op: add, path: \
                      /metadata/labels/team, value: ledger}`, under `patch`";
@@ -68,7 +70,10 @@ impl Patch {
                 }
                 if let Some(directive) = merge::unsupported_directive(&data) {
                     let help = "use `$patch: delete` or `$patch: replace`, or write a JSON patch";
-                    return Err(invalid(&format!("unsupported directive `{directive}`"), help));
+                    return Err(invalid(
+                        &format!("unsupported directive `{directive}`"),
+                        help,
+                    ));
                 }
                 Body::Merge(data)
             }
@@ -127,7 +132,8 @@ impl Patch {
             json_patch::patch_unsafe(&mut json, std::slice::from_ref(operation))
                 .map_err(|error| format!("`{}`: {}", error.path, error.kind))?;
             // Each copy can double the object.
-            if matches!(operation, PatchOperation::Copy(_)) && json.to_string().len() > LARGEST_SIZE {
+            if matches!(operation, PatchOperation::Copy(_)) && json.to_string().len() > LARGEST_SIZE
+            {
                 return Err("it becomes too large".to_owned());
             }
         }

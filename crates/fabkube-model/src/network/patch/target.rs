@@ -26,9 +26,13 @@ struct Requirement {
 /// The group, version, kind, name and namespace of an object; empty where it has none.
 fn identity(object: &Value) -> [&str; 5] {
     let metadata = &object["metadata"];
-    let [api, kind, name, namespace] =
-        [&object["apiVersion"], &object["kind"], &metadata["name"], &metadata["namespace"]]
-            .map(|field| field.as_str().unwrap_or_default());
+    let [api, kind, name, namespace] = [
+        &object["apiVersion"],
+        &object["kind"],
+        &metadata["name"],
+        &metadata["namespace"],
+    ]
+    .map(|field| field.as_str().unwrap_or_default());
     let (group, version) = api.split_once('/').unwrap_or(("", api));
     [group, version, kind, name, namespace]
 }
@@ -39,7 +43,9 @@ impl Target {
             whole_text(text).map_err(|_| {
                 let message = format!("invalid regular expression `{text}`");
                 let help = "write a whole name, or use `.*` for any text, as in `org1-.*`";
-                Problem::new(Code::InvalidPatch, message).at(&text.place).help(help)
+                Problem::new(Code::InvalidPatch, message)
+                    .at(&text.place)
+                    .help(help)
             })
         };
         Ok(Self {
@@ -71,9 +77,15 @@ impl Target {
     pub(super) fn matches(&self, object: &Value) -> bool {
         let metadata = &object["metadata"];
         let mut fields = self.patterns.iter().zip(identity(object));
-        fields.all(|(pattern, text)| pattern.as_ref().is_none_or(|pattern| pattern.is_match(text.as_bytes())))
-            && self.labels.iter().all(|one| one.holds(&metadata["labels"]))
-            && self.annotations.iter().all(|one| one.holds(&metadata["annotations"]))
+        fields.all(|(pattern, text)| {
+            pattern
+                .as_ref()
+                .is_none_or(|pattern| pattern.is_match(text.as_bytes()))
+        }) && self.labels.iter().all(|one| one.holds(&metadata["labels"]))
+            && self
+                .annotations
+                .iter()
+                .all(|one| one.holds(&metadata["annotations"]))
     }
 }
 
@@ -82,7 +94,10 @@ fn whole_text(pattern: &str) -> Result<Option<Regex>, regex::Error> {
         return Ok(None);
     }
     // Names are ASCII, and the tables of Unicode would make the program larger.
-    RegexBuilder::new(&format!("^(?:{pattern})$")).unicode(false).build().map(Some)
+    RegexBuilder::new(&format!("^(?:{pattern})$"))
+        .unicode(false)
+        .build()
+        .map(Some)
 }
 
 /// Parses a selector as `kubectl -l` takes it.
@@ -93,11 +108,16 @@ fn selector(text: &Spanned<String>) -> Result<Vec<Requirement>, Problem> {
         c == ',' && !is_in_list
     });
     let parts = parts.map(str::trim).filter(|part| !part.is_empty());
-    parts.map(Requirement::parse).collect::<Option<_>>().ok_or_else(|| {
-        let message = format!("invalid selector `{text}`");
-        let help = "write it as for `kubectl -l`, such as `org=org1` or `org in (org1, org2)`";
-        Problem::new(Code::InvalidPatch, message).at(&text.place).help(help)
-    })
+    parts
+        .map(Requirement::parse)
+        .collect::<Option<_>>()
+        .ok_or_else(|| {
+            let message = format!("invalid selector `{text}`");
+            let help = "write it as for `kubectl -l`, such as `org=org1` or `org in (org1, org2)`";
+            Problem::new(Code::InvalidPatch, message)
+                .at(&text.place)
+                .help(help)
+        })
 }
 
 impl Requirement {
@@ -112,7 +132,9 @@ impl Requirement {
             (negated.is_some(), None)
         } else if negated.is_some() {
             return None;
-        } else if let Some((operator, list)) = rest.strip_suffix(')').and_then(|rest| rest.split_once('(')) {
+        } else if let Some((operator, list)) =
+            rest.strip_suffix(')').and_then(|rest| rest.split_once('('))
+        {
             match operator.trim() {
                 "in" => (false, Some(list)),
                 "notin" => (true, Some(list)),
@@ -121,10 +143,21 @@ impl Requirement {
         } else if let Some(value) = rest.strip_prefix("!=") {
             (true, Some(value))
         } else {
-            (false, Some(rest.strip_prefix("==").or(rest.strip_prefix('='))?))
+            (
+                false,
+                Some(rest.strip_prefix("==").or(rest.strip_prefix('='))?),
+            )
         };
-        let values: Option<Vec<_>> = values.map(|list| list.split(',').map(|value| value.trim().to_owned()).collect());
-        let is_valid = !key.is_empty() && values.iter().flatten().all(|value| value.chars().all(is_of_word));
+        let values: Option<Vec<_>> = values.map(|list| {
+            list.split(',')
+                .map(|value| value.trim().to_owned())
+                .collect()
+        });
+        let is_valid = !key.is_empty()
+            && values
+                .iter()
+                .flatten()
+                .all(|value| value.chars().all(is_of_word));
         is_valid.then(|| Self {
             key: key.to_owned(),
             values,
@@ -148,18 +181,35 @@ mod tests {
 
     #[test]
     fn selectors_work_as_in_kubectl() {
-        let labels = yaml::documents("{org: a, example.com/b: c}").unwrap().remove(0);
+        let labels = yaml::documents("{org: a, example.com/b: c}")
+            .unwrap()
+            .remove(0);
         let holds = |text: &str| {
             let all = selector(&Spanned::nowhere(text.to_owned())).ok()?;
             Some(all.iter().all(|one| one.holds(&labels)))
         };
-        for text in ["", "org", "!x", "org == a", "x!=a", "org in (b, a),example.com/b=c", "x notin (a)"] {
+        for text in [
+            "",
+            "org",
+            "!x",
+            "org == a",
+            "x!=a",
+            "org in (b, a),example.com/b=c",
+            "x notin (a)",
+        ] {
             assert_eq!(holds(text), Some(true), "{text}");
         }
         for text in ["x", "!org", "org=b", "org!=a", "org notin (a)", "org=a,x"] {
             assert_eq!(holds(text), Some(false), "{text}");
         }
-        for text in ["org: a", "=a", "!org=a", "org in (a", "org=a b", "org of (a)"] {
+        for text in [
+            "org: a",
+            "=a",
+            "!org=a",
+            "org in (a",
+            "org=a b",
+            "org of (a)",
+        ] {
             assert_eq!(holds(text), None, "{text}");
         }
     }

@@ -414,7 +414,18 @@ pub(crate) fn has_own_prefix(key: &str) -> bool {
 /// Whether a container does the work of one of fabkube's pods. Patches and admission webhooks can
 /// put others before it.
 pub fn is_main_container(name: &str) -> bool {
-    const NAMES: [&str; 10] = [CA, CHAINCODE, "cli", "dind", "fabkube", "kafka", "main", "orderer", "peer", "zookeeper"];
+    const NAMES: [&str; 10] = [
+        CA,
+        CHAINCODE,
+        "cli",
+        "dind",
+        "fabkube",
+        "kafka",
+        "main",
+        "orderer",
+        "peer",
+        "zookeeper",
+    ];
     NAMES.contains(&name)
 }
 

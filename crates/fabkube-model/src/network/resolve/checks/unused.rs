@@ -31,7 +31,8 @@ fn note_no_channel(cx: &Context<'_>) {
     } else {
         (
             "configtx.yaml was not found",
-            "put it into the project folder, or write its path: `--configtx FILE`",
+            "run `fabkube init` in the project folder to write one; if you have one, put it there, \
+             or write its path: `--configtx FILE`",
         )
     };
     let message = format!("{cause}, so the nodes will join no channel");

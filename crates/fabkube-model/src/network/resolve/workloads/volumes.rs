@@ -36,7 +36,14 @@ pub(super) fn mounts(
         Role::Peer => paths.peer_data,
         Role::Orderer => paths.orderer_data,
     };
-    let mut mounts = vec![paths.config, paths.scripts, data, paths.msp, paths.tls, "/tmp"];
+    let mut mounts = vec![
+        paths.config,
+        paths.scripts,
+        data,
+        paths.msp,
+        paths.tls,
+        "/tmp",
+    ];
     mounts.extend(genesis.map(|_| paths.genesis));
     mounts.extend(operations.client_secret().map(|_| paths.operations));
     let docker = runtime.and_then(ChaincodeRuntime::docker);
