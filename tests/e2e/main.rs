@@ -27,6 +27,7 @@ mod aging;
 mod chaos;
 mod consortium;
 mod editing;
+mod everyday;
 mod faults;
 mod gitops;
 mod guides;

@@ -117,3 +117,26 @@ fn help_begins_with_init_and_render() {
     assert_eq!(commands.take(2).collect::<Vec<_>>(), ["init", "render"]);
     assert_contains!(help, "fabkube render | kubectl apply -f -");
 }
+
+#[test]
+fn a_folder_with_only_crypto_config_gets_a_channel_for_its_organizations() {
+    let project = Project::empty();
+    project.write(
+        "crypto-config.yaml",
+        "OrdererOrgs: [{Name: Order Co, Domain: order.net, Specs: [{Hostname: first}]}]
+PeerOrgs:
+  - {Name: Acme, Domain: acme.net, Template: {Count: 1}}
+  - {Name: Bolt, Domain: bolt.net, EnableNodeOUs: true, Specs: [{Hostname: a, CommonName: b.bolt.net}]}
+",
+    );
+    let before = project.stdout("render -s StatefulSet/*");
+    project.ok("render");
+    assert_contains!(project.refusal("init --org Other"), "already exists");
+
+    project.ok("init --channel trade=Acme,Bolt");
+    let after = project.stdout("render --deny-warnings");
+    assert_contains!(after, "the peers of BoltMSP");
+    // The nodes may already run in the default namespace.
+    assert_contains!(before, "namespace: fabric");
+    assert_contains!(after, "namespace: fabric");
+}

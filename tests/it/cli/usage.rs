@@ -499,3 +499,18 @@ fn ejected_templates_match_built_in_ones_until_edited() {
         "own/peer/serviceaccount.yaml.j2"
     );
 }
+
+#[test]
+fn the_commands_of_helm_lead_to_ours() {
+    let project = Project::empty();
+    for (line, ours) in [
+        ("template x ./chart", "`fabkube render`"),
+        ("lint", "`fabkube check`"),
+        ("-n x diff upgrade", "`fabkube plan`"),
+        ("uninstall x", "`fabkube destroy`"),
+        ("status --kube-context x", "`--context`"),
+    ] {
+        assert_contains!(project.fabkube(line).stderr, ours);
+    }
+    assert_lacks!(project.fabkube("crypto delete").stderr, "destroy");
+}

@@ -6,7 +6,7 @@ use std::process::Command;
 const LOCK: &str = "fabkube.lock";
 const RENDER: &str = "render --secrets omit --output-dir out";
 
-fn git(project: &Project, line: &str) -> Ran {
+pub fn git(project: &Project, line: &str) -> Ran {
     let mut command = Command::new("git");
     command
         .current_dir(project.path())

@@ -3,3 +3,4 @@
 mod branches;
 mod ci;
 mod merges;
+mod reviews;

@@ -1,30 +1,20 @@
 //! The script that maintains the pods' hosts files.
 
 use crate::support::Project;
-use serde::Deserialize;
+use crate::support::cluster::Cluster;
 use std::process::Command;
 
 #[test]
 fn hosts_file_lists_every_host_and_survives_a_dns_outage() {
     let project = Project::sample_with_stores();
-    let only = [
-        "--set",
-        "addressing=domain",
-        "-s",
-        "ConfigMap/sample-hosts",
-        "-s",
-        "StatefulSet/org1-peer0",
-    ];
-    let stream = project.run(&[&["render", "--frozen"], &only[..]].concat());
-    let objects: Vec<_> = serde_yaml::Deserializer::from_str(&stream.ok().stdout)
-        .map(|document| serde_yaml::Value::deserialize(document).unwrap())
-        .collect();
+    let stream =
+        project.stdout("render --frozen --set addressing=domain -s ConfigMap/sample-hosts*");
+    let objects = Cluster::read(&stream).objects;
     let names = objects[0]["data"]["names"].as_str().unwrap();
-    let sidecar = &objects[1]["spec"]["template"]["spec"]["initContainers"][0];
 
     let pod = Project::empty();
     let at = |name: &str| pod.path().join(name).display().to_string();
-    let script = sidecar["command"][2]
+    let script = objects[1]["data"]["hosts.sh"]
         .as_str()
         .unwrap()
         .replace("/etc/hosts", &at("own"))

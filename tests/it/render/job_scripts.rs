@@ -238,7 +238,7 @@ fn a_value_is_replaced_only_if_it_has_the_recorded_digest_with_jq() {
 
 #[test]
 #[ignore = "needs jq"]
-fn a_definition_is_replaced_only_if_it_is_recorded_and_not_newer_with_jq() {
+fn a_definition_is_replaced_only_if_it_is_recorded_and_needs_no_old_init_with_jq() {
     let job = Job::deployed();
     let compare = "check_record; chaincode=assets; compare_definition";
     // The recorded approval is that of Org1's package.
@@ -247,7 +247,7 @@ fn a_definition_is_replaced_only_if_it_is_recorded_and_not_newer_with_jq() {
     assert_eq!(job.prints(&format!("{compare}; {unapproved}")), "org2");
 
     job.edit("network.yaml", "\"1.0\"", "\"0.9\"");
-    job.stops(compare, "go back from version 1.0 to 0.9");
+    job.run(compare).ok();
     job.edit("network.yaml", "\"0.9\"", "abc");
     job.run(&format!("{compare}; record_end")).ok();
 
@@ -255,9 +255,31 @@ fn a_definition_is_replaced_only_if_it_is_recorded_and_not_newer_with_jq() {
     let committed = "answers/querycommitted.json";
     job.0.replace(committed, "\"1.0\"", "\"abc\"");
     job.edit("network.yaml", "abc", "\"1.0\"");
+    let is_rollback = "committed=$(<answers/querycommitted.json); chaincode=assets; check_record; \
+        with_record 'chaincode | is_rollback($record; $committed)' --argjson committed \"$committed\"";
+    assert_eq!(job.prints(is_rollback), "true");
+    job.edit(
+        "network.yaml",
+        "version:",
+        "initRequired: true\n      upgradeArguments: []\n      version:",
+    );
     job.stops(compare, "go back from version abc to 1.0");
     job.0.replace(committed, "prices", "costs");
     job.stops(compare, "somebody else may have changed it");
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn large_files_are_joined_again_with_jq() {
+    let job = Job::new();
+    let arguments = format!(
+        "initRequired: true\n      initArguments: [{}]\n      version:",
+        "é".repeat(120_000)
+    );
+    job.edit("network.yaml", "version:", &arguments);
+    assert!(job.0.join("files/network.json.part0002").exists());
+    let length = job.prints("chaincode=assets; get 'chaincode.init | fromjson.Args[0] | length'");
+    assert_eq!(length, "120000");
 }
 
 #[test]

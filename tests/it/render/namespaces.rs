@@ -210,3 +210,35 @@ fn system_namespace_is_not_created_or_labelled() {
     let manifests = project.stdout("render -n kube-system");
     assert!(manifests.contains("namespace: kube-system") && !manifests.contains("kind: Namespace"));
 }
+
+#[test]
+fn the_defaults_of_an_org_reach_all_pods_in_its_own_namespace() {
+    let project = Project::sample().with_values(
+        "
+        namespaces: {mode: per-org}
+        defaults: {nodeSelector: {owner: anyone}}
+        cli: {enabled: true}
+        orgs: {org1: {defaults: {nodeSelector: {owner: acme}}}}
+        ",
+    );
+    let operator = "--set operator.enabled=true,fabkube.image.repository=a,fabkube.image.tag=b";
+    for options in ["", operator] {
+        let text = project.stdout(&format!("render -f own.yaml {options}"));
+        let pods = text
+            .split("\n---\n")
+            .filter(|object| object.contains("nodeSelector:"));
+        assert_eq!(
+            pods.clone()
+                .filter(|object| object.contains("acme"))
+                .count(),
+            4
+        );
+        for object in pods {
+            assert_eq!(
+                object.contains("\n  namespace: org1\n"),
+                object.contains("acme"),
+                "{object}"
+            );
+        }
+    }
+}

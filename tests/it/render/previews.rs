@@ -1,27 +1,50 @@
-//! A render with options that override or filter is not remembered.
+//! Options on the command line count like an edit of the files. Only `-s` is a preview.
 
 use crate::support::Project;
 
 #[test]
-fn a_preview_writes_nothing() {
-    let project = Project::other_sample_with_stores("chaincode")
-        .with_values("orgs: {org1.example.com: {peer: {storage: {size: 7Gi}}}}");
+fn only_a_filter_keeps_a_render_out_of_the_lock_file() {
+    let project = Project::other_sample_with_stores("chaincode");
     project.ok("render");
-    project.replace("network.yaml", "\"1.0\"", "\"7.0\"");
-    project.ok("crypto generate");
     let before = project.state();
-    for options in [
-        "--set peer.stateDatabase=leveldb --secrets redact",
-        "-f own.yaml",
-        "--set addressing=domain",
-        "--fabric-version 2.5.15",
-        "-n fabric",
-        "-s peer/*",
-    ] {
-        assert_lacks!(project.stderr(&format!("render {options}")), "commit `");
-        assert_eq!(project.state(), before, "{options}");
+    let upgrade = "render --set-string network.chaincodes.assets.version=7.0";
+    assert_lacks!(project.stderr(&format!("{upgrade} -s peer/*")), "commit `");
+    assert_eq!(project.state(), before);
+
+    assert_contains!(project.stderr(upgrade), "commit `");
+    assert_contains!(project.read("fabkube.lock"), "7.0");
+}
+
+#[test]
+fn ci_can_set_the_image_that_the_files_leave_open() {
+    let project = Project::empty();
+    project.ok("init . --orderers 1 --peers 1 --chaincode assets=assets:1.0");
+    project.replace("network.yaml", "image: assets:1.0", "");
+    assert_contains!(
+        project.stderr("render"),
+        "--set network.chaincodes.assets.image=IMAGE"
+    );
+    for entry in ["chaincodes.assets", "chaincodes[0]"] {
+        let render =
+            format!("render --frozen --deny-warnings --set network.{entry}.image=assets:ci");
+        assert_contains!(project.stdout(&render), "image: docker.io/assets:ci");
     }
-    assert_contains!(project.stderr("render"), "commit `");
+}
+
+#[test]
+fn a_forgotten_option_costs_no_key_and_no_volume() {
+    let project = Project::sample()
+        .with_values("orgs: {org1.example.com: {name: first, users: {alice: {role: client}}}}");
+    project.ok("render -f own.yaml -n prod");
+    let keys = project.tree("crypto-config");
+
+    assert_contains!(
+        project.refusal("render"),
+        "use the same `-f`, `--set` and `-n`"
+    );
+    assert_contains!(project.refusal("render -n prod --deny-warnings"), "FK0903");
+    assert_eq!(project.tree("crypto-config"), keys);
+    assert_lacks!(project.stderr("render -f own.yaml -n prod"), "FK");
 }
 
 #[test]
@@ -43,12 +66,7 @@ fn a_filter_leaves_the_rest_of_a_folder_alone() {
 #[test]
 fn a_tried_namespace_can_be_left() {
     let project = Project::sample();
-    assert_contains!(
-        project.stderr("render -n try"),
-        "this preview has generated is kept"
-    );
-    assert_lacks!(project.read("fabkube.lock"), "try/");
-
+    project.ok("render -n try");
     let said = project.refusal("render -n real");
     assert_lacks!(said, "deployed");
     project.append("values.yaml", "namespaces: {name: real}\n");

@@ -43,8 +43,15 @@ fn obstacles(case: &mut Case) -> Vec<Code> {
         .collect()
 }
 
-/// Version 2 is committed, and the files have version 1 again.
+/// Like [`roll_back`], but version 2 has also changed a collection.
 fn revert(world: &mut World) {
+    world.files.shares_data = true;
+    roll_back(world);
+    world.files.shares_data = false;
+}
+
+/// Version 2 is committed, and the files have version 1 again.
+fn roll_back(world: &mut World) {
     world.files.version = 2;
     world.converge();
     world.files.version = 1;
@@ -55,7 +62,20 @@ fn revert(world: &mut World) {
 }
 
 #[test]
-fn a_revert_needs_consent_in_the_files() {
+fn a_rollback_needs_consent_only_if_fabric_calls_init() {
+    let mut case = operated(roll_back);
+    assert_eq!((case.ready().len(), obstacles(&mut case)), (2, vec![]));
+    let steps = format!("{:?}", case.plan().steps);
+    assert!(steps.contains("a rollback from version 2 to 1"), "{steps}");
+
+    case.desired.channels[0].chaincodes[0]
+        .definition
+        .init_required = true;
+    assert_eq!(obstacles(&mut case), [Code::NoConsent]);
+}
+
+#[test]
+fn a_revert_of_a_collection_needs_consent_in_the_files() {
     let mut case = operated(revert);
     assert_eq!(
         (case.ready().len(), obstacles(&mut case)),
@@ -68,7 +88,7 @@ fn a_revert_needs_consent_in_the_files() {
     assert!(
         problem
             .message
-            .ends_with("version 2 to 1 (to roll back, give the old code a version above 2)")
+            .ends_with("version 2 to 1, with its earlier `Init` or collections")
     );
     assert!(
         problem

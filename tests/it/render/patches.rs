@@ -1,0 +1,228 @@
+//! `patches` in values.yaml.
+
+use crate::render::values::{expect, with_values};
+use crate::support::cluster::Cluster;
+use crate::support::{Project, stdout_of};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::process::Command;
+
+const RENDER: &str = "render --frozen --secrets omit -f own.yaml";
+
+fn patched(target: &str, patch: &str) -> Project {
+    let values = format!("patches: [{{target: {target}, patch: {patch}}}]");
+    Project::sample_with_stores().with_values(&values)
+}
+
+fn of_pod(spec: &str) -> String {
+    format!("{{spec: {{template: {{spec: {spec}}}}}}}")
+}
+
+/// The objects by kind and name, without the lines that have checksums or the name of the Job.
+fn comparable(stream: &str) -> BTreeMap<String, Value> {
+    let mut objects = BTreeMap::new();
+    for mut object in Cluster::read(stream).objects {
+        let metadata = &mut object["metadata"];
+        if let Some(annotations) = metadata["annotations"].as_object_mut() {
+            annotations.remove("checksum/manifest");
+        }
+        let name = metadata["name"].as_str().unwrap().to_owned();
+        let kind = object["kind"].as_str().unwrap().to_owned();
+        if kind == "Job" {
+            let pod = &mut object["spec"]["template"];
+            pod["spec"]["containers"][0]["env"].take();
+            objects.insert(kind, pod.take());
+        } else if !name.starts_with("sample-job") {
+            objects.insert(format!("{kind}/{name}"), object);
+        }
+    }
+    objects
+}
+
+#[test]
+#[ignore = "needs kubectl"]
+fn patches_mean_what_they_mean_in_kustomize_with_kubectl() {
+    let project = Project::sample_with_stores();
+    project.write(
+        "base/all.yaml",
+        &project.stdout("render --frozen --secrets omit"),
+    );
+    let mut different = Vec::new();
+    for text in include_str!("patches.txt").split("\n\n").skip(1) {
+        let mut entry: Value = serde_yaml::from_str(text).unwrap();
+        project.write("own.yaml", &json!({"patches": [entry]}).to_string());
+        let ours = comparable(&project.stdout(&format!("{RENDER} --deny-warnings")));
+
+        // Kustomize takes only text, and a strategic merge must look like an object.
+        let patch = &mut entry["patch"];
+        if patch.is_object() {
+            patch["kind"] = "Any".into();
+            patch["metadata"]["name"] = "any".into();
+        }
+        if !patch.is_string() {
+            *patch = serde_yaml::to_string(patch).unwrap().into();
+        }
+        let kustomization = json!({"resources": ["all.yaml"], "patches": [entry]});
+        project.write("base/kustomization.yaml", &kustomization.to_string());
+        let theirs = stdout_of(
+            Command::new("kubectl")
+                .arg("kustomize")
+                .arg(project.join("base")),
+        );
+        let theirs = comparable(&theirs);
+        if let Some((name, object)) = ours.iter().find(|(name, object)| theirs[*name] != **object) {
+            different.push(format!("{text}\nours: {object}\ntheirs: {}", theirs[name]));
+        }
+    }
+    assert!(different.is_empty(), "{}", different.join("\n\n"));
+}
+
+#[test]
+fn patches_apply_in_their_order_to_their_targets() {
+    expect(
+        &with_values(
+            "
+            patches:
+              - target: {kind: StatefulSet, name: org1-.*}
+                patch: {spec: {template: {spec: {containers: [{name: peer, livenessProbe: {periodSeconds: 30}}]}}}}
+              - target: {kind: StatefulSet, labelSelector: app=org1-peer1}
+                patch: '[{op: replace, path: /spec/template/spec/containers/0/livenessProbe/periodSeconds, value: 40}]'
+            ",
+        ),
+        "
+        StatefulSet/org1-peer0
+        - periodSeconds: 10
+        + periodSeconds: 30
+        StatefulSet/org1-peer1
+        - periodSeconds: 10
+        + periodSeconds: 40
+        ",
+    );
+}
+
+#[test]
+fn a_patch_changes_the_checksums_and_so_the_job() {
+    let lines = |project: &Project, start: &str| -> Vec<String> {
+        let text = project.stdout(&format!("{RENDER} -s Job/* -s StatefulSet/org1-peer0"));
+        text.lines()
+            .filter(|line| line.starts_with(start))
+            .map(str::to_owned)
+            .collect()
+    };
+    let plain = Project::sample_with_stores().with_values("{}");
+    let patch = of_pod("{dnsPolicy: Default}");
+    let of_node = patched("{kind: StatefulSet}", &patch);
+    for start in ["    checksum/manifest:", "  name: sample-job-"] {
+        assert_ne!(lines(&of_node, start), lines(&plain, start));
+    }
+    let of_job = patched("{kind: Job, name: sample-job-.*}", &patch);
+    assert_ne!(
+        lines(&of_job, "  name: sample-job-"),
+        lines(&plain, "  name: sample-job-")
+    );
+}
+
+#[test]
+fn patches_cannot_change_what_fabkube_relies_on() {
+    let mounts = |mount: &str| {
+        of_pod(&format!(
+            "{{containers: [{{name: peer, volumeMounts: [{mount}]}}]}}"
+        ))
+    };
+    for (kind, patch, part) in [
+        ("Service", "{$patch: delete}".to_owned(), "the existence"),
+        (
+            "Service",
+            "[{op: replace, path: /metadata/name, value: a}]".to_owned(),
+            "`metadata.name`",
+        ),
+        (
+            "Service",
+            "{spec: {selector: {a: b}}}".to_owned(),
+            "`spec.selector`",
+        ),
+        (
+            "Service",
+            "{metadata: {labels: {org: null}}}".to_owned(),
+            "the label `org`",
+        ),
+        ("Secret", "{data: {a: Yg==}}".to_owned(), "`data.a`"),
+        (
+            "StatefulSet",
+            "{spec: {replicas: 2}}".to_owned(),
+            "`spec.replicas`",
+        ),
+        (
+            "StatefulSet",
+            "{metadata: {annotations: {helm.sh/resource-policy: null}}}".to_owned(),
+            "the annotation `helm.sh",
+        ),
+        (
+            "StatefulSet",
+            "[{op: remove, path: /spec/template/metadata/annotations}]".to_owned(),
+            "the annotation `checksum/",
+        ),
+        (
+            "StatefulSet",
+            of_pod("{containers: [{name: peer, $patch: delete}]}"),
+            "the name or the existence",
+        ),
+        (
+            "StatefulSet",
+            of_pod("{initContainers: [{name: couchdb, $patch: delete}]}"),
+            "the mount of the volume `couchdb`",
+        ),
+        (
+            "StatefulSet",
+            of_pod("{volumes: [{name: data, emptyDir: {}}]}"),
+            "the mount of the volume `data`",
+        ),
+        (
+            "StatefulSet",
+            mounts("{mountPath: /var/hyperledger/production, subPath: a}"),
+            "the mount",
+        ),
+        (
+            "StatefulSet",
+            mounts("{name: tmp, mountPath: /a/../var/hyperledger/production/ledgersData}"),
+            "the mount",
+        ),
+    ] {
+        let project = patched(
+            &format!("{{kind: {kind}, labelSelector: app=org1-peer0}}"),
+            &patch,
+        );
+        assert_contains!(
+            project.refusal(RENDER),
+            &format!("a patch cannot change {part}")
+        );
+    }
+}
+
+#[test]
+fn a_patch_cannot_copy_a_key_out_of_its_secret() {
+    let copy = "[{op: copy, from: /data/tls.key, path: /metadata/annotations/a}]";
+    let project = patched("{kind: Secret, name: org1-peer0-tls}", copy);
+    assert_contains!(
+        project.refusal("render -f own.yaml"),
+        "outside of the data of a Secret"
+    );
+}
+
+#[test]
+fn the_namespace_admits_a_patched_pod() {
+    let project = patched("{kind: StatefulSet}", &of_pod("{hostNetwork: true}"));
+    let ran = project.ok(&format!("{RENDER} -s Namespace/*"));
+    assert_count!(ran.stdout, ": privileged", 3);
+    assert_count!(ran.stderr, "warning[FK0296]", 1);
+}
+
+#[test]
+fn reviewers_see_a_list_that_a_patch_has_changed() {
+    let source = "[{op: add, path: /spec/template/spec/volumes/8/projected/sources/-, value: {secret: {name: other}}}]";
+    let project = patched("{kind: Job}", source);
+    assert_contains!(
+        project.stdout("render --secrets redact -f own.yaml -s Job/*"),
+        "name: other"
+    );
+}
