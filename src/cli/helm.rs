@@ -3,32 +3,29 @@
 
 use clap::error::{ContextKind, ContextValue};
 use clap::{Command, Error};
+use fabkube_model::advice::Advice;
+use fabkube_model::{advice, command};
 
-/// Helm's words, and what to use instead.
-const WORDS: [(&str, &str); 13] = [
-    ("template", "`fabkube render`"),
-    ("lint", "`fabkube check`"),
-    ("diff --dry-run", "`fabkube plan`"),
-    (
-        "install upgrade --install",
-        "`fabkube render | kubectl apply -f -`, or `fabkube apply`",
-    ),
-    ("uninstall delete", "`fabkube destroy`"),
-    ("create", "`fabkube init`"),
-    ("list ls test", "`fabkube status`"),
-    (
-        "get",
-        "`fabkube render` for the manifests, or `fabkube values` for the settings",
-    ),
-    ("rollback", "`git revert`, and deploy again"),
-    ("--kube-context", "`--context`"),
-    ("--kubeconfig", "the variable `KUBECONFIG`"),
-    (
-        "--create-namespace",
-        "only `-n`: the manifests contain the namespace",
-    ),
-    ("--set-json", "`--set`, or a file with `-f`"),
-];
+/// What to use instead of a command or an option of Helm.
+fn ours(helm: &str) -> Option<Advice> {
+    Some(match helm {
+        "template" | "get" => command::fabkube("render").into(),
+        "lint" => command::fabkube("check").into(),
+        "diff" | "--dry-run" => command::on_cluster("plan").into(),
+        "install" | "upgrade" | "--install" => {
+            advice!("{}, or {}", command::pipe("render"), command::apply())
+        }
+        "uninstall" | "delete" => command::on_cluster("destroy").into(),
+        "create" => command::fabkube("init").into(),
+        "list" | "ls" | "test" => command::status().into(),
+        "rollback" => "`git revert`, and deploy again".into(),
+        "--kube-context" => "`--context`".into(),
+        "--kubeconfig" => "the variable `KUBECONFIG`".into(),
+        "--create-namespace" => "only `-n`: the manifests contain the namespace".into(),
+        "--set-json" => "`--set`, or a file with `-f`".into(),
+        _ => return None,
+    })
+}
 
 /// Replaces clap's guess if the unknown command or option is one of Helm.
 pub(super) fn with_tip(mut error: Error, fabkube: &Command) -> Error {
@@ -43,9 +40,11 @@ pub(super) fn with_tip(mut error: Error, fabkube: &Command) -> Error {
     let Some(ContextValue::String(unknown)) = unknown else {
         return error;
     };
-    let mut known = WORDS.iter();
-    if let Some((_, ours)) = known.find(|(words, _)| words.split(' ').any(|word| word == unknown)) {
-        let tip = format!("instead of Helm's `{unknown}`, use {ours}");
+    if let Some(ours) = ours(unknown) {
+        let tip = format!(
+            "instead of Helm's `{unknown}`, use {}",
+            ours.without_options()
+        );
         error.remove(ContextKind::SuggestedSubcommand);
         error.remove(ContextKind::SuggestedArg);
         error.insert(

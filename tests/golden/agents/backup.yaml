@@ -328,7 +328,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-f45334eac25615df1f96
+    checksum/manifest: sha256-4005972b6761f9120a3e
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid

@@ -651,7 +651,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b4551de980bae7d41b88
+    checksum/manifest: sha256-5c11028d44f99dadf63c
 spec:
   replicas: 1
   strategy:
@@ -765,7 +765,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-5197ccf24ad7feec3ce3
+    checksum/manifest: sha256-267024027ad110ddc80e
 spec:
   replicas: 1
   strategy:

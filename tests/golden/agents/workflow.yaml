@@ -199,7 +199,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-396c41a807983281fac4
+    checksum/manifest: sha256-f9fec7ef819a3764e37f
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow

@@ -36,7 +36,7 @@ fn new_chaincode_or_version_adds_objects_without_changing_pods() {
     expect(
         &changed(&with(BASIC, "")),
         "
-        ConfigMap/org1-peer0 ConfigMap/org1-peer1 ConfigMap/org2-peer0 ConfigMap/org2-peer1
+        ConfigMap/org1-peer-config ConfigMap/org2-peer-config
         + lifecycle/chaincodes
         ServiceAccount/org1-cc-basic-1-0 ServiceAccount/org2-cc-basic-1-0 \
          Service/org1-cc-basic-1-0 Service/org2-cc-basic-1-0 Deployment/org1-cc-basic-1-0 \

@@ -21,7 +21,7 @@ fn core_yaml_overrides_merge_from_component_to_node() {
             ",
         ),
         "
-        ConfigMap/org1-peer0
+        ConfigMap/org1-peer-config
         - pullInterval: 4s
         + pullInterval: 5s
         - - name: ccaas_builder
@@ -32,20 +32,7 @@ fn core_yaml_overrides_merge_from_component_to_node() {
         + path: /opt/own
         - cacheSize: 64
         + cacheSize: 128
-        ConfigMap/org1-peer1
-        - pullInterval: 4s
-        - pullPeerNum: 3
-        + pullInterval: 6s
-        + pullPeerNum: 1
-        - - name: ccaas_builder
-        - path: /opt/hyperledger/ccaas_builder
-        + - name: k8s_builder
-        + path: /opt/k8s
-        - - CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG
-        + - CORE_PEER_ID
-        - cacheSize: 64
-        + cacheSize: 128
-        ConfigMap/org2-peer0 ConfigMap/org2-peer1
+        ConfigMap/org2-peer-config
         - pullInterval: 4s
         + pullInterval: 5s
         - - name: ccaas_builder
@@ -60,9 +47,25 @@ fn core_yaml_overrides_merge_from_component_to_node() {
         StatefulSet/org1-peer1
         - checksum/config
         + checksum/config
+        - name: org1-peer-config
+        + name: org1-peer1
         StatefulSet/org2-peer0 StatefulSet/org2-peer1
         - checksum/config
         + checksum/config
+        ConfigMap/org1-peer1
+        (copy)
+        - pullInterval: 4s
+        - pullPeerNum: 3
+        + pullInterval: 6s
+        + pullPeerNum: 1
+        - - name: ccaas_builder
+        - path: /opt/hyperledger/ccaas_builder
+        + - name: k8s_builder
+        + path: /opt/k8s
+        - - CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG
+        + - CORE_PEER_ID
+        - cacheSize: 64
+        + cacheSize: 128
         ",
     );
 }

@@ -34,7 +34,7 @@ fn runtime_none_only_removes_docker_from_peers() {
         + pod-security.kubernetes.io/audit: restricted
         + pod-security.kubernetes.io/enforce: restricted
         + pod-security.kubernetes.io/warn: restricted
-        ConfigMap/org1-peer0 ConfigMap/org2-peer0
+        ConfigMap/org1-peer-config ConfigMap/org2-peer-config
         - vm:
         - docker:
         - attachStdout: false

@@ -38,9 +38,8 @@ fn adding_a_peer_changes_no_existing_object() {
     expect(
         &grown(change),
         "
-        ServiceAccount/org1-peer2 ServiceAccount/org2-peer2 ConfigMap/org1-peer2 \
-         ConfigMap/org2-peer2 Service/org1-peer2 Service/org2-peer2 StatefulSet/org1-peer2 \
-         StatefulSet/org2-peer2
+        ServiceAccount/org1-peer2 ServiceAccount/org2-peer2 Service/org1-peer2 Service/org2-peer2 \
+         StatefulSet/org1-peer2 StatefulSet/org2-peer2
         (new)
         ",
     );
@@ -59,9 +58,8 @@ fn prepending_a_peer_keeps_the_bootstrap_peer() {
     expect(
         &grown(change),
         "
-        ServiceAccount/org1-alpha ServiceAccount/org2-alpha ConfigMap/org1-alpha \
-         ConfigMap/org2-alpha Service/org1-alpha Service/org2-alpha StatefulSet/org1-alpha \
-         StatefulSet/org2-alpha
+        ServiceAccount/org1-alpha ServiceAccount/org2-alpha Service/org1-alpha Service/org2-alpha \
+         StatefulSet/org1-alpha StatefulSet/org2-alpha
         (new)
         ",
     );
@@ -115,8 +113,8 @@ fn adding_an_org_changes_no_existing_object() {
     expect(
         &grown(change),
         "
-        ServiceAccount/org3-peer0 ConfigMap/org3-peer0 Service/org3-peer-gateway-svc \
-         Service/org3-peer0 StatefulSet/org3-peer0
+        ServiceAccount/org3-peer0 ConfigMap/org3-peer-scripts ConfigMap/org3-peer-config \
+         Service/org3-peer-gateway-svc Service/org3-peer0 StatefulSet/org3-peer0
         (new)
         ",
     );
@@ -132,7 +130,7 @@ fn adding_a_channel_and_a_chaincode_restarts_no_node() {
     expect(
         &grown(change),
         "
-        ConfigMap/org1-peer0 ConfigMap/org1-peer1 ConfigMap/org2-peer0 ConfigMap/org2-peer1
+        ConfigMap/org1-peer-config ConfigMap/org2-peer-config
         + lifecycle/chaincodes
         ServiceAccount/org1-cc-basic-1-0 ServiceAccount/org2-cc-basic-1-0 \
          Service/org1-cc-basic-1-0 Service/org2-cc-basic-1-0 Deployment/org1-cc-basic-1-0 \
@@ -165,10 +163,10 @@ fn removed_nodes_are_no_longer_rendered() {
         &changes(&before, &after),
         "
         PodDisruptionBudget/org1-peers PodDisruptionBudget/org2-peers ServiceAccount/org1-peer1 \
-         ServiceAccount/org2-peer0 ServiceAccount/org2-peer1 ConfigMap/org1-peer1 \
-         ConfigMap/org2-peer0 ConfigMap/org2-peer1 Service/org2-peer-gateway-svc \
-         Service/org1-peer1 Service/org2-peer0 Service/org2-peer1 StatefulSet/org1-peer1 \
-         StatefulSet/org2-peer0 StatefulSet/org2-peer1
+         ServiceAccount/org2-peer0 ServiceAccount/org2-peer1 ConfigMap/org2-peer-scripts \
+         ConfigMap/org2-peer-config Service/org2-peer-gateway-svc Service/org1-peer1 \
+         Service/org2-peer0 Service/org2-peer1 StatefulSet/org1-peer1 StatefulSet/org2-peer0 \
+         StatefulSet/org2-peer1
         (gone)
         ",
     );

@@ -54,6 +54,7 @@ fn templates_of_other_tools_are_ignored() {
     assert_eq!(project.stdout("templates list"), usual);
 
     project.remove("templates/_a.tpl");
+    project.remove("templates/pod.yaml");
     project.write("templates/nginx.conf.j2", "{{ ansible_host }}");
     copy_tree(&root().join("templates"), &project.join("templates"));
     assert_eq!(project.stdout("templates list"), usual);

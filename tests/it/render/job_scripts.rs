@@ -263,6 +263,7 @@ fn a_definition_is_replaced_only_if_it_is_recorded_and_needs_no_old_init_with_jq
         "version:",
         "initRequired: true\n      upgradeArguments: []\n      version:",
     );
+    job.0.write("answers/--instantiated.json", "");
     job.stops(compare, "go back from version abc to 1.0");
     job.0.replace(committed, "prices", "costs");
     job.stops(compare, "somebody else may have changed it");

@@ -25,7 +25,7 @@ impl Peer {
                 .find(|object| object["kind"] == kind && object["metadata"]["name"] == name)
                 .unwrap()
         };
-        let core = &find("ConfigMap", "org1-peer0")["data"]["core.yaml"];
+        let core = &find("ConfigMap", "org1-peer-config")["data"]["core.yaml"];
         let core: Value = serde_yaml::from_str(core.as_str().unwrap()).unwrap();
         let overrides = &core["peer"]["deliveryclient"]["addressOverrides"];
         Self {

@@ -66,12 +66,9 @@ fn log_settings_resolve_from_component_to_org_to_node() {
             ",
         ),
         "
-        ConfigMap/org1-peer0
+        ConfigMap/org1-peer-config
         - level = warning
         + level = notice
-        ConfigMap/org1-peer1
-        - level = warning
-        + level = error
         StatefulSet/orderer-orderer0 StatefulSet/orderer-orderer1 StatefulSet/orderer-orderer2
         - value: info:comm.grpc.server=warning
         + value: warn
@@ -89,9 +86,15 @@ fn log_settings_resolve_from_component_to_org_to_node() {
         + value: error
         + - name: FABRIC_LOGGING_FORMAT
         + value: json
+        - name: org1-peer-config
+        + name: org1-peer1
         StatefulSet/org2-peer1
         - value: info:comm.grpc.server,endorser,gateway=warning
         + value: debug
+        ConfigMap/org1-peer1
+        (copy)
+        - level = warning
+        + level = error
         ",
     );
 }

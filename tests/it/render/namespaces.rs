@@ -22,17 +22,17 @@ fn objects_and_addresses_use_per_org_namespaces() {
         (gone)
         PodDisruptionBudget/sample-orderers ServiceAccount/orderer-orderer0 \
          ServiceAccount/orderer-orderer1 ServiceAccount/orderer-orderer2 \
-         Service/orderer-orderer-svc Service/orderer-orderer0 Service/orderer-orderer1 \
-         Service/orderer-orderer2
+         ConfigMap/orderer-orderer-scripts Service/orderer-orderer-svc Service/orderer-orderer0 \
+         Service/orderer-orderer1 Service/orderer-orderer2
         - namespace: fabric
         + namespace: ord
         PodDisruptionBudget/org1-peers ServiceAccount/org1-peer0 ServiceAccount/org1-peer1 \
-         ConfigMap/org1-peer0 ConfigMap/org1-peer1 Service/org1-peer-gateway-svc \
+         ConfigMap/org1-peer-scripts ConfigMap/org1-peer-config Service/org1-peer-gateway-svc \
          Service/org1-peer0 Service/org1-peer1
         - namespace: fabric
         + namespace: org1
         PodDisruptionBudget/org2-peers ServiceAccount/org2-peer0 ServiceAccount/org2-peer1 \
-         ConfigMap/org2-peer0 ConfigMap/org2-peer1 Service/org2-peer-gateway-svc \
+         ConfigMap/org2-peer-scripts ConfigMap/org2-peer-config Service/org2-peer-gateway-svc \
          Service/org2-peer0 Service/org2-peer1
         - namespace: fabric
         + namespace: 2nd
@@ -218,7 +218,7 @@ fn the_defaults_of_an_org_reach_all_pods_in_its_own_namespace() {
         namespaces: {mode: per-org}
         defaults: {nodeSelector: {owner: anyone}}
         cli: {enabled: true}
-        orgs: {org1: {defaults: {nodeSelector: {owner: acme}}}}
+        orgs: {org1.example.com: {defaults: {nodeSelector: {owner: acme}}}}
         ",
     );
     let operator = "--set operator.enabled=true,fabkube.image.repository=a,fabkube.image.tag=b";

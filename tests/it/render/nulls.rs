@@ -205,7 +205,7 @@ fn null_removes_an_inherited_map_entry() {
             ",
         ),
         "
-        ConfigMap/org1-peer0 ConfigMap/org2-peer0 ConfigMap/org2-peer1
+        ConfigMap/org1-peer-config ConfigMap/org2-peer-config
         - endorsementTimeout: 30s
         + endorsementTimeout: 1m0s
         - executetimeout: 30s
@@ -219,6 +219,8 @@ fn null_removes_an_inherited_map_entry() {
         + nodeSelector:
         + disk: hdd
         - cpu: 100m
+        - name: org1-peer-config
+        + name: org1-peer1
         StatefulSet/org2-peer0 StatefulSet/org2-peer1
         - checksum/config
         + checksum/config
@@ -226,6 +228,8 @@ fn null_removes_an_inherited_map_entry() {
         + disk: ssd
         + os: linux
         - cpu: 100m
+        ConfigMap/org1-peer1
+        (copy)
         ",
     );
 }

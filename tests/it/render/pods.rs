@@ -64,11 +64,15 @@ fn extra_env_volumes_and_containers_are_added_verbatim() {
         + capabilities:
         + drop:
         + - ALL
+        - name: org1-peer-config
+        + name: org1-peer0
         + - name: builder
         + - name: more
         + configMap:
         + name: more
         + defaultMode: 288
+        ConfigMap/org1-peer0
+        (copy)
         "#,
     );
 }
@@ -85,13 +89,6 @@ fn hsm_node_gets_token_settings_and_no_private_key() {
             ",
         ),
         r"
-        ConfigMap/org1-peer0
-        + PKCS11:
-        + Library: null
-        + Label: null
-        + Pin: null
-        + Hash: SHA2
-        + Security: 256
         StatefulSet/orderer-orderer0
         + PKCS11:
         + Library: null
@@ -134,8 +131,18 @@ fn hsm_node_gets_token_settings_and_no_private_key() {
         + secretKeyRef:
         + name: hsm
         + key: pin
+        - name: org1-peer-config
+        + name: org1-peer0
         - - key: key.pem
         - path: keystore/key.pem
+        ConfigMap/org1-peer0
+        (copy)
+        + PKCS11:
+        + Library: null
+        + Label: null
+        + Pin: null
+        + Hash: SHA2
+        + Security: 256
         ",
     );
 }
@@ -406,7 +413,7 @@ fn a_stopping_orderer_leaves_its_service_before_its_pod_disappears() {
     let set = object("StatefulSet/orderer-orderer0");
     let orderer = &set["spec"]["template"]["spec"]["containers"][0];
     let probe = |key: &str| orderer["readinessProbe"][key].as_u64().unwrap();
-    let script = orderer["command"][2].as_str().unwrap();
+    let script = read(&root().join("templates/orderer/_start.sh"));
     let seconds = script
         .split("; ")
         .find_map(|command| command.strip_prefix("sleep "));

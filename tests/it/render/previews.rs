@@ -4,7 +4,8 @@ use crate::support::Project;
 
 #[test]
 fn only_a_filter_keeps_a_render_out_of_the_lock_file() {
-    let project = Project::other_sample_with_stores("chaincode");
+    let project = Project::empty();
+    project.ok("init . --orderers 1 --peers 1 --chaincode assets=assets:1.0");
     project.ok("render");
     let before = project.state();
     let upgrade = "render --set-string network.chaincodes.assets.version=7.0";

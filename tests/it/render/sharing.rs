@@ -37,7 +37,9 @@ fn settings_of_one_peer_change_no_other() {
         - name: org1-peer-config
         + name: org1-peer0
         ConfigMap/org1-peer0
-        (new)
+        (copy)
+        - keepalive: 0
+        + keepalive: 5
         ",
     );
 }

@@ -203,7 +203,7 @@ fn adding_a_peer_changes_no_existing_object() {
         &changes,
         "
         ServiceAccount/org1-peer2 Secret/org1-peer2-couchdb Secret/org1-peer2-msp \
-         Secret/org1-peer2-tls ConfigMap/org1-peer2 Service/org1-peer2 StatefulSet/org1-peer2
+         Secret/org1-peer2-tls Service/org1-peer2 StatefulSet/org1-peer2
         (new)
         ",
     );

@@ -83,8 +83,11 @@ pub fn changes(old: &Objects, new: &Objects) -> String {
         .map(|(name, _)| name)
     {
         let lines = match (before.get(name), after.get(name)) {
-            (Some(_), None) => "(gone)\n".to_owned(),
-            (None, _) => "(new)\n".to_owned(),
+            (_, None) => "(gone)\n".to_owned(),
+            (None, Some(new)) => match shared_config(name).and_then(|name| before.get(&name)) {
+                Some(shared) => "(copy)\n".to_owned() + &difference(data(shared), data(new)),
+                None => "(new)\n".to_owned(),
+            },
             (Some(old), Some(new)) => difference(old, new),
         };
         match changes.iter_mut().find(|(_, known)| *known == lines) {
@@ -99,6 +102,17 @@ pub fn changes(old: &Objects, new: &Objects) -> String {
             let _ = write!(text, "{}\n{lines}", names.join(" "));
             text
         })
+}
+
+/// The ConfigMap that a peer has used before it got this one.
+fn shared_config(name: &str) -> Option<String> {
+    let (org, _) = name.strip_prefix("ConfigMap/")?.split_once("-peer")?;
+    (!name.contains("-scripts-") && name.ends_with(char::is_numeric))
+        .then(|| format!("ConfigMap/{org}-peer-config"))
+}
+
+fn data(config_map: &str) -> &str {
+    config_map.split_once("\ndata:").unwrap().1
 }
 
 fn difference(old: &str, new: &str) -> String {
@@ -128,6 +142,10 @@ pub fn with_values(values: &str) -> String {
 #[track_caller]
 pub fn expect(actual: &str, expected: &str) {
     let expected = unlines(expected.trim().lines().map(str::trim));
+    // The digests in these names change with the scripts.
+    let mut parts = actual.split("-scripts-");
+    let first = parts.next().unwrap().to_owned();
+    let actual = parts.fold(first, |text, rest| text + "-scripts" + &rest[10..]);
     assert!(expected == actual, "expected\n{expected}\nactual\n{actual}");
 }
 

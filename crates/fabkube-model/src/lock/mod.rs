@@ -164,6 +164,9 @@ pub struct DeployedOrg {
     /// Its folder in `crypto-config`.
     pub org: String,
     pub name: String,
+    /// The hostnames of its nodes, by common name. They are not last, so that git can merge a new
+    /// node with a new org.
+    pub nodes: BTreeMap<String, String>,
     #[serde(rename = "enableNodeOUs")]
     pub node_ous: bool,
     /// The common name of its CA, if it is not `ca.<domain>`.
@@ -173,8 +176,6 @@ pub struct DeployedOrg {
     /// change restarts them.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub bootstrap: String,
-    /// The hostnames of its nodes, by common name.
-    pub nodes: BTreeMap<String, String>,
 }
 
 /// Fingerprints of an org's public keys: `sha256:` and the hex SHA-256 of the DER

@@ -78,7 +78,11 @@ impl From<&Org> for Member {
             kind: org.kind,
             name: org.short_name.clone(),
             anchor: org.name.clone(),
-            msp_id: org.msp_id.clone(),
+            // Without configtx.yaml, the ID comes from the name, which can have any character.
+            msp_id: org.msp_id.replace(
+                |c: char| !c.is_ascii_alphanumeric() && !".-".contains(c),
+                "",
+            ),
             dir: fs::slashed(&org.dir()),
             has_roles: org.node_ous.has_roles(org.kind),
             hosts: org

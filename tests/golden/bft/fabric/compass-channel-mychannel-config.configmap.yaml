@@ -16,7 +16,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4df05ac26a906aa0195b
+    checksum/manifest: sha256-eb94dba5d1c6d9d6497d
 data:
   mychannel.yaml: |
     FirstBlock: sha256:b626134523a6c75631c76f2634fdea3bd637adb86c2c4572b8ef3babdbccb817
@@ -25,9 +25,8 @@ data:
       - orderer.east.example.com
       - orderer.south.example.com
       - orderer.west.example.com
-      - peer0.red.example.com
-      - peer1.red.example.com
-      - peer0.blue.example.com
+      - the peers of RedMSP
+      - the peers of BlueMSP
     Channel:
       BlockDataHashingStructure: 4294967295
       Capabilities:

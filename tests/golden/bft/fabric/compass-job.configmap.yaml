@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: compass
     fabkube/job: compass
 data:
-  current: compass-job-7d7b30c4cc
+  current: compass-job-a95728655d

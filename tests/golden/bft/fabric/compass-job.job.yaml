@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: compass-job-7d7b30c4cc
+  name: compass-job-a95728655d
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "7b7032baf1376aaa0448e5bf67575b4b813b447c09c5ca0d95aded1e72dc592d"
+              value: "0189f6e44b5f73416d263e8ac2129e747c0897dbb63efb1683f858dc98078c8a"
           resources:
             requests:
               cpu: 50m
@@ -247,7 +247,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: compass-job-channel-mychannel}}
-              - {configMap: {name: compass-job-document-0}}
+              - {configMap: {name: compass-job-document}}
               - {configMap: {name: compass-job-network}}
         - name: certificates
           projected:

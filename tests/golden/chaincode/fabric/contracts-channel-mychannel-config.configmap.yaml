@@ -16,15 +16,14 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-07201fec8718d18f47a5
+    checksum/manifest: sha256-4a2220df1b00f0110413
 data:
   mychannel.yaml: |
     FirstBlock: sha256:e0830716df0713bf379eed2017c924b26762cd3e0fb8ec22e07217c477a0fc08
     JoinedBy:
       - orderer0.example.com
-      - peer0.org1.example.com
-      - peer1.org1.example.com
-      - peer0.org2.example.com
+      - the peers of Org1MSP
+      - the peers of Org2MSP
     Channel:
       BlockDataHashingStructure: 4294967295
       Capabilities:

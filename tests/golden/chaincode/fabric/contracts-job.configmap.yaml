@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: contracts
     fabkube/job: contracts
 data:
-  current: contracts-job-fd89eb4adc
+  current: contracts-job-93c6d8f7f2

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-fd89eb4adc
+  name: contracts-job-93c6d8f7f2
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "a970f073de360236407dd8138889e73800bb68989565d92dee199e5e459b531d"
+              value: "5106a15b1302a59a03796586b98023f43856bd1d1bb1ec4c0d31183986bfc940"
           resources:
             requests:
               cpu: 50m
@@ -178,7 +178,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: contracts-job-channel-mychannel}}
-              - {configMap: {name: contracts-job-document-0}}
+              - {configMap: {name: contracts-job-document}}
               - {configMap: {name: contracts-job-network}}
               - {configMap: {name: org1-cc-assets-1-0-package}}
               - {configMap: {name: org1-cc-assets-1-1-package}}

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-8739ee7463e0427ea0c8
+    checksum/manifest: sha256-02448d4543c8f4a3b538
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -145,27 +145,11 @@ spec:
             - sh
             - -c
             - |
-              data=$1
-
-              remove_old_logs() {
-                [ -d "$data/chains" ] || return
-                for folder in "$data"/etcdraft/*/; do
-                  cd "$folder" 2>/dev/null || continue
-                  for log in *; do
-                    if [ ! -e "$log" ] || [ -d "$data/chains/$log" ]; then continue; fi
-                    [ -d "$data/chains/$(basename "$log" .tmp)" ] || rm -rf "./$log"
-                  done
-                done
-              }
-
-              if [ "$2" = remove-old-logs ]; then
-                while sleep 1; do remove_old_logs; done &
-              fi
-
-              trap 'kill $!; wait $!; sleep 8; exit 0' TERM
-              orderer &
-              wait $!
-            - sh
+              text=$(cat "$0")
+              [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
+              shift; eval "$text"
+            - /opt/fabkube/scripts/start.sh
+            - "8a4a02489ec027afa383c3a0203f666334fd4b89312bd27c2aa7265dd40bacac"
             - /var/hyperledger/production/orderer
             - remove-old-logs
           env:
@@ -262,6 +246,8 @@ spec:
             - name: config
               mountPath: /etc/hyperledger/config
               readOnly: true
+            - name: fabkube-scripts
+              mountPath: /opt/fabkube/scripts
             - name: msp
               mountPath: /etc/hyperledger/msp
               readOnly: true
@@ -278,6 +264,9 @@ spec:
                 fieldRef:
                   apiVersion: v1
                   fieldPath: metadata.annotations['config/orderer.yaml']
+        - name: fabkube-scripts
+          configMap:
+            name: orderer-orderer-scripts-fc80238af3
         - name: msp
           secret:
             secretName: orderer-orderer0-msp

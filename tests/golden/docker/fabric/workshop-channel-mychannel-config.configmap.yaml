@@ -16,15 +16,15 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a932cef9b08c6a090f8f
+    checksum/manifest: sha256-16e9d72b759a239211df
 data:
   mychannel.yaml: |
     FirstBlock: sha256:571d3ba29bedbf1cf00b58b8632a3ee0aa2136b8edacb4ff834a2f5d37b0e5db
     JoinedBy:
       - orderer0.example.com
-      - peer0.org1.example.com
-      - peer0.org2.example.com
-      - peer0.org3.example.com
+      - the peers of Org1MSP
+      - the peers of Org2MSP
+      - the peers of Org3MSP
     Channel:
       BlockDataHashingStructure: 4294967295
       Capabilities:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: workshop-job-e81f26498b
+  name: workshop-job-a5e032e116
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "5ca27947e8af324a6cdb1cac0e94d1f43b395c461693ee862df4c9fc26503257"
+              value: "fe39cb4b873c9c529e6ca1fae16973b5b45106483a73a51754f2bc6cb9743817"
           resources:
             requests:
               cpu: 50m
@@ -204,7 +204,7 @@ spec:
               - {configMap: {name: org2-cc-store-1-0-package}}
               - {configMap: {name: org3-cc-store-1-0-package}}
               - {configMap: {name: workshop-job-channel-mychannel}}
-              - {configMap: {name: workshop-job-document-0}}
+              - {configMap: {name: workshop-job-document}}
               - {configMap: {name: workshop-job-network}}
         - name: certificates
           projected:

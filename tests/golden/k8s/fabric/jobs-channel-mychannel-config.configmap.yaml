@@ -16,14 +16,13 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-6dcb247f395ef5afef95
+    checksum/manifest: sha256-cf1f8be8ba15b6e985e2
 data:
   mychannel.yaml: |
     FirstBlock: sha256:17957fc071d16fea527763c6fe84605f7b64e64ae219496acbc819456b5f8e19
     JoinedBy:
       - orderer0.example.com
-      - peer0.org1.example.com
-      - peer1.org1.example.com
+      - the peers of Org1MSP
     Channel:
       BlockDataHashingStructure: 4294967295
       Capabilities:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-695e0eb37a
+  name: jobs-job-f9ab2bf104
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "9c5092226458c15ba81981096ffabc2480826708bb7f1bd9ac2e97b220943162"
+              value: "14f3d1c57bdc68b23b9f6336b06e14d0f7baab012448cf6e2e33e97eacd82ad5"
           resources:
             requests:
               cpu: 50m
@@ -155,7 +155,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: jobs-job-channel-mychannel}}
-              - {configMap: {name: jobs-job-document-0}}
+              - {configMap: {name: jobs-job-document}}
               - {configMap: {name: jobs-job-network}}
               - {configMap: {name: org1-cc-assets-1-0-package}}
         - name: certificates

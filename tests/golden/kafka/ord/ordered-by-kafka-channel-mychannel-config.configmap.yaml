@@ -16,15 +16,14 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-5fba4beb43f9d14ff0ec
+    checksum/manifest: sha256-841dfb5d31ca6287b87b
 data:
   mychannel.yaml: |
     FirstBlock: created by the orderers
     JoinedBy:
       - orderer0.example.com
       - orderer1.example.com
-      - peer0.org1.example.com
-      - peer1.org1.example.com
+      - the peers of Org1MSP
     Channel:
       BlockDataHashingStructure: 4294967295
       Capabilities:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-ef7620bc4d
+  name: ordered-by-kafka-job-1657e1dd30
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: ord
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "fd0d1870612441d9e1c6124539529d50b9c97fd66bf90f6d72a74367377b7c1c"
+              value: "601a79830f41bce57f07a29e9b249a854d30ae1d89e78dcaaf78d25bc2bfe901"
           resources:
             requests:
               cpu: 50m
@@ -132,8 +132,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: ordered-by-kafka-job-channel-mychannel}}
-              - {configMap: {name: ordered-by-kafka-job-channel-testchainid}}
-              - {configMap: {name: ordered-by-kafka-job-document-0}}
+              - {configMap: {name: ordered-by-kafka-job-document}}
               - {configMap: {name: ordered-by-kafka-job-network}}
         - name: certificates
           projected:

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
 data:
-  current: ordered-by-kafka-job-9e6290d499
+  current: ordered-by-kafka-job-1a597a68ed

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-9e6290d499
+  name: ordered-by-kafka-job-1a597a68ed
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: org1
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "97b304357736c37dc01c403e3e3afd9213b5d7eb66a1a4e4533c96d66505f82a"
+              value: "9207c19b3ff29d4a7de95e78577ee2eccc2d1b4a4069f7ec88c7004d8b58bb6f"
           resources:
             requests:
               cpu: 50m
@@ -132,7 +132,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: ordered-by-kafka-job-channel-mychannel}}
-              - {configMap: {name: ordered-by-kafka-job-document-0}}
+              - {configMap: {name: ordered-by-kafka-job-document}}
               - {configMap: {name: ordered-by-kafka-job-network}}
         - name: certificates
           projected:

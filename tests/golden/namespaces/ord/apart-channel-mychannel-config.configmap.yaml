@@ -16,7 +16,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-0e62836f3554c85251a9
+    checksum/manifest: sha256-bdf38bf8ff9d51de8856
 data:
   mychannel.yaml: |
     FirstBlock: sha256:231af82c0c133e1f3d5189b2b9ba0c8df114ea25cf091759066af61f69c8a047
@@ -24,8 +24,7 @@ data:
       - orderer0.example.com
       - orderer1.example.com
       - orderer2.example.com
-      - peer0.org1.example.com
-      - peer1.org1.example.com
+      - the peers of Org1MSP
     Channel:
       BlockDataHashingStructure: 4294967295
       Capabilities:

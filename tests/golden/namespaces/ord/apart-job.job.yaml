@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-e9f96a5af2
+  name: apart-job-3fc9d667c8
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: ord
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "3f50688e0d78a7988d4dbfa45160d60371219a5ba9aed4d40e5f32e340009eb9"
+              value: "d0814a289aa8da7e8bd4a054ed43db5373d89085baa6c4cdf2d7e79574d6284c"
           resources:
             requests:
               cpu: 50m
@@ -132,7 +132,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: apart-job-channel-mychannel}}
-              - {configMap: {name: apart-job-document-0}}
+              - {configMap: {name: apart-job-document}}
               - {configMap: {name: apart-job-network}}
         - name: certificates
           projected:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-dba677ce8d
+  name: apart-job-59b2a6ff66
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: org1
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "ca378593d7805e86787231dcd9c396889a7edf5117c4c05212b8c99a987b5a3b"
+              value: "171ebf0f765b697398123e5bdcf7ca87752fc1e5094f49aa384189ba771a3945"
           resources:
             requests:
               cpu: 50m
@@ -132,7 +132,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: apart-job-channel-mychannel}}
-              - {configMap: {name: apart-job-document-0}}
+              - {configMap: {name: apart-job-document}}
               - {configMap: {name: apart-job-network}}
         - name: certificates
           projected:

@@ -16,7 +16,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-096a0da3c3e5dc4db88b
+    checksum/manifest: sha256-9b0f7e3b90e4a1c96ff8
 data:
   mychannel.yaml: |
     FirstBlock: sha256:5f977260477b4a64bad3d3a6d7c8a922ea0cc5a56693762e0e2094aedf41ec7b
@@ -24,10 +24,8 @@ data:
       - orderer0.example.com
       - orderer1.example.com
       - orderer2.example.com
-      - peer0.org1.example.com
-      - peer1.org1.example.com
-      - peer0.org2.example.com
-      - peer1.org2.example.com
+      - the peers of Org1MSP
+      - the peers of Org2MSP
     Channel:
       BlockDataHashingStructure: 4294967295
       Capabilities:

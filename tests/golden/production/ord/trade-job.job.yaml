@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-7af78e2fde
+  name: trade-job-2577b7e672
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -82,7 +82,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: ord
@@ -94,7 +94,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "9c927c62f62e51b6e2a9cfeb4421d2ead9f6aa986515bdfa9ea597d17712dd29"
+              value: "c930c7254cc133125a8d99f2445cedbf67ff5f1a5b82ffa440f4b9d1bd893af3"
           resources:
             requests:
               cpu: 50m
@@ -148,7 +148,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: trade-job-channel-mychannel}}
-              - {configMap: {name: trade-job-document-0}}
+              - {configMap: {name: trade-job-document}}
               - {configMap: {name: trade-job-network}}
         - name: certificates
           projected:

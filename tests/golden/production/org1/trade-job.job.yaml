@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-50ebda3b8a
+  name: trade-job-7cf2b39c75
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -82,7 +82,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: org1
@@ -94,7 +94,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "73aaaeae2923fbe9f29b1967acef953b105250e271baff6780830ae27c0d2fe8"
+              value: "ce91d53396568ca87e4c0776a18ff181a105a0410abdb1096834984e2e130ec8"
           resources:
             requests:
               cpu: 50m
@@ -148,7 +148,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: trade-job-channel-mychannel}}
-              - {configMap: {name: trade-job-document-0}}
+              - {configMap: {name: trade-job-document}}
               - {configMap: {name: trade-job-network}}
         - name: certificates
           projected:

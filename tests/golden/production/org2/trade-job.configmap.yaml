@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: trade
     fabkube/job: trade
 data:
-  current: trade-job-4345fd6312
+  current: trade-job-5b083c33b6

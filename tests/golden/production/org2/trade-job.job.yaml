@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-4345fd6312
+  name: trade-job-5b083c33b6
   namespace: org2
   labels:
     app.kubernetes.io/component: flow
@@ -82,7 +82,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: org2
@@ -94,7 +94,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "3c1bd48bbdff30990d3a8374698f357ca9e1957c12d17950266563031de11199"
+              value: "5e79595884817005ca0c7bc394f531b3c63b06ea128c1bf3b7231805f6df78fd"
           resources:
             requests:
               cpu: 50m
@@ -148,7 +148,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: trade-job-channel-mychannel}}
-              - {configMap: {name: trade-job-document-0}}
+              - {configMap: {name: trade-job-document}}
               - {configMap: {name: trade-job-network}}
         - name: certificates
           projected:

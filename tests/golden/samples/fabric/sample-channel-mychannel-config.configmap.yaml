@@ -16,7 +16,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-e37a233b0b2d160d95ba
+    checksum/manifest: sha256-1c9ab9f408f01802c0ad
 data:
   mychannel.yaml: |
     FirstBlock: sha256:451412f8610573649bbe55e2ce3e13fb1e20b98fbfb55ae9f9009a29f167d407
@@ -24,10 +24,8 @@ data:
       - orderer0.example.com
       - orderer1.example.com
       - orderer2.example.com
-      - peer0.org1.example.com
-      - peer1.org1.example.com
-      - peer0.org2.example.com
-      - peer1.org2.example.com
+      - the peers of Org1MSP
+      - the peers of Org2MSP
     Channel:
       BlockDataHashingStructure: 4294967295
       Capabilities:

@@ -82,7 +82,8 @@ data:
       found=$(get '$committed | definition | select(. != chaincode.definition) // empty' --argjson committed "$committed")
       [[ -n $found ]] || return 0
       check_origin "chaincode $chaincode" "$found"
-      obstacle=$(with_record 'chaincode | definition_obstacle($record; $committed)' --argjson committed "$committed")
+      obstacle=$(with_record 'chaincode | definition_obstacle($record; $committed; $network.instantiates)' \
+        --argjson committed "$committed")
       [[ -z $obstacle ]] || stop "$obstacle"
     }
 
@@ -197,6 +198,9 @@ data:
       [[ -z $lacking ]] || fail "$chaincode lacks the approval of $lacking"
       if holds chaincode.is_sent_here; then
         exclusively change_chaincode transact 'chaincode.committers[]' lifecycle chaincode commit "${options[@]}"
+        if [[ $(with_record 'chaincode | is_rollback($record; $committed)' --argjson committed "$committed") == true ]]; then
+          say "$channel: $chaincode is committed as a rollback from version $(jq -r .version <<<"$committed")"
+        fi
       fi
       fail "$chaincode is not committed yet"
     }
@@ -557,7 +561,7 @@ data:
     # Most lookups need only one channel, so each gets a file of its own.
     split_document() {
       local channel='' index=0 name
-      cat "$files"/network.json.* | jq --compact-output '(.channels |= map({name})), .channels[]' |
+      jq --compact-output '(.channels |= map({name})), .channels[]' "$files/network.json" |
         split --lines 1 --numeric-suffixes --suffix-length 5 - "$work/line."
       mv "$work/line.00000" "$work/network.json"
       for name in $(get '.channels[].name'); do
@@ -655,12 +659,17 @@ data:
     def is_older_than($other):
       [., $other] | all(test("^v*[0-9]+(\\.[0-9]+)*$")) and (map([scan("[0-9]+") | tonumber]) | .[0] < .[1]);
 
-    # Why a chaincode must not replace another, committed definition, or nothing.
-    def definition_obstacle($record; $committed):
-      if .definition.version != $committed.version
-        and ($record[.history] or (.definition.version | is_older_than($committed.version))) then
-        "your files go back from version \($committed.version) to \(.definition.version): give the old image a new "
-        + "`version`, or run `fabkube apply --allow-destructive`"
+    # Whether a chaincode has an earlier version than the committed definition.
+    def is_rollback($record; $committed):
+      ($committed.version // .definition.version) != .definition.version
+      and ($record[.history] or (.definition.version | is_older_than($committed.version)));
+
+    # Why a chaincode must not replace another, committed definition, or nothing. Old files may be a
+    # mistake, so they must not make Fabric call `Init`, which Fabric 1.4 does `$always`.
+    def definition_obstacle($record; $committed; $always):
+      if is_rollback($record; $committed) and (.definition.init_required or $always) then
+        "your files go back from version \($committed.version) to \(.definition.version), and Fabric would call "
+        + "`Init`: give the old code a new `version`, or run `fabkube apply --allow-destructive`"
       elif .sequence > 0 and .sequence <= $committed.sequence then
         "the channel already has sequence \($committed.sequence): remove `sequence` from network.yaml"
       else empty end;
@@ -938,10 +947,13 @@ data:
 
     # Others may be able to edit the ConfigMaps, so the Job uses only checked copies of their files.
     copy_files() {
+      local part
       rm -rf "$files"
       mkdir "$files"
       cp "$FILES"/* "$files"
       [[ $(checksum "$files") == "$CHECKSUM" ]] || fail "they differ from those of this Job"
+      # One ConfigMap is too small for a large file.
+      for part in "$files"/*.part[0-9][0-9][0-9][0-9]; do cat "$part" >>"${part%.part*}"; done
       split_document
     }
 

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: sample
     fabkube/job: sample
 data:
-  current: sample-job-060f478358
+  current: sample-job-aaf377c2b4

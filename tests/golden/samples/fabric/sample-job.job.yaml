@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-060f478358
+  name: sample-job-aaf377c2b4
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "704ae74d90cb0758c271e80e9b4bd518a29c8462f820327ebdd0d7823a08311b"
+              value: "170c17e97b301b1d18921384c50e3403400dc94804a77e72d23df77590f007a6"
           resources:
             requests:
               cpu: 50m
@@ -178,7 +178,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: sample-job-channel-mychannel}}
-              - {configMap: {name: sample-job-document-0}}
+              - {configMap: {name: sample-job-document}}
               - {configMap: {name: sample-job-network}}
         - name: certificates
           projected:

@@ -16,14 +16,14 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-39c36d70a0bb367b03c8
+    checksum/manifest: sha256-ea300107471e01efbb40
 data:
   mychannel.yaml: |
     FirstBlock: created by the orderers
     JoinedBy:
       - orderer.example.com
-      - peer0.org1.example.com
-      - peer0.org2.example.com
+      - the peers of Org1MSP
+      - the peers of Org2MSP
     Channel:
       BlockDataHashingStructure: 4294967295
       Capabilities:

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: solo
     fabkube/job: solo
 data:
-  current: solo-job-2005197e53
+  current: solo-job-9ec3389166

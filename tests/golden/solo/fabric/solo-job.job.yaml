@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: solo-job-2005197e53
+  name: solo-job-9ec3389166
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "1f5144c0845b41f05ba92ced2cbc3c1aa388dfec52aa5ea4e56218e6d4ed72b7"
+              value: "2be23087ce7b61ddb417567f83cfb7b083e200e0570150f843ce537ae1becf38"
           resources:
             requests:
               cpu: 50m
@@ -178,8 +178,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: solo-job-channel-mychannel}}
-              - {configMap: {name: solo-job-channel-system}}
-              - {configMap: {name: solo-job-document-0}}
+              - {configMap: {name: solo-job-document}}
               - {configMap: {name: solo-job-network}}
         - name: certificates
           projected:

@@ -47,6 +47,7 @@ impl<'a> Engine<'a> {
         environment.set_auto_escape_callback(|_| AutoEscape::Custom("yaml".into()));
         environment.set_formatter(write_value);
         environment.add_function("script", script(templates));
+        environment.add_filter("script", script(templates));
         environment.add_test("none", is_none);
         environment.add_filter("canonical", canonical);
         // Most nodes have the same settings, so the results are cached.

@@ -66,7 +66,8 @@ impl Merger {
         Ok(fields.into())
     }
 
-    /// As in Kustomize, the items of the patch come first.
+    /// As in Kustomize, the items of the patch come first. Only in lists with several keys do
+    /// existing items keep their place.
     fn list(&self, mut old: Vec<Value>, patch: &[Value], field: &str) -> Result<Value, String> {
         let is_for_list = |item: &&Value| {
             item.as_mapping()
@@ -101,11 +102,18 @@ impl Merger {
                     |key| item[key].is_null() || known[key].is_null() || known[key] == item[key];
                 known[key] == item[key] && others.iter().all(agrees)
             };
-            let known = old.iter().position(is_same).map(|index| old.remove(index));
-            merged.push(self.value(known.unwrap_or_default(), item, field)?);
+            match old.iter().position(is_same) {
+                Some(index) if others.is_empty() => {
+                    merged.push(self.value(old.remove(index), item, field)?)
+                }
+                Some(index) => {
+                    old[index] = self.value(std::mem::take(&mut old[index]), item, field)?
+                }
+                None => merged.push(self.value(Value::Null, item, field)?),
+            }
         }
-        merged.retain(|item| !item.is_null());
         merged.extend(old);
+        merged.retain(|item| !item.is_null());
         Ok(merged.into())
     }
 

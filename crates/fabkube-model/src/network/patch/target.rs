@@ -113,7 +113,8 @@ fn selector(text: &Spanned<String>) -> Result<Vec<Requirement>, Problem> {
         .collect::<Option<_>>()
         .ok_or_else(|| {
             let message = format!("invalid selector `{text}`");
-            let help = "write it as for `kubectl -l`, such as `org=org1` or `org in (org1, org2)`";
+            let help =
+                "write a selector of Kubernetes, such as `org=org1` or `org in (org1, org2)`";
             Problem::new(Code::InvalidPatch, message)
                 .at(&text.place)
                 .help(help)

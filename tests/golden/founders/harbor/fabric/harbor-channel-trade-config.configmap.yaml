@@ -16,14 +16,13 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-676238d8995d3f4a67f2
+    checksum/manifest: sha256-c68f1db5467897f5666a
 data:
   trade.yaml: |
     FirstBlock: sha256:e0407cbf0d9e77c50112615dc7a61d0a5989682ae6a370a4613084464de91360
     JoinedBy:
       - orderer.orderers.harbor.example.com
-      - peer0.harbor.example.com
-      - peer1.harbor.example.com
+      - the peers of HarborMSP
     Channel:
       BlockDataHashingStructure: 4294967295
       Capabilities:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-4ce64f3b8d
+  name: harbor-job-6326fe32e8
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "b469c52e57982f66c489cfcd37d7d68d1979b941af0dd23c60deed913e437237"
+              value: "1dd64cc375fd55dd63675494b6b3a66ec2e35c96f8010c83af00b55a2918667d"
           resources:
             requests:
               cpu: 50m
@@ -155,7 +155,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: harbor-job-channel-trade}}
-              - {configMap: {name: harbor-job-document-0}}
+              - {configMap: {name: harbor-job-document}}
               - {configMap: {name: harbor-job-network}}
         - name: certificates
           projected:

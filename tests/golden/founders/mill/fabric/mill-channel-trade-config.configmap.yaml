@@ -16,14 +16,13 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-6a4025bad1971b74b01f
+    checksum/manifest: sha256-de48ae9b40c167c77bb3
 data:
   trade.yaml: |
     FirstBlock: sha256:e0407cbf0d9e77c50112615dc7a61d0a5989682ae6a370a4613084464de91360
     JoinedBy:
       - orderer.orderers.mill.example.com
-      - peer0.mill.example.com
-      - peer1.mill.example.com
+      - the peers of MillMSP
     Channel:
       BlockDataHashingStructure: 4294967295
       Capabilities:

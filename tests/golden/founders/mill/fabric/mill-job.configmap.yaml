@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: mill
     fabkube/job: mill
 data:
-  current: mill-job-410a9c5176
+  current: mill-job-d99bd9bf22

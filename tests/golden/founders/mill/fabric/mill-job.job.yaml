@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-410a9c5176
+  name: mill-job-d99bd9bf22
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "2fc2a93a8d9fabc5c8bad12e938cfee5c0fb0ac08de0548f68d93e6d5f05e02b"
+              value: "9cb3b3a766388bfb7e50a3e44b985367839bd9724bc26066f4c92e388d84d2b8"
           resources:
             requests:
               cpu: 50m
@@ -155,7 +155,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: mill-job-channel-trade}}
-              - {configMap: {name: mill-job-document-0}}
+              - {configMap: {name: mill-job-document}}
               - {configMap: {name: mill-job-network}}
         - name: certificates
           projected:

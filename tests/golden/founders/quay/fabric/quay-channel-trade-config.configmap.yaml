@@ -16,14 +16,13 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-bbd4edc195d36e3d9def
+    checksum/manifest: sha256-6b02ed0c31233eb66d04
 data:
   trade.yaml: |
     FirstBlock: sha256:e0407cbf0d9e77c50112615dc7a61d0a5989682ae6a370a4613084464de91360
     JoinedBy:
       - orderer.orderers.quay.example.com
-      - peer0.quay.example.com
-      - peer1.quay.example.com
+      - the peers of QuayMSP
     Channel:
       BlockDataHashingStructure: 4294967295
       Capabilities:

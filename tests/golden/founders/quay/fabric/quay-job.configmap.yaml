@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: quay
     fabkube/job: quay
 data:
-  current: quay-job-c749f3078f
+  current: quay-job-e653ba39cd

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: quay-job-c749f3078f
+  name: quay-job-e653ba39cd
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "3381dc69e97e38a292a31831ecbe7bf8a472fda906da8ab77ee3ee76e946dc15"
+              value: "563556be0b4b1c583fa993058cd3892445f86ffbc5d193bdeff20390b60a2a1b"
           resources:
             requests:
               cpu: 50m
@@ -155,7 +155,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: quay-job-channel-trade}}
-              - {configMap: {name: quay-job-document-0}}
+              - {configMap: {name: quay-job-document}}
               - {configMap: {name: quay-job-network}}
         - name: certificates
           projected:

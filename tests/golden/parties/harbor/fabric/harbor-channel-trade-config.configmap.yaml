@@ -16,7 +16,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a62043a03b1ef1b2cbd6
+    checksum/manifest: sha256-e86d91c58868ec5324d9
 data:
   trade.yaml: |
     FirstBlock: sha256:352dc37f46b96136c517628dcca32ba106e1897360068e7caeeec4ab5905e346
@@ -24,8 +24,7 @@ data:
       - orderer0.orderers.harbor.example.com
       - orderer1.orderers.harbor.example.com
       - orderer2.orderers.harbor.example.com
-      - peer0.harbor.example.com
-      - peer1.harbor.example.com
+      - the peers of HarborMSP
     Channel:
       BlockDataHashingStructure: 4294967295
       Capabilities:

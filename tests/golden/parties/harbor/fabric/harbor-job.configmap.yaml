@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: harbor
     fabkube/job: harbor
 data:
-  current: harbor-job-3da4beecb5
+  current: harbor-job-ebbd032312

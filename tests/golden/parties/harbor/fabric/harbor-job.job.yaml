@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-3da4beecb5
+  name: harbor-job-ebbd032312
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "8daf45c938818b3e75fa7d00320b92a0d97a11238672b7176c4a95bf81d0eb13"
+              value: "614406f8edcbbcb564a0879919cfb2b5e7dfbbffbcea7ae36ecbfa3af8184c0d"
           resources:
             requests:
               cpu: 50m
@@ -155,7 +155,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: harbor-job-channel-trade}}
-              - {configMap: {name: harbor-job-document-0}}
+              - {configMap: {name: harbor-job-document}}
               - {configMap: {name: harbor-job-network}}
         - name: certificates
           projected:

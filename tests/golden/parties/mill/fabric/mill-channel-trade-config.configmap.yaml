@@ -16,13 +16,12 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-acdfa7850a42172f2709
+    checksum/manifest: sha256-f9dac571c27826dcec0d
 data:
   trade.yaml: |
     FirstBlock: sha256:352dc37f46b96136c517628dcca32ba106e1897360068e7caeeec4ab5905e346
     JoinedBy:
-      - peer0.mill.example.com
-      - peer1.mill.example.com
+      - the peers of MillMSP
     Channel:
       BlockDataHashingStructure: 4294967295
       Capabilities:

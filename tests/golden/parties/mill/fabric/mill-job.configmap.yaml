@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: mill
     fabkube/job: mill
 data:
-  current: mill-job-30d48e7117
+  current: mill-job-fdf8aaaad5

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-30d48e7117
+  name: mill-job-fdf8aaaad5
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "12c598ca24d07cbf35d96004033fc6fb8ab175fb5898b271fa8c41a50c414d4b"
+            - "b04e1fa50fe85bec8f23b50871ca1220e5f516df8680cd0c47ee00848f9fd2b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "54a18ad3d00871e0afb374129b4e123282130fd47794b61ed19221922e08385a"
+              value: "1e8fe56df6a805a7a7f644aa1346b89a27dcbbfa268b43fff32b60904f9395e4"
           resources:
             requests:
               cpu: 50m
@@ -132,7 +132,7 @@ spec:
           projected:
             sources:
               - {configMap: {name: mill-job-channel-trade}}
-              - {configMap: {name: mill-job-document-0}}
+              - {configMap: {name: mill-job-document}}
               - {configMap: {name: mill-job-network}}
         - name: certificates
           projected:
