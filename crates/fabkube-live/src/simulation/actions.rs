@@ -394,8 +394,10 @@ impl World {
             let shares_more = committed.sequence > 0 && readers(definition) > readers(&committed);
             let [old, new] =
                 [&committed, definition].map(|definition| definition.version.parse().unwrap_or(0));
-            if new < old || shares_more {
-                consent.require("goes back, or shares private data");
+            let is_only_code =
+                !definition.init_required && definition.collections == committed.collections;
+            if (new < old && !is_only_code) || shares_more {
+                consent.require("goes back with more than code, or shares private data");
             }
         }
 

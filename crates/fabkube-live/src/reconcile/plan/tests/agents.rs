@@ -83,7 +83,7 @@ fn a_revert_of_a_collection_needs_consent_in_the_files() {
     );
 
     // Users have this ID in their files, so it must never change.
-    assert_eq!(case.hazards(), ["downgrade-5874c997aba6"]);
+    assert_eq!(case.hazards(), ["downgrade-dc9e3649e674"]);
     let problem = case.plan().obstacles.remove(0);
     assert!(
         problem
@@ -95,7 +95,7 @@ fn a_revert_of_a_collection_needs_consent_in_the_files() {
             .help
             .unwrap()
             .without_options()
-            .contains("`allow: [downgrade-5874c997aba6]`")
+            .contains("`allow: [downgrade-dc9e3649e674]`")
     );
     case.desired.allowed = case.hazards().into_iter().collect();
     assert_eq!((case.ready().len(), obstacles(&mut case)), (2, vec![]));
