@@ -27,7 +27,7 @@ pub(crate) fn check(spec: &str, place: &Place, problems: &mut Problems) {
             continue;
         };
         let help = "write `debug`, `info`, `warning`, `error` or `fatal`; single loggers can follow, \
-                    as in `info:gossip,msp=debug`";
+                    as in `info:gossip=debug`";
         problems.report_at(Code::InvalidSetting, place, message, help);
     }
 }

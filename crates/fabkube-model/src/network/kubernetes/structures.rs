@@ -7,6 +7,11 @@ use crate::network::fabric::log_spec;
 use crate::yaml::{Free, FreeMap, Spanned};
 
 const STRUCTURES: &str = include_str!("structures.txt");
+const RESOURCES: [&str; 4] = ["cpu", "ephemeral-storage", "memory", "storage"];
+/// In bytes. A smaller size lacks its unit, or has `m` for `Mi`.
+const SMALLEST_SIZE: f64 = 1024.0 * 1024.0;
+/// Such a number lacks its `m`.
+const TOO_MANY_CORES: f64 = 200.0;
 const BRACKETS: [char; 4] = ['[', ']', '{', '}'];
 
 /// Reports misspelt fields and wrong types in a structure and in its nested structures.
@@ -54,6 +59,14 @@ fn check_value(problems: &mut Problems, key: &str, kind: &str, value: &Spanned<F
                 check_value(problems, key, inner, item);
             }
         }
+        ("{quantity}", Free::Map(entries)) => {
+            for (name, amount) in entries.iter() {
+                if !matches!(amount.value, Free::Null) {
+                    let text = amount.single().unwrap_or_default();
+                    check_resource(name, &Spanned::new(text, amount.place.clone()), problems);
+                }
+            }
+        }
         (_, Free::Map(entries)) if kind.starts_with('{') => {
             for (key, value) in entries.iter() {
                 check_value(problems, key, inner, value);
@@ -66,16 +79,41 @@ fn check_value(problems: &mut Problems, key: &str, kind: &str, value: &Spanned<F
     }
 }
 
-/// Reports an amount that Kubernetes refuses. `key` is its resource or field, such as `memory`.
-pub(crate) fn check_quantity(key: &str, amount: &Spanned<String>, problems: &mut Problems) {
-    if quantity(amount).is_none() {
-        let message = format!("invalid quantity `{amount}` for `{key}`");
-        let help = match key {
-            "cpu" => "write a number of cores, such as `2` or `500m`",
-            _ => "write a Kubernetes quantity, such as `2Gi` or `512Mi`",
-        };
-        problems.report_at(Code::InvalidQuantity, &amount.place, message, help);
+/// Reports an entry of `requests` or `limits` with an unknown resource or a wrong amount.
+pub(crate) fn check_resource(
+    name: &Spanned<String>,
+    amount: &Spanned<String>,
+    problems: &mut Problems,
+) {
+    if !RESOURCES.contains(&name.as_str())
+        && let Some(meant) = near(name, &RESOURCES)
+    {
+        let message = format!("unknown resource `{name}`");
+        let help = format!("did you mean `{meant}`?");
+        problems.report_at(Code::UnknownKey, &name.place, message, help);
     }
+    check_quantity(name, amount, problems);
+}
+
+/// Reports an amount that Kubernetes refuses, or with which no pod can run. `key` is its resource or
+/// field, such as `memory`.
+fn check_quantity(key: &str, amount: &Spanned<String>, problems: &mut Problems) {
+    let is_size = ["ephemeral-storage", "memory", "sizeLimit", "storage"].contains(&key);
+    let message = match quantity(amount) {
+        None => format!("invalid quantity `{amount}` for `{key}`"),
+        Some(bytes) if is_size && bytes > 0.0 && bytes < SMALLEST_SIZE => {
+            format!("`{amount}` for `{key}` means {bytes} bytes")
+        }
+        Some(cores) if key == "cpu" && cores >= TOO_MANY_CORES => {
+            format!("`{amount}` for `{key}` means {cores} cores")
+        }
+        Some(_) => return,
+    };
+    let help = match key {
+        "cpu" => "write a number of cores, such as `2` or `500m`",
+        _ => "write a Kubernetes quantity, such as `2Gi` or `512Mi`",
+    };
+    problems.report_at(Code::InvalidQuantity, &amount.place, message, help);
 }
 
 fn report_type(problems: &mut Problems, key: &str, kind: &str, value: &Spanned<Free>) {

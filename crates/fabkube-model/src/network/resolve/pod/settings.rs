@@ -241,7 +241,7 @@ pub(crate) fn storage(cx: &Context<'_>, settings: &StorageSettings) -> Storage {
 /// Requests and limits.
 pub(crate) fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resources {
     for (name, amount) in settings.requests.iter().chain(settings.limits.iter()) {
-        structures::check_quantity(name, amount, &mut cx.problems.borrow_mut());
+        structures::check_resource(name, amount, &mut cx.problems.borrow_mut());
     }
     // Requests and limits can come from different levels. The last entry for a resource wins.
     let requests: BTreeMap<_, _> = settings
