@@ -154,7 +154,8 @@ fn renamed_nodes(org: &Org, names: &[&str], other: &PreviousNode<'_>) -> Problem
     );
     let help = if other.namespace != org.namespace {
         format!(
-            "keep the namespace `{}` (`fabkube explain production`)",
+            "keep the namespace `{}`, in values.yaml or with the `-f` or `--set` of your last render \
+             (`fabkube explain production`)",
             other.namespace
         )
     } else if other.org_name == org.name {

@@ -114,10 +114,11 @@ pub(crate) fn named_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
     let untagged = name[last..]
         .find(':')
         .map_or(name, |colon| &name[..last + colon]);
-    if digest.is_none() && untagged == name {
+    // A tag from a variable that is not set leaves only the colon.
+    if digest.is_none() && untagged == name.trim_end_matches(':') {
         let message = format!("the image `{text}` has no tag or digest");
         let help = format!(
-            "add a tag, such as `{text}:1.0`, or a digest: otherwise the image can change at any \
+            "add a tag, such as `{untagged}:1.0`, or a digest: otherwise the image can change at any \
              time"
         );
         cx.report_at(Code::InvalidImage, &text.place, message, help);
