@@ -102,7 +102,7 @@ impl Patch {
         let kind = object["kind"].as_str().unwrap_or_default();
         let name = object["metadata"]["name"].as_str().unwrap_or_default();
         let what = format!("the {kind} `{name}`");
-        let patched = match self.patched(object) {
+        let patched = match self.patched(object).and_then(with_valid_containers) {
             Ok(patched) => patched,
             Err(reason) => {
                 let message = format!("the patch does not fit {what}: {reason}");
@@ -171,6 +171,34 @@ impl Patch {
         problems.report_at(Code::PodSecurityLevel, &self.place, message, help);
         Some(level)
     }
+}
+
+/// Fails for what a merge easily leaves behind, and Kubernetes refuses: a second container from a
+/// misspelt name, or a probe with its old handler beside the new one.
+fn with_valid_containers(object: Value) -> Result<Value, String> {
+    let lists = limits::pod_template(&object)
+        .into_iter()
+        .flat_map(|pod| [&pod["spec"]["containers"], &pod["spec"]["initContainers"]]);
+    for container in lists.filter_map(Value::as_sequence).flatten() {
+        let name = container["name"].as_str().unwrap_or_default();
+        if container["image"].is_null() {
+            return Err(format!(
+                "it has no container `{name}`, and a new one needs an `image`"
+            ));
+        }
+        for probe in ["livenessProbe", "readinessProbe", "startupProbe"] {
+            let mut handlers = ["exec", "grpc", "httpGet", "tcpSocket"]
+                .into_iter()
+                .filter(|handler| !container[probe][handler].is_null());
+            if let (Some(first), Some(second)) = (handlers.next(), handlers.next()) {
+                return Err(format!(
+                    "the `{probe}` of `{name}` would have both `{first}` and `{second}`, so set one \
+                     of them to `null`"
+                ));
+            }
+        }
+    }
+    Ok(object)
 }
 
 /// Reads the text of a patch as the rest of values.yaml is read.
