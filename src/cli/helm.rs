@@ -19,6 +19,7 @@ fn ours(helm: &str) -> Option<Advice> {
         "create" => command::fabkube("init").into(),
         "list" | "ls" | "test" => command::status().into(),
         "rollback" => "`git revert`, and deploy again".into(),
+        "--atomic" | "--wait" => advice!("{} afterwards", command::on_cluster("status --wait")),
         "--kube-context" => "`--context`".into(),
         "--kubeconfig" => "the variable `KUBECONFIG`".into(),
         "--create-namespace" => "only `-n`: the manifests contain the namespace".into(),

@@ -213,6 +213,10 @@ fn report(error: &Error, template: &Template, templates: &Templates) -> Problem 
 
 fn remedy(error: &Error, reason: &str) -> Advice {
     match reason {
+        _ if reason.starts_with("unexpected `.`") => advice!(
+            "templates are Jinja, not Helm's: write `{{{{ network.name }}}}`; {} prints all variables",
+            command::fabkube("show -o yaml")
+        ),
         _ if error.kind() == ErrorKind::SyntaxError => Advice::from(
             "correct this line; each block needs its end, such as `{% endif %}` or `{% endfor %}`",
         ),

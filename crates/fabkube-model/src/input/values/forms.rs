@@ -37,7 +37,8 @@ pub(crate) const FORMS: &[(&str, &str)] = &[
         ".podAnnotations",
         "podAnnotations: {example.com/note: text}",
     ),
-    (".expose", "expose: {type: nodePort}"),
+    (".expose", "expose: {type: loadBalancer}"),
+    ("`namespaces", "namespaces: {name: fabric}"),
     (".extraEnv", "extraEnv: [{name: A, value: b}]"),
     (
         ".extraVolumes",
@@ -115,17 +116,20 @@ pub(crate) const HELM_KEYS: &[(&str, &str)] = &[
         "fullnameOverride nameOverride",
         "use `network.name`, and `orgs.<Domain>.name` for the names of nodes",
     ),
-    ("namespaceOverride", "use `namespaces.name`, or `-n`"),
+    ("namespace namespaceOverride", "use `namespaces.name` or `-n`; for single orgs, use `namespaces.of`"),
+    ("persistence", "use `storage` of `peer`, `orderer` or `couchdb`"),
+    ("logLevel", "use `logSpec` of `peer` or `orderer`"),
+    ("ingress", "use `peer.expose` and `orderer.expose` (`fabkube explain exposure`)"),
     (
         "global",
-        "use `image` for all images, and `defaults` for all pods",
+        "use `image` for all images, `defaults` for all pods, and `peer.storage` for volumes",
     ),
     (
         "service",
         "to expose nodes, use `peer.expose` (`fabkube explain exposure`); `patches` can change other \
          fields of Services",
     ),
-    ("serviceMonitor", "use `monitoring.serviceMonitor`"),
+    ("metrics serviceMonitor", "use `monitoring.serviceMonitor`"),
     (
         "pdb podDisruptionBudget rbac",
         "remove it: fabkube renders these objects where they are needed",
