@@ -176,16 +176,31 @@ impl Values {
     /// The settings of `jobs` or `operator` in a namespace with the orgs of these domains. That pod
     /// acts for all of them, so it gets their `defaults` only if they agree.
     pub fn pod_for(&self, domains: &[&str], component: &str) -> NodeSettings {
-        let defaults = |domain| self.of_org(domain, "defaults");
-        if let [first, others @ ..] = domains
-            && let Some(common) = defaults(first)
-            && others
-                .iter()
-                .all(|other| defaults(other).is_some_and(|own| own.same_as(common)))
-        {
-            return self.pod_of(first, component);
+        match domains {
+            [first, ..] if self.have_equal_defaults(domains) => self.pod_of(first, component),
+            _ => self.pod(component),
         }
-        self.pod(component)
+    }
+
+    /// Where one of these orgs chooses its machines, if [`Self::pod_for`] can run on others, and the
+    /// user has not chosen any for it.
+    pub fn unmet_placement(&self, domains: &[&str], component: &str) -> Option<Place> {
+        let placement = |level: Option<&Node>| {
+            let mut set = ["nodeSelector", "affinity"].into_iter().filter_map(|key| level?.get(key));
+            set.find(|node| matches!(&node.content, Content::Mapping(entries) if !entries.is_empty()))
+                .map(|node| node.place.clone())
+        };
+        if self.have_equal_defaults(domains) || placement(self.tree.get(component)).is_some() {
+            return None;
+        }
+        domains.iter().find_map(|domain| placement(self.of_org(domain, "defaults")))
+    }
+
+    fn have_equal_defaults(&self, domains: &[&str]) -> bool {
+        let defaults = |domain| self.of_org(domain, "defaults");
+        domains.windows(2).all(|pair| {
+            defaults(pair[0]).zip(defaults(pair[1])).is_some_and(|(one, other)| one.same_as(other))
+        })
     }
 
     /// The settings that a component without an org, such as `kafka`, shares with nodes.

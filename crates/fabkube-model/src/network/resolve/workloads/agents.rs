@@ -93,8 +93,15 @@ pub(crate) fn settings(cx: &Context<'_>, orgs: &[Org]) -> Settings {
         }
     }
 
+    let has_jobs = all.jobs.enabled != Some(false) && !enabled.value;
+    if has_jobs {
+        check_placement(cx, orgs, "jobs");
+    } else if enabled.value {
+        check_placement(cx, orgs, names::OPERATOR);
+    }
+
     Settings {
-        has_jobs: all.jobs.enabled != Some(false) && !all.operator.enabled.value,
+        has_jobs,
         operator: match &image {
             Some(image) if enabled.value => Some(operator(cx, orgs, image)),
             _ => None,
@@ -107,6 +114,23 @@ pub(crate) fn settings(cx: &Context<'_>, orgs: &[Org]) -> Settings {
             .collect(),
         backups: backups(cx, &all.backup),
         image,
+    }
+}
+
+/// Warns if the key of an org's administrator would leave the machines that the org has chosen.
+fn check_placement(cx: &Context<'_>, orgs: &[Org], component: &str) {
+    for (namespace, domains) in domains_by_namespace(orgs) {
+        if let Some(place) = cx.inputs.values.unmet_placement(&domains, component) {
+            let message = format!(
+                "one pod has the administrators' keys of all orgs in `{namespace}`, and can run on \
+                 other machines than these"
+            );
+            let help = format!(
+                "choose its machines with `{component}.nodeSelector`; a new network can instead give \
+                 each org its own pod, with `namespaces.mode: per-org`"
+            );
+            cx.report_at(Code::ContradictorySetting, &place, message, help);
+        }
     }
 }
 
