@@ -23,7 +23,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
-    /// Write one file per object and a kustomization.yaml to this folder, instead of to stdout
+    /// Write one file per object to this folder, instead of to stdout; with a kustomization.yaml, unless it is redacted
     #[arg(long, value_name = "DIR")]
     output_dir: Option<PathBuf>,
     /// Write nothing, but print how the files in `--output-dir` differ from the manifests; exit 1

@@ -232,7 +232,8 @@ pub(super) fn warn_of_difference(values: &Node, network: &Node, problems: &mut P
         if !ours.is_null() && !counting.says_nothing() && !ours.same_as(counting) {
             let message =
                 format!("`{path}` is ignored here, because network.yaml has a different value");
-            let help = "remove it here, and set it only in network.yaml; `--set` can override that file";
+            let help =
+                "remove it here, and set it only in network.yaml; `--set` can override that file";
             let places = [&ours.place, &counting.place];
             problems.report_at_both(Code::PivtSetting, places, message, help);
         }

@@ -116,10 +116,19 @@ pub(crate) const HELM_KEYS: &[(&str, &str)] = &[
         "fullnameOverride nameOverride",
         "use `network.name`, and `orgs.<Domain>.name` for the names of nodes",
     ),
-    ("namespace namespaceOverride", "use `namespaces.name` or `-n`; for single orgs, use `namespaces.of`"),
-    ("persistence", "use `storage` of `peer`, `orderer` or `couchdb`"),
+    (
+        "namespace namespaceOverride",
+        "use `namespaces.name` or `-n`; for single orgs, use `namespaces.of`",
+    ),
+    (
+        "persistence",
+        "use `storage` of `peer`, `orderer` or `couchdb`",
+    ),
     ("logLevel", "use `logSpec` of `peer` or `orderer`"),
-    ("ingress", "use `peer.expose` and `orderer.expose` (`fabkube explain exposure`)"),
+    (
+        "ingress",
+        "use `peer.expose` and `orderer.expose` (`fabkube explain exposure`)",
+    ),
     (
         "global",
         "use `image` for all images, `defaults` for all pods, and `peer.storage` for volumes",

@@ -186,20 +186,28 @@ impl Values {
     /// user has not chosen any for it.
     pub fn unmet_placement(&self, domains: &[&str], component: &str) -> Option<Place> {
         let placement = |level: Option<&Node>| {
-            let mut set = ["nodeSelector", "affinity"].into_iter().filter_map(|key| level?.get(key));
-            set.find(|node| matches!(&node.content, Content::Mapping(entries) if !entries.is_empty()))
-                .map(|node| node.place.clone())
+            let mut set = ["nodeSelector", "affinity"]
+                .into_iter()
+                .filter_map(|key| level?.get(key));
+            set.find(
+                |node| matches!(&node.content, Content::Mapping(entries) if !entries.is_empty()),
+            )
+            .map(|node| node.place.clone())
         };
         if self.have_equal_defaults(domains) || placement(self.tree.get(component)).is_some() {
             return None;
         }
-        domains.iter().find_map(|domain| placement(self.of_org(domain, "defaults")))
+        domains
+            .iter()
+            .find_map(|domain| placement(self.of_org(domain, "defaults")))
     }
 
     fn have_equal_defaults(&self, domains: &[&str]) -> bool {
         let defaults = |domain| self.of_org(domain, "defaults");
         domains.windows(2).all(|pair| {
-            defaults(pair[0]).zip(defaults(pair[1])).is_some_and(|(one, other)| one.same_as(other))
+            defaults(pair[0])
+                .zip(defaults(pair[1]))
+                .is_some_and(|(one, other)| one.same_as(other))
         })
     }
 
