@@ -283,3 +283,11 @@ fn a_sample_of_edits_that_change_the_plan_change_the_folder() {
 fn every_edit_that_changes_the_plan_changes_the_folder() {
     check_edits(1);
 }
+
+#[test]
+fn reviewers_see_that_peers_join_from_snapshots() {
+    let project = Project::sample_with_stores();
+    let render = "render --frozen --secrets redact";
+    let edited = project.stdout(&format!("{render} --set peer.joinBy=snapshot"));
+    assert_ne!(project.stdout(render), edited);
+}

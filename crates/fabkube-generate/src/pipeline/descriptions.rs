@@ -7,6 +7,7 @@ use crate::channel::{ChannelBlock, first_block};
 use crate::desired;
 use crate::render::Descriptions;
 use fabkube_model::diag::Stop;
+use fabkube_model::input::choices::JoinBy;
 use fabkube_model::network::{Defined, Endorsement, Network, Role, defined, names};
 use fabkube_model::yaml::{self, Mapping, Value};
 use sha2::{Digest, Sha256};
@@ -92,7 +93,7 @@ impl BundleContent {
             })
             .collect();
         members.dedup();
-        map([
+        let mut content = map([
             (
                 "FirstBlock",
                 block
@@ -104,7 +105,17 @@ impl BundleContent {
                 "Channel",
                 self.payload.configs[&channel.name].in_words().into(),
             ),
-        ])
+        ]);
+        let by_snapshot: Vec<_> = self
+            .desired
+            .members(channel)
+            .filter(|node| node.join_by == JoinBy::Snapshot)
+            .map(|node| node.common_name.clone())
+            .collect();
+        if !by_snapshot.is_empty() {
+            content.insert("JoinedFromSnapshotBy".into(), by_snapshot.into());
+        }
+        content
     }
 
     fn chaincode(&self, network: &Network, name: &str) -> Mapping {

@@ -64,10 +64,8 @@ impl Object {
 
         let manifest = Manifest::new(&fields, template.name.clone(), place(template, 0))?;
         let mut repeats = supplied.repeats.of_object(&manifest.kind, manifest.text());
-        // Templates compute this one, so it could be anything in one of the user.
         if let Origin::BuiltIn(_) = template.origin {
-            let annotations = &fields["spec"]["template"]["metadata"]["annotations"];
-            repeats.add_digest(annotations["checksum/config"].as_str().unwrap_or_default());
+            repeats.add_checksum_of(&fields);
         }
         Ok(Self {
             checksum: checksum(&manifest),

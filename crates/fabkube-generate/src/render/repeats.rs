@@ -6,12 +6,17 @@ use serde::Serialize;
 
 /// Takes the place of a list or a file.
 pub(super) const REPEATED: &str = "(repeats the other manifests)";
+const DIGEST: &str = "(digest)";
+/// The annotation of pods with the digest of their ConfigMaps and Secrets.
+const CHECKSUM: &str = "checksum/config";
 
 /// Only exactly what fabkube has computed counts, so that a change by a template or a patch shows.
 #[derive(Clone, Default)]
 pub(super) struct Repeats {
     digests: Vec<String>,
     lists: Vec<Value>,
+    /// Whether the object's pods have a [`CHECKSUM`] from a built-in template.
+    has_checksum: bool,
 }
 
 impl Repeats {
@@ -36,23 +41,40 @@ impl Repeats {
                 "Job" | "Role" => self.lists.clone(),
                 _ => Vec::new(),
             },
+            has_checksum: false,
         }
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.digests.is_empty() && self.lists.is_empty()
+    /// Adds the checksum of an object's pods. Templates compute it, and the user's partials can
+    /// take part, so it counts only in its own place, and only if it looks like a digest.
+    pub(super) fn add_checksum_of(&mut self, object: &Value) {
+        let checksum = &object["spec"]["template"]["metadata"]["annotations"][CHECKSUM];
+        self.has_checksum = checksum.as_str().is_some_and(|text| {
+            text.len() == 64 && text.bytes().all(|digit| digit.is_ascii_hexdigit())
+        });
     }
 
-    /// Replaces them wherever they are in an object.
-    pub(super) fn leave_out(&self, value: &mut Value) {
+    pub(super) fn is_empty(&self) -> bool {
+        self.digests.is_empty() && self.lists.is_empty() && !self.has_checksum
+    }
+
+    /// Replaces them in an object.
+    pub(super) fn leave_out(&self, object: &mut Value) {
+        if self.has_checksum {
+            object["spec"]["template"]["metadata"]["annotations"][CHECKSUM] = DIGEST.into();
+        }
+        self.replace_in(object);
+    }
+
+    fn replace_in(&self, value: &mut Value) {
         match value {
             Value::Sequence(_) if self.lists.contains(value) => *value = REPEATED.into(),
-            Value::Sequence(items) => items.iter_mut().for_each(|item| self.leave_out(item)),
-            Value::Mapping(fields) => fields.values_mut().for_each(|field| self.leave_out(field)),
+            Value::Sequence(items) => items.iter_mut().for_each(|item| self.replace_in(item)),
+            Value::Mapping(fields) => fields.values_mut().for_each(|field| self.replace_in(field)),
             Value::String(text) => {
                 for digest in &self.digests {
                     if let Some(start) = text.strip_suffix(digest) {
-                        *text = format!("{start}(digest)");
+                        *text = format!("{start}{DIGEST}");
                     }
                 }
             }
