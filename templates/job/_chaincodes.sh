@@ -64,8 +64,9 @@ compare_definition() {
   found=$(get '$committed | definition | select(. != chaincode.definition) // empty' --argjson committed "$committed")
   [[ -n $found ]] || return 0
   check_origin "chaincode $chaincode" "$found"
-  obstacle=$(with_record 'chaincode | definition_obstacle($record; $committed; $network.instantiates)' \
-    --argjson committed "$committed")
+  # Fabric 1.4 always calls Init.
+  obstacle=$(with_record 'chaincode | .definition.init_required |= (. or $network.instantiates)
+    | definition_obstacle($record; $committed)' --argjson committed "$committed")
   [[ -z $obstacle ]] || stop "$obstacle"
 }
 

@@ -108,11 +108,13 @@ impl<'a> Planner<'a> {
         };
         if is_rollback && let Some(committed) = committed {
             let (from, to) = (&committed.version, &chaincode.definition.version);
-            let reason = format!("a rollback from version {from} to {to}");
-            steps = steps
-                .into_iter()
-                .map(|step| step.because(&reason))
-                .collect();
+            let rollback = format!("a rollback from version {from} to {to}");
+            for step in &mut steps {
+                step.reason = match step.reason.as_str() {
+                    "" => rollback.clone(),
+                    reason => format!("{rollback}; {reason}"),
+                };
+            }
         }
         if !hazards.is_empty() {
             match steps.last_mut() {
