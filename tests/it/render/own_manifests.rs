@@ -62,3 +62,29 @@ fn objects_with_the_same_file_name_each_get_a_file() {
         assert_count!(listed, &format!("/{file}.role.yaml"), 1);
     }
 }
+
+#[test]
+fn the_output_of_helm_is_read_as_kubectl_reads_it() {
+    let project = Project::sample_with_stores();
+    let fields = "base: &base {mode: 0440}\nspec: {<<: *base, mounts: no}\n";
+    let text = format!(
+        "---\n# Source: a/templates/b.yaml\n{}{fields}---\n",
+        object("Tenant", "")
+    );
+    project.write("templates/mine.yaml", &text);
+    assert_contains!(project.stdout(OWN), "spec:\n  mode: 288\n  mounts: false\n");
+}
+
+#[test]
+fn a_pull_request_cannot_print_a_plain_manifest_that_git_ignores() {
+    let project = Project::sample_with_stores();
+    let secret = object("Secret", "") + "stringData: {password: hunter2}\n";
+    project.write("templates/secret.yaml", &secret);
+    for text in [
+        "{% include \"secret.yaml\" %}",
+        "{{ script(\"secret.yaml\") }}",
+    ] {
+        project.write("templates/copy.yaml.j2", text);
+        assert_contains!(project.fails("render --secrets redact"), "FK0501");
+    }
+}

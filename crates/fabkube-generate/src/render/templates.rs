@@ -70,12 +70,18 @@ impl Template {
 
 fn is_plain(name: &str) -> bool {
     let extension = Path::new(name).extension();
-    extension.is_some_and(|end| end == "yaml" || end == "yml")
+    extension.is_some_and(|end| end == "yaml" || end == "yml" || end == "json")
 }
 
-/// Whether a text has objects for Kubernetes, which are not fabkube's own output.
+/// Whether a text has objects for Kubernetes, and is neither a kustomization nor fabkube's own
+/// output. Helm's output begins alike, but names no `.j2` file.
 fn has_objects(text: &str) -> bool {
-    text.contains("apiVersion") && !text.starts_with(crate::output::MARK)
+    let source = text
+        .strip_prefix(crate::output::MARK)
+        .and_then(|rest| rest.lines().next());
+    text.to_ascii_lowercase().contains("apiversion")
+        && !text.contains("apiVersion: kustomize.config.k8s.io/")
+        && !source.is_some_and(|source| source.ends_with(EXTENSION))
 }
 
 fn is_partial(name: &str) -> bool {
@@ -208,6 +214,13 @@ impl Templates {
                     && ScopeKind::of_template(&name).is_none()
                     && !template.is_partial();
             if may_be_foreign && !has_objects(&template.text) {
+                continue;
+            }
+            // A pull request could link to files that git ignores, such as a kubeconfig.
+            if template.is_plain() && template.is_linked {
+                let message = format!("fabkube does not read `{}` through a link", path.display());
+                let help = "copy it into the project, or rename it to `NAME.yaml.j2`";
+                problems.push(Problem::new(Code::UnreadFile, message).help(help));
                 continue;
             }
             if template.scope().is_none() && !template.is_partial() {

@@ -1,8 +1,11 @@
 //! Parses rendered templates. Users' files are read by `parse` and `read`, which follow Go's YAML
 //! libraries.
 
+use super::{Dialect, Free, Rules};
+use crate::diag::{Place, Problems};
 use serde::Deserialize;
 use serde_yaml::{Deserializer, Mapping, Value};
+use std::path::Path;
 
 /// Parses YAML 1.2 into one value per document, without empty documents. Keys become strings, as in
 /// Kubernetes, and `<<` is an ordinary key. Fails for invalid YAML, duplicate keys, tags, and keys
@@ -17,6 +20,42 @@ pub fn documents(text: &str) -> Result<Vec<Value>, (u32, String)> {
         }
     }
     Ok(found)
+}
+
+/// The same for a text that a person has written for kubectl, which reads YAML 1.1: `0440` is an
+/// octal number, `no` is false, and `<<` merges maps.
+pub fn written_documents(text: &str) -> Result<Vec<Value>, (u32, String)> {
+    let begins_document = |line: &str| {
+        let rest = line.strip_prefix("---");
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with([' ', '\t']))
+    };
+    let lines: Vec<_> = text.lines().collect();
+    let mut found = Vec::new();
+    let mut lines_before = 0;
+    for document in lines.chunk_by(|_, next| !begins_document(next)) {
+        let value = written(&(document.join("\n") + "\n"))
+            .map_err(|(line, reason)| (line.saturating_add(lines_before), reason))?;
+        if !value.is_null() {
+            found.push(value);
+        }
+        lines_before += u32::try_from(document.len()).unwrap_or(0);
+    }
+    Ok(found)
+}
+
+/// Reads one such document, as values.yaml is read. It keeps its nulls.
+pub(crate) fn written(text: &str) -> Result<Value, (u32, String)> {
+    let mut problems = Problems::new();
+    let read = super::parse(Path::new(""), text, &mut problems)
+        .map(|tree| tree.merged(Dialect::Strict, &mut problems))
+        .and_then(|tree| super::read::<Free>(&tree, Rules::STRICT, &mut problems));
+    match problems.iter().next() {
+        Some(problem) => {
+            let line = problem.places.first().and_then(Place::line);
+            Err((line.unwrap_or(0), problem.message.clone()))
+        }
+        None => Ok(read.unwrap_or_default().data_with_nulls()),
+    }
 }
 
 fn failed(error: &serde_yaml::Error) -> (u32, String) {

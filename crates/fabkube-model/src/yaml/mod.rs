@@ -29,7 +29,8 @@ mod text;
 
 pub use assign::{Assignment, SetKind, assignments};
 pub use choice::{Choice, Variants};
-pub use documents::documents;
+pub(crate) use documents::written;
+pub use documents::{documents, written_documents};
 pub use edit::Step;
 pub use free::{Free, FreeMap};
 pub use literal::is_printable;

@@ -63,7 +63,11 @@ impl<'a> Engine<'a> {
         environment.add_filter("sha256", |text: &str| hex::encode(Sha256::digest(text)));
         environment.add_filter("b64encode", |text: &str| BASE64_STANDARD.encode(text));
         let files = templates.clone();
-        environment.set_loader(move |name| Ok(files.get(name).map(|file| file.text.clone())));
+        // A plain manifest may be a Secret that git ignores, so no template can include one.
+        environment.set_loader(move |name| {
+            let file = files.get(name).filter(|file| !file.is_plain());
+            Ok(file.map(|file| file.text.clone()))
+        });
         Ok(Self {
             environment,
             templates,
@@ -111,7 +115,12 @@ impl<'a> Engine<'a> {
                 return Vec::new();
             }
         };
-        let documents = match yaml::documents(&text) {
+        let documents = if template.is_plain() {
+            yaml::written_documents(&text)
+        } else {
+            yaml::documents(&text)
+        };
+        let documents = match documents {
             Ok(documents) => documents,
             Err((line, reason)) => {
                 problems.push(invalid_yaml(template, scope, &text, line, &reason));

@@ -9,9 +9,8 @@ use super::PodSecurity;
 use super::kubernetes::{pod_security, structures};
 use crate::diag::{Code, Place, Problem, Problems};
 use crate::input::values::PatchSettings;
-use crate::yaml::{self, Dialect, Free, Rules, Spanned, Value};
+use crate::yaml::{self, Free, Spanned, Value};
 use json_patch::PatchOperation;
-use std::path::Path;
 use target::Target;
 
 /// Kubernetes refuses larger objects.
@@ -48,7 +47,9 @@ impl Patch {
         let forms = "write a part of the object, or a list of operations such as `{op: add, path: \
                      /metadata/labels/team, value: ledger}`, under `patch`";
         let mut data = match &settings.patch.value {
-            Free::Text(text) => parse(text).map_err(|reason| invalid(&reason, forms))?,
+            Free::Text(text) => {
+                yaml::written(text).map_err(|(_, reason)| invalid(&reason, forms))?
+            }
             written => written.data_with_nulls(),
         };
 
@@ -199,16 +200,4 @@ fn with_valid_containers(object: Value) -> Result<Value, String> {
         }
     }
     Ok(object)
-}
-
-/// Reads the text of a patch as the rest of values.yaml is read.
-fn parse(text: &str) -> Result<Value, String> {
-    let mut problems = Problems::new();
-    let tree = yaml::parse(Path::new("patch"), text, &mut problems);
-    let tree = tree.map(|tree| tree.merged(Dialect::Strict, &mut problems));
-    let read = tree.and_then(|tree| yaml::read::<Free>(&tree, Rules::STRICT, &mut problems));
-    match problems.iter().next() {
-        Some(problem) => Err(problem.message.clone()),
-        None => Ok(read.unwrap_or_default().data_with_nulls()),
-    }
 }
