@@ -130,7 +130,11 @@ fn patches_cannot_change_what_fabkube_relies_on() {
         ))
     };
     for (kind, patch, part) in [
-        ("Service", "{$patch: delete}".to_owned(), "the existence"),
+        (
+            "Service",
+            "{$patch: delete}".to_owned(),
+            "cannot delete objects",
+        ),
         (
             "Service",
             "[{op: replace, path: /metadata/name, value: a}]".to_owned(),
@@ -165,7 +169,7 @@ fn patches_cannot_change_what_fabkube_relies_on() {
         (
             "StatefulSet",
             of_pod("{containers: [{name: peer, $patch: delete}]}"),
-            "the name or the existence",
+            "the presence",
         ),
         (
             "StatefulSet",

@@ -33,7 +33,7 @@ impl<'a> Patches<'a> {
             if !has_matched.load(Ordering::Relaxed) {
                 let message = "this patch matches no object";
                 let help = "correct its `target`; `name` is a regular expression for the whole name, \
-                            such as `org1-peer.*`";
+                            such as `org1-peer.*`, or `.*-job-.*` for the Job";
                 problems.report_at(Code::UnusedPatch, &patch.place, message, help);
             }
         }

@@ -85,11 +85,11 @@ pub(crate) fn check_resource(
     amount: &Spanned<String>,
     problems: &mut Problems,
 ) {
-    if !RESOURCES.contains(&name.as_str())
-        && let Some(meant) = near(name, &RESOURCES)
-    {
+    // Other resources, such as GPUs, have a domain in their name.
+    let is_special = name.contains('/') || name.starts_with("hugepages-");
+    if !is_special && !RESOURCES.contains(&name.as_str()) {
         let message = format!("unknown resource `{name}`");
-        let help = format!("did you mean `{meant}`?");
+        let help = "write `cpu`, `memory` or `ephemeral-storage`";
         problems.report_at(Code::UnknownKey, &name.place, message, help);
     }
     check_quantity(name, amount, problems);

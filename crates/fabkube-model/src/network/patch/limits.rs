@@ -5,8 +5,17 @@ use crate::yaml::Value;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+/// The variables that keep a node's ledger on its volume.
+const LEDGER_PATHS: [&str; 5] = [
+    "CORE_PEER_FILESYSTEMPATH",
+    "ORDERER_CONSENSUS_SNAPDIR",
+    "ORDERER_CONSENSUS_WALDIR",
+    "ORDERER_FILELEDGER_LOCATION",
+    "ORDERER_GENERAL_LEDGERTYPE",
+];
+
 /// The path of an object's pod template, if its kind has one.
-fn template_path(object: &Value) -> Option<&'static [&'static str]> {
+pub(super) fn template_path(object: &Value) -> Option<&'static [&'static str]> {
     match object["kind"].as_str()? {
         "DaemonSet" | "Deployment" | "Job" | "StatefulSet" => Some(&["spec", "template"]),
         "CronJob" => Some(&["spec", "jobTemplate", "spec", "template"]),
@@ -21,9 +30,6 @@ pub(super) fn pod_template(object: &Value) -> Option<&Value> {
 
 /// The first part that differs although it must stay, in words: "the label `app`".
 pub(super) fn forbidden_change(before: &Value, after: &Value) -> Option<String> {
-    if !after.is_mapping() {
-        return Some("the existence".to_owned());
-    }
     let mut free: Vec<&[&str]> = vec![&["metadata", "labels"], &["metadata", "annotations"]];
     free.extend(template_path(before));
     let kind = before["kind"].as_str().unwrap_or_default();
@@ -47,10 +53,12 @@ pub(super) fn forbidden_change(before: &Value, after: &Value) -> Option<String> 
     }
     for container in items(&old["spec"]["containers"]) {
         let name = container["name"].as_str().unwrap_or_default();
-        if !items(&new["spec"]["containers"]).any(|kept| kept["name"] == name) {
-            return Some(format!(
-                "the name or the existence of the container `{name}`"
-            ));
+        let Some(kept) = items(&new["spec"]["containers"]).find(|kept| kept["name"] == name) else {
+            return Some(format!("the presence of the container `{name}`"));
+        };
+        let is_moved = |path: &&&str| !variables(container, path).eq(variables(kept, path));
+        if let Some(path) = LEDGER_PATHS.iter().find(is_moved) {
+            return Some(format!("the variable `{path}`"));
         }
     }
     items(&before["spec"]["volumeClaimTemplates"])
@@ -59,7 +67,11 @@ pub(super) fn forbidden_change(before: &Value, after: &Value) -> Option<String> 
         .map(|claim| format!("the mount of the volume `{claim}`"))
 }
 
-fn items(list: &Value) -> impl Iterator<Item = &Value> {
+fn variables<'a>(container: &'a Value, name: &'a str) -> impl Iterator<Item = &'a Value> {
+    items(&container["env"]).filter(move |variable| variable["name"] == name)
+}
+
+pub(super) fn items(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_sequence().into_iter().flatten()
 }
 

@@ -3,6 +3,7 @@
 
 mod limits;
 mod merge;
+mod result;
 mod target;
 
 use super::PodSecurity;
@@ -60,7 +61,9 @@ impl Patch {
                 invalid("it has no `target`", help)
             })?,
         };
-        let may_set_images = yaml::to_text(&data).contains("image");
+        let may_set_images = yaml::to_text(&data)
+            .split(|c: char| !c.is_ascii_alphanumeric())
+            .any(|word| word == "image");
         let body = match &mut data {
             Value::Mapping(fields) => {
                 fields.shift_remove("apiVersion");
@@ -103,7 +106,7 @@ impl Patch {
         let kind = object["kind"].as_str().unwrap_or_default();
         let name = object["metadata"]["name"].as_str().unwrap_or_default();
         let what = format!("the {kind} `{name}`");
-        let patched = match self.patched(object).and_then(with_valid_containers) {
+        let patched = match self.patched(object).and_then(result::checked) {
             Ok(patched) => patched,
             Err(reason) => {
                 let message = format!("the patch does not fit {what}: {reason}");
@@ -120,6 +123,11 @@ impl Patch {
             return None;
         }
         let before = std::mem::replace(object, patched);
+        if object["kind"] == "Service"
+            && let Some(spec) = Free::at(&object["spec"], &self.place).entries()
+        {
+            structures::check(problems, "ServiceSpec", spec);
+        }
         self.check_pod(&before, object, &what, problems)
     }
 
@@ -172,32 +180,4 @@ impl Patch {
         problems.report_at(Code::PodSecurityLevel, &self.place, message, help);
         Some(level)
     }
-}
-
-/// Fails for what a merge easily leaves behind, and Kubernetes refuses: a second container from a
-/// misspelt name, or a probe with its old handler beside the new one.
-fn with_valid_containers(object: Value) -> Result<Value, String> {
-    let lists = limits::pod_template(&object)
-        .into_iter()
-        .flat_map(|pod| [&pod["spec"]["containers"], &pod["spec"]["initContainers"]]);
-    for container in lists.filter_map(Value::as_sequence).flatten() {
-        let name = container["name"].as_str().unwrap_or_default();
-        if container["image"].is_null() {
-            return Err(format!(
-                "it has no container `{name}`, and a new one needs an `image`"
-            ));
-        }
-        for probe in ["livenessProbe", "readinessProbe", "startupProbe"] {
-            let mut handlers = ["exec", "grpc", "httpGet", "tcpSocket"]
-                .into_iter()
-                .filter(|handler| !container[probe][handler].is_null());
-            if let (Some(first), Some(second)) = (handlers.next(), handlers.next()) {
-                return Err(format!(
-                    "the `{probe}` of `{name}` would have both `{first}` and `{second}`, so set one \
-                     of them to `null`"
-                ));
-            }
-        }
-    }
-    Ok(object)
 }

@@ -1,0 +1,88 @@
+//! What a patch easily leaves behind, and Kubernetes refuses.
+
+use super::limits::{items, pod_template, template_path};
+use crate::network::names;
+use crate::yaml::Value;
+
+/// Returns a patched object with all its labels and annotations as text, as Kustomize writes them,
+/// or why it cannot be deployed.
+pub(super) fn checked(mut object: Value) -> Result<Value, String> {
+    if !object.is_mapping() {
+        return Err("patches cannot delete objects".to_owned());
+    }
+    for path in [Some(&[][..]), template_path(&object)]
+        .into_iter()
+        .flatten()
+    {
+        let owner = path
+            .iter()
+            .try_fold(&mut object, |value, key| value.get_mut(key));
+        if let Some(metadata) = owner.and_then(|owner| owner.get_mut("metadata")) {
+            write_as_text(metadata);
+            check_labels(&metadata["labels"])?;
+        }
+    }
+    if let Some(pod) = pod_template(&object).map(|template| &template["spec"]) {
+        let claims = items(&object["spec"]["volumeClaimTemplates"]).map(|claim| &claim["metadata"]);
+        let volumes: Vec<_> = items(&pod["volumes"])
+            .chain(claims)
+            .map(|one| &one["name"])
+            .collect();
+        for container in items(&pod["initContainers"]).chain(items(&pod["containers"])) {
+            check_container(container, &volumes)?;
+        }
+    }
+    Ok(object)
+}
+
+fn write_as_text(metadata: &mut Value) {
+    for field in ["labels", "annotations"] {
+        let Some(Value::Mapping(entries)) = metadata.get_mut(field) else {
+            continue;
+        };
+        for value in entries.values_mut() {
+            match value {
+                Value::Bool(word) => *value = word.to_string().into(),
+                Value::Number(number) => *value = number.to_string().into(),
+                _ => {}
+            }
+        }
+    }
+}
+
+fn check_labels(labels: &Value) -> Result<(), String> {
+    let values = labels.as_mapping().into_iter().flat_map(|all| all.values());
+    for text in values.filter_map(Value::as_str) {
+        names::check_label_value(text).map_err(|why| format!("invalid label `{text}`: {why}"))?;
+    }
+    Ok(())
+}
+
+fn check_container(container: &Value, volumes: &[&Value]) -> Result<(), String> {
+    let name = container["name"].as_str().unwrap_or_default();
+    // A merge adds a container if its name is misspelt.
+    if container["image"].is_null() {
+        return Err(format!(
+            "it has no container `{name}`, and a new one needs an `image`"
+        ));
+    }
+    let mut mounted = items(&container["volumeMounts"]).map(|mount| &mount["name"]);
+    if let Some(volume) = mounted.find(|volume| !volumes.contains(volume)) {
+        let volume = volume.as_str().unwrap_or_default();
+        return Err(format!(
+            "`{name}` mounts `{volume}`, which is not in `volumes`"
+        ));
+    }
+    for probe in ["livenessProbe", "readinessProbe", "startupProbe"] {
+        let mut handlers = ["exec", "grpc", "httpGet", "tcpSocket"]
+            .into_iter()
+            .filter(|handler| !container[probe][handler].is_null());
+        if let (Some(first), Some(second)) = (handlers.next(), handlers.next()) {
+            return Err(format!(
+                "the `{probe}` of `{name}` would have both `{first}` and `{second}`, so set one of \
+                 them to `null`"
+            ));
+        }
+    }
+    Ok(())
+}
