@@ -9,6 +9,9 @@ use fabkube_model::{advice, command};
 /// What to use instead of a command or an option of Helm.
 fn ours(helm: &str) -> Option<Advice> {
     Some(match helm {
+        "values" => command::fabkube("values").into(),
+        "package" => "a folder of manifests (`fabkube explain gitops`)".into(),
+        "--reuse-values" => "values.yaml, or the same options as before".into(),
         "template" | "get" => command::fabkube("render").into(),
         "lint" => command::fabkube("check").into(),
         "diff" | "--dry-run" => command::on_cluster("plan").into(),
@@ -31,11 +34,14 @@ fn ours(helm: &str) -> Option<Advice> {
 /// Replaces clap's guess if the unknown command or option is one of Helm.
 pub(super) fn with_tip(mut error: Error, fabkube: &Command) -> Error {
     // `delete` means something else after `backup`.
-    let has_command = std::env::args_os()
-        .skip(1)
-        .any(|word| fabkube.find_subcommand(word).is_some());
+    let follows_command = |unknown: &str| {
+        let mut before = std::env::args_os()
+            .skip(1)
+            .take_while(|word| word != unknown);
+        before.any(|word| fabkube.find_subcommand(word).is_some())
+    };
     let unknown = match error.get(ContextKind::InvalidSubcommand) {
-        Some(command) if !has_command => Some(command),
+        Some(command) if !follows_command(&command.to_string()) => Some(command),
         _ => error.get(ContextKind::InvalidArg),
     };
     let Some(ContextValue::String(unknown)) = unknown else {

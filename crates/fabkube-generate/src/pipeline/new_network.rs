@@ -71,7 +71,7 @@ fn may_run_beside(
     former: &Lock,
     stores: &Stores,
 ) -> Result<bool, Stop> {
-    // The lock file does not know previews, and cryptogen's certificates name no namespace.
+    // The lock file does not know the previews of `-s`, and cryptogen's certificates name no namespace.
     for org in &network.orgs {
         let dir = lock::key(&org.dir());
         let here = Lock::deployed_key(&org.namespace, "");

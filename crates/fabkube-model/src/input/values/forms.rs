@@ -66,7 +66,7 @@ pub(crate) const HELM_KEYS: &[(&str, &str)] = &[
     (
         "affinity nodeSelector podAnnotations podLabels podSecurityContext priorityClassName \
          securityContext tolerations topologySpreadConstraints",
-        "move it to `defaults.KEY` for all pods, or to a component, such as `peer.KEY`",
+        "move it to `defaults.KEY` for all pods, to `orgs.<Domain>.defaults.KEY`, or to a component, such as `peer.KEY`",
     ),
     (
         "extraContainers extraEnv extraInitContainers extraVolumeMounts extraVolumes resources \
@@ -86,7 +86,7 @@ pub(crate) const HELM_KEYS: &[(&str, &str)] = &[
         "use `extraInitContainers` and `extraContainers` of `peer` or `orderer`",
     ),
     (
-        "dnsConfig dnsPolicy envFrom lifecycle livenessProbe readinessProbe runtimeClassName \
+        "args command dnsConfig dnsPolicy envFrom lifecycle livenessProbe readinessProbe runtimeClassName \
          schedulerName startupProbe",
         "set this field of a pod with `patches` (`fabkube explain templates`)",
     ),

@@ -28,8 +28,8 @@ pub(crate) fn note_orphans(
     let places = strays.iter().map(|dir| store.place(dir));
     let problem = Problem::new(Code::OrphanedKeys, message).at_all(places);
     problems.push(problem.help(advice!(
-        "fabkube ignores these folders, but their keys stay valid until you run {}; if the \
-         network has never run, {} sets them aside",
+        "if `-f` or `--set` has added them, repeat that option; otherwise their keys stay valid \
+         until you run {}, or {} if the network has never run",
         command::fabkube("crypto revoke NAME"),
         command::fabkube("render --new-network")
     )));
