@@ -11,6 +11,7 @@ use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir, Mode, NamedPath};
 use fabkube_model::input::choices::DatabaseKind;
 use fabkube_model::input::sources::misplaced;
+use fabkube_model::lock::{Lock, LockPolicy};
 use fabkube_model::project::Project;
 use fabkube_model::scaffold::sample::{self, Sample};
 use fabkube_model::scaffold::{self, Chaincode, Channel, Choices, Consensus, NewFile, Origin};
@@ -313,13 +314,28 @@ fn missing_files(
         return Err(Stop::Reported);
     }
 
-    // Keys and volumes may already have the default name and namespace.
+    // Keys and volumes may already have a name and a namespace.
+    let has_settings = choices.namespace.is_some()
+        || choices.fabric_version.is_some()
+        || choices.registry.is_some()
+        || choices.database != DatabaseKind::CouchDb;
     let mut choices = choices.clone();
     if fs::named::exists(&project.lock_file())? {
+        let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
         choices.name.clone_from(&network.name);
+        choices.namespace = choices
+            .namespace
+            .or(lock.namespaces().next().map(str::to_owned));
     }
     let mut files = scaffold::missing_files(&choices, &network, problems)?;
     if fs::named::exists(&project.named(project.at("values.yaml")))? {
+        if has_settings {
+            let message = "`init` cannot save your settings, because values.yaml already exists";
+            let help = "write them there, and run `init` without `-n`, `--fabric-version`, \
+                        `--database` and `--registry`";
+            problems.push(Problem::new(Code::FileExists, message).help(help));
+            return Err(Stop::Reported);
+        }
         files.retain(|file| file.name != "values.yaml");
     }
     Ok(files)

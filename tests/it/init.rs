@@ -140,3 +140,19 @@ PeerOrgs:
     assert_contains!(before, "namespace: fabric");
     assert_contains!(after, "namespace: fabric");
 }
+
+#[test]
+fn completing_a_folder_loses_no_namespace_and_no_setting() {
+    let project = Project::empty();
+    let orgs = "OrdererOrgs: [{Name: Acme, Domain: order.net, Specs: [{Hostname: first}]}]
+PeerOrgs: [{Name: Acme, Domain: acme.net, Template: {Count: 1}}]
+";
+    project.write("crypto-config.yaml", orgs);
+    project.ok("render -n prod");
+    project.write("values.yaml", "");
+    assert_contains!(project.refusal("init --database leveldb"), "cannot save");
+
+    project.remove("values.yaml");
+    project.ok("init --channel trade=acme");
+    assert_contains!(project.stdout("render"), "namespace: prod");
+}

@@ -85,6 +85,6 @@ fn a_pull_request_cannot_print_a_plain_manifest_that_git_ignores() {
         "{{ script(\"secret.yaml\") }}",
     ] {
         project.write("templates/copy.yaml.j2", text);
-        assert_contains!(project.fails("render --secrets redact"), "FK0501");
+        assert_contains!(project.refusal("render --secrets redact"), "FK0501");
     }
 }

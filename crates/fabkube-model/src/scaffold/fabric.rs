@@ -129,6 +129,18 @@ pub(super) fn members(choices: &Choices) -> Vec<Member> {
     all
 }
 
+/// Orderers and peers can have the same `Name`, but not the same MSP ID.
+pub(super) fn separate_ids(members: &mut [Member]) {
+    let (orderers, peers): (Vec<_>, Vec<_>) = members
+        .iter_mut()
+        .partition(|org| org.kind == OrgKind::Orderer);
+    for org in orderers {
+        if peers.iter().any(|other| other.msp_id == org.msp_id) {
+            org.msp_id = format!("{}OrdererMSP", org.msp_id.trim_end_matches("MSP"));
+        }
+    }
+}
+
 pub(super) fn configtx(choices: &Choices, members: &[Member]) -> String {
     let (orderers, peers): (Vec<_>, Vec<_>) =
         members.iter().partition(|org| org.kind == OrgKind::Orderer);
@@ -186,7 +198,12 @@ Profiles:
             [] => peers.clone(),
             names => names
                 .iter()
-                .filter_map(|name| peers.iter().copied().find(|org| org.name == *name))
+                .filter_map(|name| {
+                    peers
+                        .iter()
+                        .copied()
+                        .find(|org| org.name.eq_ignore_ascii_case(name))
+                })
                 .collect(),
         };
         let _ = write!(

@@ -97,6 +97,7 @@ pub fn missing_files(
 ) -> Result<Vec<NewFile>, Stop> {
     let mut members: Vec<_> = existing.orgs.iter().map(Member::from).collect();
     members.retain(|org| org.kind == OrgKind::Peer || !org.hosts.is_empty());
+    fabric::separate_ids(&mut members);
     let has = |kind| members.iter().any(|org| org.kind == kind);
     let mut choices = choices.clone();
     if !has(OrgKind::Orderer) || !has(OrgKind::Peer) {
@@ -248,10 +249,13 @@ fn check(choices: &Choices, members: &[Member], problems: &mut Problems) {
         for org in orgs.iter().filter(|name| {
             !members
                 .iter()
-                .any(|org| org.kind == OrgKind::Peer && org.name == **name)
+                .any(|org| org.kind == OrgKind::Peer && org.name.eq_ignore_ascii_case(name))
         }) {
             let message = format!("unknown organization `{org}` in the channel `{name}`");
-            refuse(message, &format!("`--org {org}` adds it"));
+            refuse(
+                message,
+                &format!("correct it, or add it with `--org {org}` or in your crypto-config.yaml"),
+            );
         }
     }
     if let Some(Chaincode { name, origin }) = &choices.chaincode {

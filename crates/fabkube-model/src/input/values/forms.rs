@@ -124,6 +124,7 @@ pub(crate) const HELM_KEYS: &[(&str, &str)] = &[
         "persistence",
         "use `storage` of `peer`, `orderer` or `couchdb`",
     ),
+    ("containerSecurityContext", "write `securityContext`"),
     ("logLevel", "use `logSpec` of `peer` or `orderer`"),
     (
         "ingress",
