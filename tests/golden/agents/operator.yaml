@@ -651,7 +651,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-5c11028d44f99dadf63c
+    checksum/manifest: sha256-cac11e6fb3cd6746e67e
 spec:
   replicas: 1
   strategy:
@@ -765,7 +765,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-267024027ad110ddc80e
+    checksum/manifest: sha256-e5bb6909062cfe5be303
 spec:
   replicas: 1
   strategy:

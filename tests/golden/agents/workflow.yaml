@@ -199,7 +199,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-f9fec7ef819a3764e37f
+    checksum/manifest: sha256-93daa0424ca03efedaf1
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow

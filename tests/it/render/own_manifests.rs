@@ -84,7 +84,7 @@ fn a_pull_request_cannot_print_a_plain_manifest_that_git_ignores() {
         "{% include \"secret.yaml\" %}",
         "{{ script(\"secret.yaml\") }}",
     ] {
-        project.write("templates/copy.yaml.j2", text);
+        project.write("templates/network/copy.yaml.j2", text);
         assert_contains!(project.refusal("render --secrets redact"), "FK0501");
     }
 }

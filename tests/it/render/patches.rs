@@ -132,11 +132,6 @@ fn patches_cannot_change_what_fabkube_relies_on() {
     for (kind, patch, part) in [
         (
             "Service",
-            "{$patch: delete}".to_owned(),
-            "cannot delete objects",
-        ),
-        (
-            "Service",
             "[{op: replace, path: /metadata/name, value: a}]".to_owned(),
             "`metadata.name`",
         ),

@@ -82,8 +82,9 @@ data:
       found=$(get '$committed | definition | select(. != chaincode.definition) // empty' --argjson committed "$committed")
       [[ -n $found ]] || return 0
       check_origin "chaincode $chaincode" "$found"
-      obstacle=$(with_record 'chaincode | definition_obstacle($record; $committed; $network.instantiates)' \
-        --argjson committed "$committed")
+      # Fabric 1.4 always calls Init.
+      obstacle=$(with_record 'chaincode | .definition.init_required |= (. or $network.instantiates)
+        | definition_obstacle($record; $committed)' --argjson committed "$committed")
       [[ -z $obstacle ]] || stop "$obstacle"
     }
 
@@ -656,18 +657,20 @@ data:
       end;
 
     # Versions such as `1.10` and `v2` have an order. Others, such as commit hashes, have none.
-    def is_older_than($other):
-      [., $other] | all(test("^v*[0-9]+(\\.[0-9]+)*$")) and (map([scan("[0-9]+") | tonumber]) | .[0] < .[1]);
+    def have_order:
+      all(test("^v*[0-9]+(\\.[0-9]+)*$"));
 
-    # Whether a chaincode has an earlier version than the committed definition.
+    # Whether a chaincode has an earlier version than the committed definition. Without an order, that is
+    # one that has run before.
     def is_rollback($record; $committed):
-      ($committed.version // .definition.version) != .definition.version
-      and ($record[.history] or (.definition.version | is_older_than($committed.version)));
+      [.definition.version, $committed.version // .definition.version] as $versions
+      | if $versions | have_order then $versions | map([scan("[0-9]+") | tonumber]) | .[0] < .[1]
+        else $versions[0] != $versions[1] and $record[.history] end;
 
     # Why a chaincode must not replace another, committed definition, or nothing. Old files may be a
-    # mistake, so they must not make Fabric call `Init`, which Fabric 1.4 does `$always`.
-    def definition_obstacle($record; $committed; $always):
-      if is_rollback($record; $committed) and (.definition.init_required or $always) then
+    # mistake, so they must not make Fabric call `Init`.
+    def definition_obstacle($record; $committed):
+      if is_rollback($record; $committed) and .definition.init_required then
         "your files go back from version \($committed.version) to \(.definition.version), and Fabric would call "
         + "`Init`: give the old code a new `version`, or run `fabkube apply --allow-destructive`"
       elif .sequence > 0 and .sequence <= $committed.sequence then

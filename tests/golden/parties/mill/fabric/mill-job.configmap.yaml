@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: mill
     fabkube/job: mill
 data:
-  current: mill-job-fdf8aaaad5
+  current: mill-job-4fc7259d5d
