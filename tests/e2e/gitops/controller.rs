@@ -94,7 +94,7 @@ impl Drop for ArgoCd {
 
 fn create(network: &Network, object: &Value) {
     network.sh(&format!(
-        "kubectl -n $NS-argocd create -f - <<'END'\n{object}\nEND"
+        "kubectl -n $NS-argocd apply --server-side -f - <<'END'\n{object}\nEND"
     ));
 }
 
