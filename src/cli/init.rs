@@ -199,7 +199,7 @@ impl Args {
     /// Whether the folder has a crypto-config.yaml, and no option asks for another one.
     fn completes(&self, dir: &Path) -> Result<bool, fs::Error> {
         let names_nodes = !self.orgs.is_empty() || self.peers.is_some() || self.orderers.is_some();
-        let has = |name| fs::named::exists(&NamedPath::without_project(&dir.join(name)));
+        let has = |name| fs::named::exists(&NamedPath::without_project(dir.join(name)));
         Ok(!names_nodes
             && self.domain.is_none()
             && has("crypto-config.yaml")?

@@ -73,7 +73,7 @@ fn check_value(problems: &mut Problems, key: &str, kind: &str, value: &Spanned<F
             }
         }
         (_, Free::Map(entries)) if kind.starts_with(char::is_uppercase) => {
-            check(problems, kind, entries)
+            check(problems, kind, entries);
         }
         _ => report_type(problems, key, kind, value),
     }

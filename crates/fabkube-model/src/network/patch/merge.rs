@@ -104,10 +104,10 @@ impl Merger {
             };
             match old.iter().position(is_same) {
                 Some(index) if others.is_empty() => {
-                    merged.push(self.value(old.remove(index), item, field)?)
+                    merged.push(self.value(old.remove(index), item, field)?);
                 }
                 Some(index) => {
-                    old[index] = self.value(std::mem::take(&mut old[index]), item, field)?
+                    old[index] = self.value(std::mem::take(&mut old[index]), item, field)?;
                 }
                 None => merged.push(self.value(Value::Null, item, field)?),
             }
