@@ -1,8 +1,8 @@
 //! A folder with a file for each object, `<namespace>/<name>.<kind>.yaml`, and a kustomization that
 //! lists them. Other files do not change.
 
-use super::stream::{MARK, document};
-use crate::render::{Manifest, SecretsMode};
+use super::stream::document;
+use crate::render::{MARK, Manifest, SecretsMode};
 use fabkube_model::conflict::Conflict;
 use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::{self, Dir, Mode, NamedPath};

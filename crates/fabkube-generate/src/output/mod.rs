@@ -10,5 +10,4 @@ mod stream;
 pub use check::{Differences, compare, compare_only};
 pub use directory::{Written, check_purpose, files, open, write, write_only};
 pub use images::images;
-pub(crate) use stream::MARK;
 pub use stream::stream;

@@ -1,7 +1,7 @@
 //! Writes objects as a stream for `kubectl apply -f -`.
 
 use super::order::ordered;
-use crate::render::Manifest;
+use crate::render::{MARK, Manifest};
 use std::io::{self, BufWriter, Write};
 
 /// Writes every object, after `---` and a comment with its template's name.
@@ -15,9 +15,6 @@ pub fn stream(objects: &[Manifest], out: &mut dyn Write) -> io::Result<()> {
     }
     out.flush()
 }
-
-/// The first lines of every document, by which fabkube recognizes its own manifests.
-pub(crate) const MARK: &str = "---\n# Source: ";
 
 /// An object as a YAML document.
 pub(super) fn document(object: &Manifest) -> String {

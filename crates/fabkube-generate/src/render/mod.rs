@@ -30,6 +30,7 @@ pub(crate) use object::Object;
 pub use print::SecretsMode;
 pub(crate) use print::print;
 pub(crate) use scope::{Scope, ScopeKind};
+pub(crate) use templates::MARK;
 pub use templates::{Origin, Template, Templates};
 
 use crate::chaincode::PackageIds;

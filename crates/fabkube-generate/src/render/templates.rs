@@ -17,6 +17,10 @@ static EMBEDDED: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../templates");
 /// plain manifests.
 const EXTENSION: &str = ".j2";
 
+/// The first lines of every printed document, by which fabkube recognizes its own manifests. The
+/// name of its template follows.
+pub(crate) const MARK: &str = "---\n# Source: ";
+
 /// Where a template comes from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Origin {
@@ -76,9 +80,7 @@ fn is_plain(name: &str) -> bool {
 /// Whether a text has objects for Kubernetes, and is neither a kustomization nor fabkube's own
 /// output. Helm's output begins alike, but names no `.j2` file.
 fn has_objects(text: &str) -> bool {
-    let source = text
-        .strip_prefix(crate::output::MARK)
-        .and_then(|rest| rest.lines().next());
+    let source = text.strip_prefix(MARK).and_then(|rest| rest.lines().next());
     text.to_ascii_lowercase().contains("apiversion")
         && !text.contains("apiVersion: kustomize.config.k8s.io/")
         && !source.is_some_and(|source| source.ends_with(EXTENSION))
