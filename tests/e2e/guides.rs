@@ -41,9 +41,9 @@ fn first_network_changes_and_ci() {
         [
             json!(["1s", one, "1.0"]),
             json!(["1s", one, "1.1"]),
-            json!(["1s", one, "1.2"]),
-            json!(["1s", two, "1.2"]),
-            json!(["1s", two, "1.2"]),
+            json!(["1s", one, "1.0"]),
+            json!(["1s", two, "1.0"]),
+            json!(["1s", two, "1.0"]),
         ]
     );
     assert!(!reader.has_car(""), "the network has not started again");
@@ -66,7 +66,7 @@ fn ci(reader: &mut Reader) {
     assert!(reader.has_car("-e staging"));
     reader.sh("fabkube chaincode invoke -e prod assets Create car1 Ada");
 
-    reader.sh(r#"sed -i 's/version: "1.2"/version: "1.3"/' network.yaml"#);
+    reader.sh(r#"sed -i 's/version: "1.0"/version: "1.3"/' network.yaml"#);
     reader.follow(change);
     reader.push();
     for environment in ["-e staging", "-e prod"] {

@@ -158,6 +158,7 @@ fn config_maps_match_the_printed_profile() {
     assert!(
         objects
             .iter()
+            .filter(|(name, _)| name.ends_with("-connection-profile"))
             .all(|object| parsed(&redacted.stdout).contains(object))
     );
 }

@@ -5,16 +5,19 @@ use crate::support::{Project, has_extension};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::network::names;
 use serde_json::json;
+use sha2::{Digest, Sha256};
 
 #[test]
-fn no_script_comes_from_a_config_map() {
+fn pods_have_the_digest_of_each_script_in_a_config_map() {
     let project = Project::sample_with_stores();
     // The Jobs check their files, as `job_scripts` shows.
     let command = "render --set jobs.enabled=false,addressing=domain,cli.enabled=true";
     let manifests = project.stdout(command);
     for map in crate::support::cluster::Cluster::read(&manifests).of_kind("ConfigMap") {
-        for (name, _) in map["data"].as_object().into_iter().flatten() {
-            assert!(!has_extension(name, "sh"), "{name}");
+        let files = map["data"].as_object().into_iter().flatten();
+        for (name, text) in files.filter(|(name, _)| has_extension(name, "sh")) {
+            let digest = hex::encode(Sha256::digest(text.as_str().unwrap().trim_end()));
+            assert!(manifests.contains(&digest), "{name}");
         }
     }
 }
