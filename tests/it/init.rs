@@ -156,3 +156,22 @@ PeerOrgs: [{Name: Acme, Domain: acme.net, Template: {Count: 1}}]
     project.ok("init --channel trade=acme");
     assert_contains!(project.stdout("render"), "namespace: prod");
 }
+
+/// Without keepalives, a client stays connected to a peer whose machine has died.
+#[test]
+fn sample_clients_have_keepalives_deadlines_and_checkpoints() {
+    for language in ["go", "node", "java"] {
+        let project = Project::empty();
+        project.ok(&format!("init --sample {language}"));
+        let code = project.tree("client").into_values().flatten().collect();
+        let code = String::from_utf8(code).unwrap().to_lowercase();
+        let deadline = if language == "go" {
+            "evaluatetimeout"
+        } else {
+            "deadline"
+        };
+        for word in ["keepalive", deadline, "checkpointer"] {
+            assert!(code.contains(word), "{language}: {word}");
+        }
+    }
+}

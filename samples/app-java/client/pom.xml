@@ -42,6 +42,12 @@
         <configuration>
           <mainClass>com.example.assets.Client</mainClass>
           <cleanupDaemonThreads>false</cleanupDaemonThreads>
+          <systemProperties>
+            <systemProperty>
+              <key>checkpoint</key>
+              <value>${project.basedir}/checkpoint.json</value>
+            </systemProperty>
+          </systemProperties>
         </configuration>
       </plugin>
     </plugins>

@@ -1,9 +1,12 @@
 // A client that calls a chaincode through the gateway of a peer. `fabkube connect` sets its environment variables.
 import { createPrivateKey } from 'node:crypto';
+import { subscribe } from 'node:diagnostics_channel';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import grpc from '@grpc/grpc-js';
-import { connect, hash, signers } from '@hyperledger/fabric-gateway';
+import { checkpointers, connect, GatewayError, hash, signers } from '@hyperledger/fabric-gateway';
 
 // In a new network, organizations take up to half a minute to find each other's peers. Until then, calls fail with FAILED_PRECONDITION.
 const retries = {
@@ -16,14 +19,30 @@ const retries = {
     }],
 };
 
+// The deadline of each call includes the retries above, which wait up to 40 seconds in total.
+const deadline = () => ({ deadline: Date.now() + 60_000 });
+
+// These errors can mean that the connection was lost. Waiting does not fix others, such as PERMISSION_DENIED.
+const transient = [grpc.status.UNAVAILABLE, grpc.status.CANCELLED, grpc.status.INTERNAL, grpc.status.UNKNOWN];
+
+// grpc-js has no connect timeout, and would wait over two minutes for a dead machine. This sets one for all sockets of the process.
+subscribe('net.client.socket', ({ socket }) => {
+    setTimeout(() => socket.connecting && socket.destroy(new Error('connect timed out')), 20_000).unref();
+});
+
 const [mode, transaction, ...args] = process.argv.slice(2);
-if (!['submit', 'evaluate'].includes(mode) || !transaction) {
-    console.error('Usage: client submit|evaluate TRANSACTION [ARGUMENT...]');
+const isCall = ['submit', 'evaluate'].includes(mode) && transaction;
+if (!isCall && (mode !== 'events' || transaction)) {
+    console.error('Usage: client submit|evaluate TRANSACTION [ARGUMENT...]\n       client events');
     process.exit(2);
 }
 
-const client = new grpc.Client(env('PEER_ENDPOINT'), grpc.credentials.createSsl(readFileSync(env('TLS_CERT_PATH'))), {
+const client = new grpc.Client(env('PEER_ENDPOINT'), tlsCredentials(), {
     'grpc.ssl_target_name_override': env('PEER_HOST_ALIAS'),
+    // Keepalives detect a dead machine within 95 seconds. Peers close the connection if they get more than one a minute.
+    'grpc.keepalive_time_ms': 75_000,
+    'grpc.keepalive_timeout_ms': 20_000,
+    'grpc.keepalive_permit_without_calls': 1,
     // gRPC accepts 4 MB by default, but a transaction can be as large as a block.
     'grpc.max_receive_message_length': 100 << 20,
     'grpc.service_config': JSON.stringify(retries),
@@ -33,6 +52,10 @@ const gateway = connect({
     identity: { mspId: env('MSP_ID'), credentials: readFirst(env('CERT_DIRECTORY_PATH')) },
     signer: signers.newPrivateKeySigner(createPrivateKey(readFirst(env('KEY_DIRECTORY_PATH')))),
     hash: hash.sha256,
+    evaluateOptions: deadline,
+    endorseOptions: deadline,
+    submitOptions: deadline,
+    commitStatusOptions: deadline,
 });
 
 try {
@@ -42,10 +65,12 @@ try {
         // Enough organizations endorse it, and it changes the ledger.
         const answer = await contract.submitTransaction(transaction, ...args);
         console.log('committed', new TextDecoder().decode(answer));
-    } else {
+    } else if (mode === 'evaluate') {
         // One peer answers, and nothing changes.
         const answer = await contract.evaluateTransaction(transaction, ...args);
         console.log(new TextDecoder().decode(answer));
+    } else {
+        await printEvents(network, contract.getChaincodeName());
     }
 } catch (error) {
     console.error(error.message);
@@ -57,6 +82,41 @@ try {
 } finally {
     gateway.close();
     client.close();
+}
+
+// Prints the chaincode's events until the program is stopped. After an interruption, it resumes from a checkpoint.
+async function printEvents(network, chaincode) {
+    const checkpointer = await checkpointers.file(fileURLToPath(new URL('checkpoint.json', import.meta.url)));
+    for (;;) {
+        let events;
+        try {
+            // Without a checkpoint, start at block 0. The default is the next block, which skips events if the first stream breaks.
+            events = await network.getChaincodeEvents(chaincode, { startBlock: 0n, checkpoint: checkpointer });
+            for await (const event of events) {
+                console.log(`${event.blockNumber} ${event.transactionId} ${event.eventName} ${new TextDecoder().decode(event.payload)}`);
+                // Save the checkpoint last: a crash then repeats this event instead of losing it.
+                await checkpointer.checkpointChaincodeEvent(event);
+            }
+        } catch (error) {
+            if (!(error instanceof GatewayError && transient.includes(error.code))) {
+                throw error;
+            }
+            console.error('reconnecting:', error.message);
+        } finally {
+            events?.close();
+        }
+        await sleep(3000);
+    }
+}
+
+// Returns the settings that verify the peer. With mutual TLS, they include the user's TLS certificate.
+function tlsCredentials() {
+    const roots = readFileSync(env('TLS_CERT_PATH'));
+    const certificate = process.env.CORE_PEER_TLS_CLIENTCERT_FILE;
+    if (certificate) {
+        return grpc.credentials.createSsl(roots, readFileSync(env('CORE_PEER_TLS_CLIENTKEY_FILE')), readFileSync(certificate));
+    }
+    return grpc.credentials.createSsl(roots);
 }
 
 // Returns a required environment variable.

@@ -3,17 +3,22 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
 	"log"
 	"os"
 	"path/filepath"
+	"slices"
+	"time"
 
 	"github.com/hyperledger/fabric-gateway/pkg/client"
 	"github.com/hyperledger/fabric-gateway/pkg/identity"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 )
 
@@ -26,38 +31,83 @@ const retries = `{"methodConfig": [{
 	}
 }]}`
 
+// The deadline of each call includes the retries above, which wait up to 40 seconds in total.
+const timeout = time.Minute
+
+// These errors can mean that the connection was lost. Waiting does not fix others, such as PERMISSION_DENIED.
+var transient = []codes.Code{codes.Unavailable, codes.Canceled, codes.Internal, codes.Unknown}
+
 func main() {
 	log.SetFlags(0)
-	if len(os.Args) < 3 || (os.Args[1] != "submit" && os.Args[1] != "evaluate") {
-		log.Println("Usage: client submit|evaluate TRANSACTION [ARGUMENT...]")
+	isCall := len(os.Args) >= 3 && (os.Args[1] == "submit" || os.Args[1] == "evaluate")
+	if !isCall && !slices.Equal(os.Args[1:], []string{"events"}) {
+		log.Println("Usage: client submit|evaluate TRANSACTION [ARGUMENT...]\n       client events")
 		os.Exit(2)
 	}
-	transaction, arguments := os.Args[2], os.Args[3:]
 
 	connection, err := grpc.NewClient(env("PEER_ENDPOINT"),
 		grpc.WithTransportCredentials(credentials.NewTLS(tlsConfig())),
+		// Keepalives detect a dead machine within 95 seconds. Peers close the connection if they get more than one a minute.
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 75 * time.Second, Timeout: 20 * time.Second, PermitWithoutStream: true}),
 		// gRPC accepts 4 MB by default, but a transaction can be as large as a block.
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(100<<20)),
 		grpc.WithDefaultServiceConfig(retries))
 	check(err)
 	defer connection.Close()
 	id, sign := signer()
-	gateway, err := client.Connect(id, client.WithSign(sign), client.WithClientConnection(connection))
+	gateway, err := client.Connect(id, client.WithSign(sign), client.WithClientConnection(connection),
+		client.WithEvaluateTimeout(timeout),
+		client.WithEndorseTimeout(timeout),
+		client.WithSubmitTimeout(timeout),
+		client.WithCommitStatusTimeout(timeout))
 	check(err)
 	defer gateway.Close()
 
 	network := gateway.GetNetwork(cmp.Or(os.Getenv("CHANNEL_NAME"), "mychannel"))
 	contract := network.GetContract(cmp.Or(os.Getenv("CHAINCODE_NAME"), "assets"))
-	if os.Args[1] == "submit" {
+	switch os.Args[1] {
+	case "submit":
 		// Enough organizations endorse it, and it changes the ledger.
-		answer, err := contract.SubmitTransaction(transaction, arguments...)
+		answer, err := contract.SubmitTransaction(os.Args[2], os.Args[3:]...)
 		check(err)
 		fmt.Println("committed", string(answer))
-	} else {
+	case "evaluate":
 		// One peer answers, and nothing changes.
-		answer, err := contract.EvaluateTransaction(transaction, arguments...)
+		answer, err := contract.EvaluateTransaction(os.Args[2], os.Args[3:]...)
 		check(err)
 		fmt.Println(string(answer))
+	case "events":
+		printEvents(network, contract.ChaincodeName())
+	}
+}
+
+// printEvents prints the chaincode's events until the program is stopped. After an interruption, it resumes from a checkpoint.
+func printEvents(network *client.Network, chaincode string) {
+	checkpointer, err := client.NewFileCheckpointer("checkpoint.json")
+	check(err)
+	defer checkpointer.Close()
+	for {
+		// Without a checkpoint, start at block 0. The default is the next block, which skips events if the first stream breaks.
+		request, err := network.NewChaincodeEventsRequest(chaincode, client.WithStartBlock(0), client.WithCheckpoint(checkpointer))
+		check(err)
+		// The SDK closes the channel without an error, so ask gRPC why the stream ended.
+		ended := make(chan error, 1)
+		events, err := request.Events(context.Background(), grpc.OnFinish(func(err error) { ended <- err }))
+		if err == nil {
+			for event := range events {
+				fmt.Println(event.BlockNumber, event.TransactionID, event.EventName, string(event.Payload))
+				// Save the checkpoint last: a crash then repeats this event instead of losing it.
+				check(checkpointer.CheckpointChaincodeEvent(event))
+			}
+			err = <-ended
+		}
+		if err != nil {
+			if !slices.Contains(transient, status.Code(err)) {
+				log.Fatalln(err)
+			}
+			log.Println("reconnecting:", err)
+		}
+		time.Sleep(3 * time.Second)
 	}
 }
 
