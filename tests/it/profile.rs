@@ -35,7 +35,11 @@ fn profile_lists_gateway_org_peers_and_channel_orderers() {
         "version": "1.0.0",
         "client": { "organization": "Org1", "connection": { "timeout": { "peer": { "endorser": "300" }, "orderer": "300" } } },
         "organizations": {
-            "Org1": { "mspid": "Org1MSP", "peers": ["org1-peer-gateway-svc", "peer0.org1.example.com", "peer1.org1.example.com"] },
+            "Org1": {
+                "mspid": "Org1MSP",
+                "peers": ["org1-peer-gateway-svc", "peer0.org1.example.com", "peer1.org1.example.com"],
+                "cryptoPath": "crypto-config/peerOrganizations/org1.example.com/users/{username}@org1.example.com/msp",
+            },
         },
         "channels": {
             "mychannel": {

@@ -86,15 +86,15 @@ impl Profile {
             "peers": peers,
             "orderers": endpoints.collect::<Map<_, _>>(),
         });
+        // fabric-sdk-go refuses a profile without this, and replaces `{username}` itself.
+        let users = format!("crypto-config/{}/users", slashed(&org.dir()));
+        value["organizations"][&org.short_name]["cryptoPath"] =
+            format!("{users}/{{username}}@{}/msp", org.domain).into();
         if network.has_mutual_tls
             && let Some(user) = org.users.first()
         {
             // A profile contains no private key.
-            let folder = format!(
-                "crypto-config/{}/users/{}/tls",
-                slashed(&org.dir()),
-                user.common_name
-            );
+            let folder = format!("{users}/{}/tls", user.common_name);
             let file = |name| json!({ "path": format!("{folder}/{name}") });
             value["client"]["tlsCerts"] =
                 json!({ "client": { "cert": file("client.crt"), "key": file("client.key") } });

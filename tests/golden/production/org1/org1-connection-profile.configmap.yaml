@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-6148c4acbf368c8b1474
+    checksum/manifest: sha256-e1f31ef23e078d1c2734
 data:
   connection.json: |
     {
@@ -42,6 +42,7 @@ data:
             "peer0.org1.example.com",
             "peer1.org1.example.com"
           ],
+          "cryptoPath": "crypto-config/peerOrganizations/org1.example.com/users/{username}@org1.example.com/msp",
           "certificateAuthorities": [
             "org1-ca"
           ]
@@ -144,6 +145,7 @@ data:
           - org1-peer-gateway-svc
           - peer0.org1.example.com
           - peer1.org1.example.com
+        cryptoPath: crypto-config/peerOrganizations/org1.example.com/users/{username}@org1.example.com/msp
         certificateAuthorities:
           - org1-ca
     channels:

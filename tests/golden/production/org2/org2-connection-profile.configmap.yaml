@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-25d18682f90c215a0da3
+    checksum/manifest: sha256-658620b54470e5fdb385
 data:
   connection.json: |
     {
@@ -42,6 +42,7 @@ data:
             "peer0.org2.example.com",
             "peer1.org2.example.com"
           ],
+          "cryptoPath": "crypto-config/peerOrganizations/org2.example.com/users/{username}@org2.example.com/msp",
           "certificateAuthorities": [
             "org2-ca"
           ]
@@ -144,6 +145,7 @@ data:
           - org2-peer-gateway-svc
           - peer0.org2.example.com
           - peer1.org2.example.com
+        cryptoPath: crypto-config/peerOrganizations/org2.example.com/users/{username}@org2.example.com/msp
         certificateAuthorities:
           - org2-ca
     channels:
