@@ -52,6 +52,14 @@ fn system_channel_gets_a_block_and_other_channels_get_transactions() {
 }
 
 #[test]
+fn naming_a_channel_keeps_the_only_system_channel() {
+    let project = Project::other_sample("solo");
+    project.write("network.yaml", "network: {channels: [{name: mychannel}]}");
+    project.ok("render");
+    assert!(project.join("channel-artifacts/genesis.block").exists());
+}
+
+#[test]
 fn any_profile_works_without_network_yaml() {
     let project = Project::fixture("raft-two-orgs");
     for (command, profile, file) in [

@@ -133,7 +133,11 @@ impl Reader<'_> {
             "cannot create the channel `{name}` from the profile `{profile_name}`: it has \
              {sections}"
         );
-        let help = format!("add to the profile: {}", remedies.join(" and "));
+        let mut help = format!("add to the profile: {}", remedies.join(" and "));
+        if needs_block && wanted.created_by == CreatedBy::Transaction {
+            help += "; or, for a system channel, name a profile with `Consortiums` in \
+                     network.yaml: `network: {genesisProfile: NAME}`";
+        }
         let places = [&profile.place, place];
         self.cx
             .report_at_both(Code::UnusableProfile, places, message, help);

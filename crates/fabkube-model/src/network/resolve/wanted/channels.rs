@@ -141,6 +141,11 @@ fn is_created_channel(profile: &Profile) -> bool {
     profile.application.is_some() && has_consortium(profile)
 }
 
+/// Whether only a system channel can create it.
+pub(super) fn needs_system_channel(profile: &Profile) -> bool {
+    created_by(profile, None) == CreatedBy::Transaction
+}
+
 /// How the channel of a profile is created. With a system channel, all others are created by
 /// transactions.
 fn created_by(profile: &Profile, system: Option<&SystemChannel<'_>>) -> CreatedBy {

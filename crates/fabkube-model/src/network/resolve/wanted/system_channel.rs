@@ -2,7 +2,8 @@
 
 use super::Wanted;
 use super::channels::{
-    bad_name, is_standalone_channel, is_system_channel, orderer_type, unknown_profile,
+    bad_name, is_standalone_channel, is_system_channel, needs_system_channel, orderer_type,
+    unknown_profile,
 };
 use crate::diag::{Code, Problems};
 use crate::input::Inputs;
@@ -32,27 +33,36 @@ pub(super) fn system_channel<'a>(
         .as_ref()
         .map(|network| &network.content.network);
     let name = section.and_then(|section| section.system_channel_id.as_ref());
-    if let Some(section) = section {
-        if let Some(profile) = &section.genesis_profile {
-            return Some(SystemChannel { profile, name });
-        }
-        if !section.channels.is_empty() {
-            return None;
-        }
+    if let Some(profile) = section.and_then(|section| section.genesis_profile.as_ref()) {
+        return Some(SystemChannel { profile, name });
     }
     let profiles = &inputs.configtx.as_ref()?.content.profiles;
-    if profiles
-        .iter()
-        .any(|(_, profile)| is_standalone_channel(profile))
-    {
-        return None;
-    }
     let candidates: Vec<&(Spanned<String>, Spanned<Profile>)> = profiles
         .iter()
         .filter(|(_, profile)| is_system_channel(profile))
         .collect();
-    let (first, first_profile) = candidates.first()?;
     let orderers = count_orderers(&inputs.crypto_config);
+    let is_needed = match section.map_or(&[][..], |section| &section.channels) {
+        [] => !profiles
+            .iter()
+            .any(|(_, profile)| is_standalone_channel(profile)),
+        // Without orderers, the system channel belongs to another company. `--profile` asks for
+        // only one channel.
+        listed => {
+            candidates.len() == 1
+                && orderers > 0
+                && listed.iter().all(|entry| {
+                    let profile = profiles.get(entry.profile.as_ref().unwrap_or(&entry.name));
+                    entry.place.line().is_some()
+                        && profile.is_some_and(|profile| needs_system_channel(profile))
+                })
+        }
+    };
+    if !is_needed {
+        return None;
+    }
+
+    let (first, first_profile) = candidates.first()?;
     let replacement = if orderers > 1 && orderer_type(first_profile) == Some("solo") {
         candidates
             .iter()
