@@ -46,6 +46,9 @@ set_up() {
   for_each_channel set_up_channel
   for_each_org '.orgs | keys[]' install_packages
   for_each_channel await_blocks
+  if holds .lacks_package; then
+    stop "the channels are set up, but a chaincode could not be packed: \`fabkube check\` says why"
+  fi
   for_each_channel for_each_chaincode set_up_chaincode
 }
 

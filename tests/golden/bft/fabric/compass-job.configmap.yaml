@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: compass
     fabkube/job: compass
 data:
-  current: compass-job-6cf1e1fd01
+  current: compass-job-c6f54d4e40

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: contracts
     fabkube/job: contracts
 data:
-  current: contracts-job-bae55edc16
+  current: contracts-job-2849320ea1

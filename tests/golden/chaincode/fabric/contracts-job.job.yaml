@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-bae55edc16
+  name: contracts-job-2849320ea1
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "0bb06e1544c8ccc40fd1147821b58e24e23203d4894cba8019af39bc4126879d"
+            - "c9f603e9fa96b05f456435d90a743a5a1b2369e12cb6a6b0a6ef025b4a2f11d2"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "5106a15b1302a59a03796586b98023f43856bd1d1bb1ec4c0d31183986bfc940"
+              value: "f006c77b6906c4a438ae8ebcff06fe0c7a44836f8269a8d087d195cd11d15987"
           resources:
             requests:
               cpu: 50m

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: workshop
     fabkube/job: workshop
 data:
-  current: workshop-job-3854d30171
+  current: workshop-job-d0f596aea4

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-d44eaf918d
+  name: jobs-job-00ba982853
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "0bb06e1544c8ccc40fd1147821b58e24e23203d4894cba8019af39bc4126879d"
+            - "c9f603e9fa96b05f456435d90a743a5a1b2369e12cb6a6b0a6ef025b4a2f11d2"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "14f3d1c57bdc68b23b9f6336b06e14d0f7baab012448cf6e2e33e97eacd82ad5"
+              value: "c0d267ee9c0ea095703e48f82b84ac2251bf2eed2e90352c07a3d2f13f697af1"
           resources:
             requests:
               cpu: 50m

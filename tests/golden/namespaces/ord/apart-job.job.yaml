@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-f712ed15e3
+  name: apart-job-4d138c64d8
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "0bb06e1544c8ccc40fd1147821b58e24e23203d4894cba8019af39bc4126879d"
+            - "c9f603e9fa96b05f456435d90a743a5a1b2369e12cb6a6b0a6ef025b4a2f11d2"
           env:
             - name: NAMESPACE
               value: ord
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "d0814a289aa8da7e8bd4a054ed43db5373d89085baa6c4cdf2d7e79574d6284c"
+              value: "6d17d389e9a6395b386a4fcba7698ec3a2401117c6ec1c25edd6e3e98a68ed29"
           resources:
             requests:
               cpu: 50m

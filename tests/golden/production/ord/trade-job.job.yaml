@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-0c1d167659
+  name: trade-job-5f43c9fd79
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -82,7 +82,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "0bb06e1544c8ccc40fd1147821b58e24e23203d4894cba8019af39bc4126879d"
+            - "c9f603e9fa96b05f456435d90a743a5a1b2369e12cb6a6b0a6ef025b4a2f11d2"
           env:
             - name: NAMESPACE
               value: ord
@@ -94,7 +94,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "c930c7254cc133125a8d99f2445cedbf67ff5f1a5b82ffa440f4b9d1bd893af3"
+              value: "f58898908c2a767d15b205124178a8c2e5a59f4f0c06147e99977dcade1cb0dc"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-c4abcf4289
+  name: trade-job-6234db2450
   namespace: org2
   labels:
     app.kubernetes.io/component: flow
@@ -82,7 +82,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "0bb06e1544c8ccc40fd1147821b58e24e23203d4894cba8019af39bc4126879d"
+            - "c9f603e9fa96b05f456435d90a743a5a1b2369e12cb6a6b0a6ef025b4a2f11d2"
           env:
             - name: NAMESPACE
               value: org2
@@ -94,7 +94,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "5e79595884817005ca0c7bc394f531b3c63b06ea128c1bf3b7231805f6df78fd"
+              value: "cdfdfa93f75360050003770c6fd3e175b9b651b67eda6ec49ce24b4e599acda2"
           resources:
             requests:
               cpu: 50m

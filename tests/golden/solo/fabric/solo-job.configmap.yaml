@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: solo
     fabkube/job: solo
 data:
-  current: solo-job-88b259fdc3
+  current: solo-job-231cfa3256

@@ -19,6 +19,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) struct Document<'a> {
     /// Why the Job fails at once.
     obstacle: Option<String>,
+    /// Whether a chaincode could not be packed. The Job then fails once the channels are set up.
+    lacks_package: bool,
     cluster_domain: &'a str,
     /// Those with nodes.
     namespaces: Vec<&'a str>,
@@ -105,7 +107,8 @@ impl<'a> Document<'a> {
         let namespaces = network.org_namespaces();
         let orgs = job.admins.iter().map(|org| network.org(*org));
         Self {
-            obstacle: obstacle(generated, content),
+            obstacle: obstacle(generated),
+            lacks_package: content.packing_problems.has_errors(),
             cluster_domain: &network.cluster_domain,
             leases: [namespaces.first().copied().unwrap_or(namespace), namespace].into(),
             namespaces,
@@ -130,10 +133,7 @@ impl<'a> Document<'a> {
     }
 }
 
-fn obstacle(generated: &Generated, content: &BundleContent) -> Option<String> {
-    if content.packing_problems.has_errors() {
-        return Some("a chaincode could not be packed: `fabkube check` says why".to_owned());
-    }
+fn obstacle(generated: &Generated) -> Option<String> {
     let org = generated.stores.old_lock.replacing.keys().next()?;
     Some(format!(
         "a CA of {org} is being replaced: run `fabkube apply`"

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-4fc7259d5d
+  name: mill-job-5cea51d9d4
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "0bb06e1544c8ccc40fd1147821b58e24e23203d4894cba8019af39bc4126879d"
+            - "c9f603e9fa96b05f456435d90a743a5a1b2369e12cb6a6b0a6ef025b4a2f11d2"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "1e8fe56df6a805a7a7f644aa1346b89a27dcbbfa268b43fff32b60904f9395e4"
+              value: "1d187827907f3767af3b667d1b9156b356abfdb10ec5b5946bd28f5bb7cb90ea"
           resources:
             requests:
               cpu: 50m
