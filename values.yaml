@@ -362,11 +362,13 @@ chaincode:
   # `dind`: peers build and start them in a privileged Docker container. `docker-socket`: the same with the Docker of the peers' machines,
   # which most clusters do not have. `none`: peers run no chaincodes. Empty: `ccaas` from Fabric 2.4.1 on, `dind` before.
   runtime: ""
-  # Where `fabkube apply` pushes the images that it builds from a chaincode's `path`: `registry.example.com/team`. Empty: it loads them
+  # Where fabkube pushes the images that it builds from a chaincode's `path`: `registry.example.com/team`. Empty: it loads them
   # into kind, k3d or minikube.
   registry: ""
   # The platform of these images, such as `linux/amd64`. Empty: that of the machine that builds them.
   platform: ""
+  # Build arguments of these images, such as a package proxy: `{GOPROXY: https://proxy.example.com}`. They are public, and change the tag.
+  buildArgs: {}
   # For `ccaas`: `org` (one server per chaincode for all peers of an org) or `peer` (one for each peer).
   servers: org
   # TLS between peers and chaincode servers.

@@ -16,7 +16,7 @@ use zeroize::Zeroizing;
 /// Whether a line of YAML or a value of `--set` seems to have a password, by the name of its key.
 pub fn may_hold_password(text: &str) -> bool {
     let text = text.to_lowercase();
-    ["password", "secret", "accountkey", "extraenv"]
+    ["password", "secret", "accountkey", "extraenv", "buildargs"]
         .iter()
         .any(|name| text.contains(name))
 }

@@ -22,10 +22,12 @@ impl Args {
             project.quietly(|problems| pipeline::network(&project.project(None), problems))?;
         let selected = self.cluster.select(&network);
         project.reporter.set_context(selected.as_deref());
-        let are_pushed = network
-            .built_servers()
-            .filter_map(|server| server.build.as_ref())
-            .all(|build| build.is_pushed);
+        let mut warnings = project.problems();
+        warnings.extend(network.source_warnings());
+        let result = warnings.stop_on_errors();
+        project.reporter.reported(&mut warnings, result)?;
+
+        let are_pushed = network.builds().all(|build| build.is_pushed);
         let context = match kubeconfig::context(selected.as_deref()) {
             Ok(context) => context,
             Err(_) if are_pushed => String::new(),
@@ -62,9 +64,18 @@ pub(crate) fn images<'a>(
 
     let builder = Builder::find().map_err(explained)?;
     for (image, (server, build)) in &builds {
-        let dir = build.sources.context.dir.path("".as_ref());
-        let dir = dir.display();
-        report::line(format!("building `{dir}` as `{image}`"));
+        let files = &build.sources.context;
+        let dir = files.dir.path("".as_ref());
+        report::line(format!("building `{}` as `{image}`", dir.display()));
+        if let Some(name) = files.ignored_lock_file {
+            let file = files.dir.path(name.as_ref());
+            report::error(format!(
+                "warning: `{}` is ignored, so the build must choose the versions of dependencies \
+                 without it\n  help: to get the same versions everywhere, remove `{name}` from \
+                 your ignore files, and commit it",
+                file.display()
+            ));
+        }
         let spinner = progress::spinner().with_message("the first build can take a few minutes");
         let provided = builder.provide(server, build, context);
         spinner.finish_and_clear();

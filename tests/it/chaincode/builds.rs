@@ -24,7 +24,9 @@ fn image(project: &Project) -> String {
 fn build(project: &Project, context: &str, docker: &str) -> String {
     let bin = project.join("bin");
     std::fs::create_dir_all(&bin).unwrap();
-    let log = r#"echo "${0##*/} $*" >> calls; [ "$1" != build ] || /bin/ls -A "$4" >> calls"#;
+    let log = r#"echo "${0##*/} $*" >> calls
+        for dir; do :; done
+        [ "$1" != build ] || { /bin/ls -A "$dir" >> calls; /bin/cat "$dir/Dockerfile" > recipe; }"#;
     write_program(&bin.join("docker"), &format!("#!/bin/sh\n{log}\n{docker}"));
     write_program(&bin.join("kind"), &format!("#!/bin/sh\n{log}"));
     project.write("calls", "");
@@ -152,4 +154,157 @@ fn init_writes_the_path_relative_to_the_project() {
     folder.ok(args);
     let manifests = folder.stdout("render -C net/dev");
     assert!(manifests.contains("example.com/a/assets:") && manifests.contains("namespace: shop"));
+}
+
+/// The Dockerfile that the builder gets.
+fn recipe(project: &Project) -> String {
+    let ran = build(project, "kind-dev", "");
+    assert!(ran.starts_with('0'), "{ran}");
+    project.read("recipe")
+}
+
+fn node_project(manifest: &str) -> Project {
+    let project = project();
+    project.replace("network.yaml", "path: code", "path: node");
+    project.write("node/package.json", manifest);
+    project
+}
+
+#[test]
+fn base_images_come_from_the_registry_and_are_listed() {
+    let project = project();
+    let public = image(&project);
+    project.write("values.yaml", "image: {registry: mirror.example.com/hub}");
+    let base = "mirror.example.com/hub/library/golang:";
+    assert_contains!(project.stdout("images"), base);
+    let recipe = recipe(&project);
+    assert_contains!(recipe, &format!("FROM {base}"));
+    assert_lacks!(recipe, "docker.io");
+    assert_eq!(image(&project), public);
+}
+
+#[test]
+fn build_arguments_reach_the_build_and_change_the_tag() {
+    let project = project();
+    let mut images = vec![image(&project)];
+    for proxy in ["https://a.example.com", "https://b.example.com"] {
+        let values = format!("chaincode: {{buildArgs: {{GOPROXY: {proxy}}}}}");
+        project.write("values.yaml", &values);
+        assert!(!images.contains(&image(&project)));
+        images.push(image(&project));
+        let ran = build(&project, "kind-dev", "");
+        assert_contains!(ran, &format!("--build-arg GOPROXY={proxy}"));
+    }
+    assert_contains!(project.read("recipe"), "AS build\nARG GOPROXY\n");
+}
+
+#[test]
+fn build_arguments_with_credentials_are_refused_without_being_shown() {
+    let project = project();
+    for argument in [
+        "GOPROXY=https://ada:hunter2@a.example.com",
+        "NPM_TOKEN=hunter2",
+    ] {
+        let refusal = project.refusal(&format!("render --set chaincode.buildArgs.{argument}"));
+        assert_contains!(refusal, "build arguments are public");
+        assert_lacks!(refusal, "hunter2");
+    }
+}
+
+#[test]
+fn go_resolves_versions_only_if_git_ignores_go_sum() {
+    let project = project();
+    assert_lacks!(recipe(&project), "-mod=mod");
+    project.write("code/go.sum", "");
+    assert_lacks!(recipe(&project), "-mod=mod");
+
+    project.write(".gitignore", "go.sum\n");
+    let ran = build(&project, "kind-dev", "");
+    assert_contains!(ran, "`code/go.sum` is ignored");
+    assert_lacks!(ran, "\ngo.sum\n");
+    assert_contains!(project.read("recipe"), "-mod=mod");
+
+    let of_author = image(&project);
+    std::fs::remove_file(project.join("code/go.sum")).unwrap();
+    assert_eq!(image(&project), of_author);
+}
+
+#[test]
+fn npm_keeps_the_versions_of_a_lock_file() {
+    let project = node_project(r#"{"dependencies": {"fabric-contract-api": "^2.5"}}"#);
+    project.write("node/package-lock.json", "{}");
+    assert_contains!(recipe(&project), "npm ci");
+
+    project.write(".gitignore", "package-lock.json\n");
+    assert_contains!(
+        build(&project, "kind-dev", ""),
+        "package-lock.json` is ignored"
+    );
+    assert_contains!(project.read("recipe"), "npm install");
+}
+
+#[test]
+fn node_chaincode_without_the_contract_api_starts_itself() {
+    let project = node_project(r#"{"dependencies": {"fabric-shim": "^2.5"}}"#);
+    assert_contains!(recipe(&project), r#"ENTRYPOINT ["npm", "start""#);
+}
+
+#[test]
+fn chaincode_without_a_server_gets_a_warning_before_its_build() {
+    let project = project();
+    project.write("code/vendor/shim/shim.go", "return ChaincodeServer{}");
+    project.write(
+        "code/main.go",
+        "package main\nfunc main() { shim.Start(c) }",
+    );
+    let ran = build(&project, "kind-dev", "");
+    assert!(ran.starts_with("0 warning[FK0833]"), "{ran}");
+    assert_contains!(ran, "code/main.go:2");
+
+    project.write("code/server.go", "server := shim.ChaincodeServer{}");
+    assert_lacks!(build(&project, "kind-dev", ""), "FK0833");
+}
+
+#[test]
+fn libraries_that_are_too_old_for_a_server_get_a_warning() {
+    let gradle = "implementation 'org.hyperledger.fabric-chaincode-java:fabric-chaincode-shim:@'";
+    let go = "require github.com/hyperledger/fabric-contract-api-go v@";
+    for (file, text, old, new) in [
+        ("go.mod", go, "1.1.1", "1.2.0"),
+        (
+            "package.json",
+            r#"{"fabric-shim": "@"}"#,
+            "^1.4.6",
+            "^2.0.0",
+        ),
+        ("package.json", r#"{"fabric-shim": "@"}"#, "~2.1.0", "2.2.0"),
+        ("build.gradle", gradle, "2.4.0", "2.+"),
+    ] {
+        let project = project();
+        project.replace("network.yaml", "path: code", "path: other");
+        let check = |version| {
+            project.write(&format!("other/{file}"), &text.replace('@', version));
+            project.stdout("check")
+        };
+        assert_contains!(check(old), "Fabric's library is too old");
+        assert_lacks!(check(new), "FK0833");
+    }
+}
+
+#[test]
+fn dockerfile_with_another_port_gets_a_warning() {
+    let project = project();
+    for (port, warnings) in [("7052", 1), ("9999", 0), ("${CC_SERVER_PORT}", 0)] {
+        project.write("code/Dockerfile", &format!("FROM scratch\nEXPOSE {port}"));
+        assert_count!(project.stdout("check"), "warning[FK0833]", warnings);
+    }
+}
+
+#[test]
+fn index_for_leveldb_can_be_removed_without_the_sources() {
+    let project = project();
+    project.write("values.yaml", "peer: {stateDatabase: leveldb}");
+    let index = "code/META-INF/statedb/couchdb/indexes/owner.json";
+    project.write(index, r#"{"index": {"fields": ["owner"]}}"#);
+    assert_contains!(project.stdout("check"), "remove `code/META-INF`");
 }

@@ -272,8 +272,21 @@ fn check_warns_about_missing_sources() {
         check(),
         "warning[FK0806]: the chaincode's folder `chaincode/basic` does not exist"
     );
+    let stream = project.stdout("render -f own.yaml");
+    assert_contains!(stream, r#""lacks_package":true"#);
+    assert_lacks!(stream, r#""obstacle": ""#);
+
     project.write("chaincode/basic/go.mod", "module example.com/basic\n");
     assert!(!check().contains("FK0806"));
+}
+
+#[test]
+fn sources_are_found_beside_the_project_as_in_pivt() {
+    let folder = Project::other_sample("docker");
+    folder.ok("init net --peers 1 --orderers 1");
+    folder.append("net/network.yaml", "  chaincodes: [{name: store}]\n");
+    let packed = "chaincode package store -C net -o store.tgz --set chaincode.runtime=dind";
+    assert_contains!(folder.stdout(packed), "store_1.0:");
 }
 
 #[test]

@@ -124,8 +124,8 @@ fn a_chaincode_can_contain_test_keys_but_no_keys_of_the_network() {
     let project = with_chaincode("version: '1'");
     project.write("cc/testdata/key.pem", &read(&root().join(other)));
     let printed = refused(&project, "check", "FK0822");
-    let remedy = printed.split('`').find(|text| text.starts_with("testKeys"));
-    project.replace("network.yaml", "version: '1'", remedy.unwrap());
+    assert_contains!(printed, "write `testdata/key.pem` in `cc/.dockerignore`");
+    project.replace("network.yaml", "version: '1'", "testKeys: [testdata]");
     project.ok("check");
     let packed = "render --secrets redact --set chaincode.runtime=dind";
     for option in ["--set jobs.enabled=true", "--set operator.enabled=true"] {

@@ -1,6 +1,6 @@
 //! Builds the image of a chaincode with the user's tools, and brings it to the cluster.
 
-use fabkube_model::fs::NamedPath;
+use fabkube_model::fs::{self, Mode, NamedPath};
 use fabkube_model::input::sources;
 use fabkube_model::network::addresses::port;
 use fabkube_model::network::{Build, ChaincodeServer};
@@ -35,6 +35,12 @@ pub enum Error {
     Start { program: String, source: io::Error },
     #[error("cannot use a temporary folder: {0}")]
     Scratch(#[from] io::Error),
+}
+
+impl From<fs::Error> for Error {
+    fn from(error: fs::Error) -> Self {
+        Self::Scratch(io::Error::other(error))
+    }
 }
 
 impl Error {
@@ -181,20 +187,24 @@ impl Builder {
         if let Err(error) = build.sources.copy_to(copy) {
             return Err(Error::Sources { dir, error }.into());
         }
+        let dockerfile = NamedPath::without_project(copy.join(sources::DOCKERFILE));
+        if let Some(text) = build.dockerfile() {
+            fs::named::write(&dockerfile, text.as_bytes(), Mode::Public).map_err(Error::from)?;
+        }
+
         let mut command = Command::new(self.program);
         command.args(["build", "--tag", image]);
         if let Some(platform) = &build.platform {
             command.args(["--platform", platform]);
         }
+        let mut arguments = build.arguments.clone();
         // The Dockerfiles of fabric-samples need this argument.
-        let dockerfile = NamedPath::without_project(copy.join(sources::DOCKERFILE));
-        let text = fabkube_model::fs::named::read(&dockerfile);
-        let text = text.ok().flatten().unwrap_or_default();
-        if String::from_utf8_lossy(&text).contains("CC_SERVER_PORT") {
-            command.args([
-                "--build-arg",
-                &format!("CC_SERVER_PORT={}", port::CHAINCODE),
-            ]);
+        let text = fs::named::read(&dockerfile).map_err(Error::from)?;
+        if String::from_utf8_lossy(&text.unwrap_or_default()).contains("CC_SERVER_PORT") {
+            arguments.insert("CC_SERVER_PORT".into(), port::CHAINCODE.to_string());
+        }
+        for (name, value) in arguments {
+            command.args(["--build-arg", &format!("{name}={value}")]);
         }
         // Unlike the others, Buildah caches nothing by default.
         if self.program == "buildah" {

@@ -62,6 +62,7 @@ pub(crate) fn pack(
             let Some(source) = source else {
                 return Ok(None);
             };
+            source::index::check_folders(chaincode, path, &source.files, problems);
             for (path, bytes) in &source.files {
                 code.add(path, bytes)?;
             }
@@ -79,7 +80,9 @@ pub(crate) fn pack(
         }
     };
     if let Some(dir) = install.content.indexes() {
-        for (path, bytes) in &source::indexes(dir, problems)? {
+        let indexes = source::indexes(dir, problems)?;
+        source::index::check_folders(chaincode, dir, &indexes, problems);
+        for (path, bytes) in &indexes {
             code.add(path, bytes)?;
         }
     }

@@ -63,6 +63,10 @@ impl Desired {
                     backup::Store::Claim { name } => Some(name.clone()),
                     _ => None,
                 },
+                built_images: network
+                    .built_servers()
+                    .map(|server| server.image.reference.clone())
+                    .collect(),
                 jobs_run_loop: network.agents.has_jobs && network.agents.image.is_some(),
                 jobs: BTreeSet::new(),
             },

@@ -72,6 +72,8 @@ pub struct Local {
     pub job_secrets: BTreeSet<Key>,
     /// The name of the claim that stores backups.
     pub backup_claim: Option<String>,
+    /// The images that `chaincode build` provides.
+    pub built_images: BTreeSet<String>,
     /// Whether Jobs run the loop, and so keep a record in each namespace.
     pub jobs_run_loop: bool,
     /// The names of the Jobs that carry out these files. Only `status --wait` needs them.

@@ -40,13 +40,14 @@ pub fn build(
     for channel in &network.channels {
         problems.extend(build.faults[&channel.name].problems.iter().cloned());
     }
-    // Nodes can be rendered without the sources of chaincodes.
+    // Nodes and channels can be deployed without the sources of chaincodes.
     for problem in build.content.packing_problems.iter() {
         problems.push(Problem {
             severity: problem.severity.max(Severity::Warning),
             ..problem.clone()
         });
     }
+    problems.extend(network.source_warnings());
     ignored::warn_of_ignored(options.project, network, templates, problems)?;
     crypto::warn_of_keys_counted_twice(network, &stores.keys, problems)?;
     crypto::note_orphans(network, &stores.keys, problems)?;

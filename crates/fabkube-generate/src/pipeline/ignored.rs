@@ -20,8 +20,6 @@ pub fn warn_of_ignored(
 ) -> Result<(), Stop> {
     problems.retain(|problem| problem.code != Code::MissingInClone);
     let dir = Dir::named(&project.named(&project.dir))?;
-    let builds = network.built_servers().flat_map(|server| &server.build);
-    problems.extend(builds.filter_map(|build| build.sources.warning.clone()));
     let mut ignored = ignored_files(&dir, project, network, templates).unwrap_or_else(|error| {
         problems.push(error.into());
         Vec::new()
@@ -99,8 +97,7 @@ fn input_files(project: &Project, network: &Network, templates: &Templates) -> B
         .collect();
     files.extend(project.values_files());
     files.insert(project.network_file());
-    let builds = network.built_servers().flat_map(|server| &server.build);
-    for marker in builds.map(|build| build.sources.context.marker()) {
+    for marker in network.builds().map(|build| build.sources.context.marker()) {
         files.extend([marker.with_file_name(sources::DOCKERIGNORE), marker]);
     }
     for template in templates.iter() {

@@ -63,6 +63,9 @@ pub fn images(
             images.insert(format!("{image}@{digest}"));
         }
     }
+    for build in network.builds() {
+        images.extend(build.base_images());
+    }
     images.extend(network.agents.image.map(|image| image.reference));
     Ok(images)
 }

@@ -207,6 +207,9 @@ const LOG_DEADLINE: Duration = Duration::from_secs(3);
 /// Enough for a panic with its stack traces.
 const LAST_LINES: Option<i64> = Some(100);
 
+/// How Go, Node and Java begin the line with the cause of a crash, which a stack trace follows.
+const BEFORE_TRACES: [&str; 3] = ["panic: ", "Error: ", "Exception in thread "];
+
 /// Enough for a fatal error, which has the traces of all goroutines.
 const TRACE_LINES: i64 = 1000;
 
@@ -220,8 +223,9 @@ impl Cluster {
     /// The first line of a Go panic, or else the last lines.
     pub(super) async fn last_words(&self, pod: &Key, container: &str) -> Vec<String> {
         let mut lines = self.log(pod, container, LAST_LINES).await;
-        match lines.iter().find(|line| line.starts_with("panic: ")) {
-            Some(panic) => vec![panic.clone()],
+        let is_cause = |line: &&String| BEFORE_TRACES.iter().any(|start| line.starts_with(start));
+        match lines.iter().find(is_cause) {
+            Some(cause) => vec![cause.clone()],
             None => lines.split_off(lines.len().saturating_sub(3)),
         }
     }

@@ -307,6 +307,7 @@ codes! {
     FK0830 Warning CollectionLacksPeers
     FK0831 Warning NoMemberOnlyRead
     FK0832 Warning InvalidIndex
+    FK0833 Warning NoChaincodeServer
 
     // Several companies, and running networks.
     FK0903 Warning RenamedVolumes

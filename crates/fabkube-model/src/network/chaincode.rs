@@ -3,9 +3,10 @@
 use super::{Channel, EnvVar, OrgId, Policy, Workload, workload::embeds};
 use crate::diag::Place;
 use crate::input::choices::Language;
-use crate::input::sources::{Folder, Sources};
+use crate::input::sources::{Dockerfile, Folder, Sources};
 use crate::yaml::{Spanned, Value};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// A chaincode in one version.
@@ -213,6 +214,30 @@ pub struct Build {
     pub platform: Option<String>,
     /// Whether the image goes to a registry. Otherwise, it is loaded into a local cluster.
     pub is_pushed: bool,
+    /// The builder's `--build-arg`s. They are public.
+    pub arguments: BTreeMap<String, String>,
+    /// `image.registry` with a final slash, or empty.
+    pub base_prefix: String,
+}
+
+impl Build {
+    /// The registry in the names of images that are not pushed. Clusters cannot pull from it by
+    /// mistake.
+    pub const LOCAL_REGISTRY: &str = "localhost";
+
+    /// The images that the standard Dockerfile starts from; none if the folder has its own.
+    pub fn base_images(&self) -> impl Iterator<Item = String> {
+        let dockerfile = self.sources.dockerfile.iter();
+        dockerfile
+            .flat_map(Dockerfile::base_images)
+            .map(|image| format!("{}{image}", self.base_prefix))
+    }
+
+    /// The text of the standard Dockerfile; `None` if the folder has its own.
+    pub fn dockerfile(&self) -> Option<String> {
+        let dockerfile = self.sources.dockerfile.as_ref()?;
+        Some(dockerfile.text(&self.base_prefix, self.arguments.keys()))
+    }
 }
 
 embeds!(ChaincodeServer, workload: Workload);

@@ -101,7 +101,7 @@ pub(crate) use state_database::{CouchDb, ExternalCouchDb};
 pub(crate) use workload::PodTemplate;
 pub use workload::Workload;
 
-use crate::diag::{Code, Place, Problems, Stop};
+use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::words::names_or;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -229,6 +229,17 @@ impl Network {
             .iter()
             .flat_map(|org| &org.chaincodes)
             .filter(|server| server.build.is_some())
+    }
+
+    /// How fabkube builds the image of each of these servers.
+    pub fn builds(&self) -> impl Iterator<Item = &Build> {
+        self.built_servers().flat_map(|server| &server.build)
+    }
+
+    /// The warnings about the sources of these builds.
+    pub fn source_warnings(&self) -> impl Iterator<Item = Problem> {
+        self.builds()
+            .flat_map(|build| build.sources.warnings.clone())
     }
 
     /// The MSP IDs of its orgs and of all members of its channels, with repetitions.

@@ -45,8 +45,15 @@ fn a_clone_has_the_same_image_and_package_with_git() {
         clone(&project).ok(&format!("{render} --check"));
 
         git(&project, "add -f cc/.env");
-        assert_contains!(project.stderr(&render), "`!.env`");
-        project.write("cc/.dockerignore", "!.env\n");
+        let warning = project.stderr(&render);
+        assert_contains!(warning, "help: run `git rm --cached FILE`");
+        git(&project, "rm --cached cc/.env");
+
+        project.write(".gitignore", ".env\nlib\n");
+        project.write("cc/lib/index.js", "");
+        git(&project, "add -f cc/lib");
+        assert_contains!(project.stderr(&render), "`!lib` and then `lib/**/.*`");
+        project.write("cc/.dockerignore", "!lib\nlib/**/.*\n");
         assert_lacks!(project.stderr(&render), "FK1076");
     }
 }

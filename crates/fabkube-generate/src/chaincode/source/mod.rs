@@ -2,7 +2,7 @@
 //! Unlike that, it leaves out ignored files, because our packages are part of the manifests.
 
 mod go_module;
-mod index;
+pub(super) mod index;
 
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{Dir, is_in_key_tree, slashed};

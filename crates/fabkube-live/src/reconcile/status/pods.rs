@@ -4,6 +4,7 @@ use super::{Cause, Diagnosis, Finding};
 use crate::reconcile::observed::{Pod, PodState};
 use fabkube_generate::desired::Key;
 use fabkube_model::advice::Advice;
+use fabkube_model::network::Build;
 use fabkube_model::{advice, command};
 use std::collections::BTreeMap;
 
@@ -29,6 +30,9 @@ const OTHER_PLATFORM: &[&str] = &[
     "no match for platform",
     "no matching manifest",
 ];
+
+/// How Fabric's libraries end if a chaincode looks for a peer that has started it.
+const NO_SERVER: &[&str] = &["peer.address"];
 
 /// How Go and Erlang report a full volume.
 const FULL_DISK: &[&str] = &["no space left", "disk quota exceeded", "enospc"];
@@ -97,6 +101,21 @@ impl Diagnosis<'_> {
                         .finding(message, help)
                         .with_details(&pod.details),
                 );
+            }
+            // Old libraries for Node end silently.
+            PodState::Crashing {
+                container,
+                exit_code,
+            } if container == "chaincode" && (*exit_code == 0 || pod.mentions(NO_SERVER)) => {
+                let help = advice!(
+                    "change it as {} shows, and run {}",
+                    command::fabkube("explain FK0833"),
+                    deploy
+                );
+                Cause::Crashing.finding("the chaincode starts no server", help)
+            }
+            PodState::NoImage { image } if self.desired.local.built_images.contains(image) => {
+                Self::not_built(pod, image)
             }
             PodState::NoImage { image } => Self::no_image(pod, image),
             PodState::Crashing {
@@ -186,6 +205,24 @@ impl Diagnosis<'_> {
             command::apply()
         );
         Cause::UnboundClaim.finding("the pod has no volume yet", help)
+    }
+
+    fn not_built(pod: &Pod, image: &str) -> Finding {
+        let build = command::on_cluster("chaincode build");
+        // No registry has such an image, so the reason of the failed pull does not matter.
+        if image.starts_with(&format!("{}/", Build::LOCAL_REGISTRY)) {
+            let message = format!("the image `{image}` has not been built for this cluster");
+            return Cause::NoImage.finding(message, advice!("run {}", build));
+        }
+        let help = advice!(
+            "run {}, and allow Kubernetes five minutes for its next pull; if the registry needs a \
+             password, set `image.pullSecrets` in values.yaml",
+            build
+        );
+        Finding {
+            help,
+            ..Self::no_image(pod, image)
+        }
     }
 
     fn no_image(pod: &Pod, image: &str) -> Finding {

@@ -6,6 +6,7 @@ use super::{DOCKERIGNORE, Folder};
 use crate::diag::{Code, Place, Problem, Stop};
 use crate::fs::gitignore::GitRules;
 use crate::fs::{self, Dir, Reason, Refusal};
+use crate::guard;
 use crate::words::count;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -75,7 +76,7 @@ impl Filter {
             return Ok(());
         }
         let message = format!("`{}` leads to an ignored file", shown.display());
-        let help = "remove the link; if the file may be published, replace the link with a copy";
+        let help = "remove the link, or add it to the chaincode's `.dockerignore`";
         let problem = Problem::new(Code::UnsafePath, message).at(&Place::file(&shown));
         Err(problem.help(help).into())
     }
@@ -91,25 +92,54 @@ impl Filter {
             Err(error) => return Some(error.into()),
         };
         files.retain(|file| file.ancestors().any(|path| self.ignored.contains(path)));
-        let first = files
-            .first()?
-            .ancestors()
-            .find(|path| self.ignored.contains(*path))?;
+        if files.is_empty() {
+            return None;
+        }
         let message = format!(
             "a `.gitignore` keeps {} out of the chaincode",
             count(files.len(), "tracked file")
         );
-        let help = format!(
-            "include what it needs with lines such as `!{}` in `{}`; for the rest, run `git rm \
-             --cached FILE`",
-            glob::Pattern::escape(&fs::slashed(first)),
-            self.dir.path(Path::new(DOCKERIGNORE)).display()
-        );
+        let untrack = "run `git rm --cached FILE`";
+        let help = match self.exception(&files) {
+            Some(lines) => format!(
+                "if the build needs them, write {lines} in `{}`; for the rest, {untrack}",
+                self.dir.path(Path::new(DOCKERIGNORE)).display()
+            ),
+            None => untrack.to_owned(),
+        };
         let places = files.iter().map(|file| Place::file(&self.dir.path(file)));
         Some(
             Problem::new(Code::TrackedSourcesLeftOut, message)
                 .at_all(places)
                 .help(help),
         )
+    }
+
+    /// Lines of a `.dockerignore` that include some of these ignored files, but no hidden file and
+    /// no key.
+    fn exception(&self, files: &[PathBuf]) -> Option<String> {
+        let is_harmless = |path: &&PathBuf| {
+            let mut below = files
+                .iter()
+                .filter(|file| file.starts_with(path))
+                .peekable();
+            !path
+                .iter()
+                .any(|part| part.as_encoded_bytes().starts_with(b"."))
+                && below.peek().is_some()
+                && below.all(|file| self.has_no_key(file))
+        };
+        let path = self.ignored.iter().find(is_harmless)?;
+        let pattern = glob::Pattern::escape(&fs::slashed(path));
+        Some(if files.contains(path) {
+            format!("`!{pattern}`")
+        } else {
+            format!("`!{pattern}` and then `{pattern}/**/.*`")
+        })
+    }
+
+    fn has_no_key(&self, file: &Path) -> bool {
+        let content = self.dir.read(file);
+        content.is_ok_and(|content| !guard::holds_key(&content.unwrap_or_default()))
     }
 }

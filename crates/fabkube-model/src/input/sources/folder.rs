@@ -1,5 +1,6 @@
 //! The folder that network.yaml names for a chaincode, and the files that may leave it.
 
+use super::DOCKERIGNORE;
 use super::dockerignore::DockerRules;
 use crate::diag::{Code, Place, Problem, Stop};
 use crate::fs::{self, Dir, NamedPath};
@@ -49,6 +50,12 @@ impl Folder {
         Ok(dir)
     }
 
+    /// Whether it exists, and may be opened.
+    pub(crate) fn exists(&self) -> bool {
+        self.open()
+            .is_ok_and(|dir| dir.is_dir(Path::new("")).unwrap_or(false))
+    }
+
     /// Whether a real path is in the folder of keys of any environment, or is a key or a Secret.
     pub(super) fn is_among_keys(&self, real: &Path) -> Result<bool, fs::Error> {
         let project = self.project()?;
@@ -94,9 +101,9 @@ impl Folder {
             return Ok(bytes);
         } else {
             let help = format!(
-                "remove the file; if the key is only for tests, add `testKeys: [{:?}]` to the \
-                     chaincode in network.yaml",
-                glob::Pattern::escape(&fs::slashed(file))
+                "remove the file, or write `{}` in `{}`",
+                glob::Pattern::escape(&fs::slashed(file)),
+                dir.path(Path::new(DOCKERIGNORE)).display()
             );
             ("a private key", help)
         };

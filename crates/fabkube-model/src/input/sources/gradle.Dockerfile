@@ -5,8 +5,9 @@ COPY . .
 RUN --mount=type=cache,target=/root/.gradle gradle=gradle; \
     if [ -f gradlew ] && [ -f gradle/wrapper/gradle-wrapper.jar ]; then sed -i 's/\r$//' gradlew; gradle='bash ./gradlew'; fi; \
     $gradle --no-daemon --gradle-user-home /root/.gradle shadowJar
+# The largest jar is the one with all dependencies.
+RUN cp "$(ls -S build/libs/*.jar | head -n 1)" /chaincode.jar
 
 FROM docker.io/library/eclipse-temurin:25-jre
-# Fabric's own builder expects the same name.
-COPY --from=build /src/build/libs/chaincode.jar /chaincode.jar
+COPY --from=build /chaincode.jar /chaincode.jar
 ENTRYPOINT ["java", "-jar", "/chaincode.jar"]

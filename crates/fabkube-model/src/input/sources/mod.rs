@@ -2,17 +2,22 @@
 //! that the image's tag is computed from, so the same tag always means the same sources.
 
 mod dockerignore;
-mod gradle;
 mod filter;
 mod folder;
+mod gradle;
+mod listener;
+mod recipe;
 
 pub use filter::Filter;
 pub use folder::{Folder, misplaced};
+pub use recipe::Dockerfile;
 
 use crate::diag::{Problem, Stop};
 use crate::fs::{self, Dir, slashed};
 use dockerignore::DockerRules;
+use recipe::Recipe;
 use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
@@ -21,6 +26,9 @@ pub const DOCKERFILE: &str = "Dockerfile";
 
 /// The file that overrides the `.gitignore` files.
 pub const DOCKERIGNORE: &str = ".dockerignore";
+
+/// The port on which a chaincode server listens, as in fabric-samples.
+pub const PORT: u16 = 9999;
 
 /// How many hex digits of the digest become the tag.
 const TAG_DIGITS: usize = 12;
@@ -31,59 +39,6 @@ const ALWAYS_IGNORED: &str = ".idea\n.vscode\n**/.DS_Store\n**/.*.sw?\n**/*~\n\
 
 /// A folder with one of these has the files of a network.
 const OF_PROJECTS: [&str; 2] = ["fabkube.lock", "crypto-config.yaml"];
-
-/// How to build one kind of folder.
-#[derive(Debug)]
-struct Recipe {
-    /// The file by which it is recognized.
-    marker: &'static str,
-    /// `None` if the folder has its own.
-    dockerfile: Option<&'static str>,
-    /// The results of builds on the user's machine, as lines of a `.dockerignore`.
-    ignored: &'static str,
-}
-
-const GRADLE: Recipe = Recipe {
-    marker: "build.gradle",
-    dockerfile: Some(include_str!("gradle.Dockerfile")),
-    ignored: "build\nbin\n.gradle",
-};
-
-const NODE: Recipe = Recipe {
-    marker: "package.json",
-    dockerfile: Some(include_str!("node.Dockerfile")),
-    ignored: "**/node_modules",
-};
-
-/// The first that matches is used.
-const RECIPES: [Recipe; 7] = [
-    Recipe {
-        marker: DOCKERFILE,
-        dockerfile: None,
-        ignored: "",
-    },
-    Recipe {
-        marker: "go.mod",
-        dockerfile: Some(include_str!("go.Dockerfile")),
-        ignored: "",
-    },
-    Recipe {
-        marker: "tsconfig.json",
-        ignored: "**/node_modules\ndist",
-        ..NODE
-    },
-    NODE,
-    GRADLE,
-    Recipe {
-        marker: "build.gradle.kts",
-        ..GRADLE
-    },
-    Recipe {
-        marker: "pom.xml",
-        dockerfile: Some(include_str!("maven.Dockerfile")),
-        ignored: "target",
-    },
-];
 
 /// Why a folder cannot be built.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -130,6 +85,8 @@ pub struct Context {
     pub dir: Dir,
     /// Below `dir`, sorted.
     pub files: Vec<PathBuf>,
+    /// The lock file of a package manager, such as `go.sum`, if it is left out.
+    pub ignored_lock_file: Option<&'static str>,
     recipe: &'static Recipe,
 }
 
@@ -137,12 +94,14 @@ pub struct Context {
 #[derive(Clone, Debug)]
 pub struct Sources {
     pub context: Context,
-    /// Depends only on the names and contents of the files, and on which are executable.
-    pub tag: String,
+    /// `None` if the folder has its own.
+    pub dockerfile: Option<Dockerfile>,
+    /// Of the names and contents of the files, and of which are executable.
+    digest: Sha256,
     /// Whether the folder has `META-INF`, with CouchDB indexes.
     pub has_indexes: bool,
-    /// See [`Filter::warning`].
-    pub warning: Option<Problem>,
+    /// Of tracked files that are left out, and of a chaincode that seems to start no server.
+    pub warnings: Vec<Problem>,
 }
 
 impl Context {
@@ -165,10 +124,7 @@ impl Context {
         if dir.real() == project.real() {
             return Err(Error::IsProject);
         }
-        let recipe = RECIPES
-            .iter()
-            .find(|recipe| dir.path(recipe.marker.as_ref()).is_file())
-            .ok_or(Error::NoRecipe)?;
+        let recipe = Recipe::of(&dir).ok_or(Error::NoRecipe)?;
         let always = DockerRules::parse(&format!("{ALWAYS_IGNORED}\n{}", recipe.ignored))
             .map_err(|line| Stop::Internal(format!("the built-in pattern {line} is invalid")))?;
         let mut filter = Filter::new(&dir, folder)?;
@@ -198,27 +154,34 @@ impl Context {
             }
         }
         files.sort();
-        let context = Self {
+        let mut context = Self {
             folder: folder.clone(),
             dir,
             files,
+            ignored_lock_file: None,
             recipe,
         };
+        context.ignored_lock_file = recipe::ignored_lock_file(&context, &mut filter)?;
         Ok((context, filter))
     }
 
-    /// Writes the files and the Dockerfile as a tar archive, without times and owners.
+    fn has(&self, file: impl AsRef<Path>) -> bool {
+        self.files.iter().any(|known| known == file.as_ref())
+    }
+
+    /// The text of a file; empty if the build does not get it.
+    fn text(&self, file: impl AsRef<Path>) -> Result<String, Error> {
+        // An editor's broken link must not stop the build.
+        if !self.has(&file) || !self.dir.path(file.as_ref()).is_file() {
+            return Ok(String::new());
+        }
+        let bytes = self.folder.read(&self.dir, file.as_ref())?;
+        Ok(String::from_utf8_lossy(&bytes).into_owned())
+    }
+
+    /// Writes the files as a tar archive, without times and owners.
     fn archive<W: Write>(&self, to: W) -> Result<W, Error> {
         let mut archive = tar::Builder::new(to);
-        if let Some(text) = self.recipe.dockerfile {
-            let mut text = text.to_owned();
-            let wrapper = PathBuf::from(gradle::PROPERTIES);
-            if self.files.contains(&wrapper) {
-                let properties = self.folder.read(&self.dir, &wrapper)?;
-                text = gradle::adapt(&text, &String::from_utf8_lossy(&properties));
-            }
-            archive.append_data(&mut header(0o644, text.len()), DOCKERFILE, text.as_bytes())?;
-        }
         for file in &self.files {
             let name = slashed(file);
             if let Some(target) = self.dir.link_text(file) {
@@ -256,20 +219,30 @@ impl Sources {
     /// Reads the files of [`Context::list`].
     pub fn read(folder: &Folder) -> Result<Self, Error> {
         let (context, filter) = Context::list_with_filter(folder)?;
-        let tag = tag(context.archive(Sha256::new())?);
+        let digest = context.archive(Sha256::new())?;
+        let mut warnings = listener::warnings(&context)?;
+        warnings.extend(filter.warning());
         Ok(Self {
+            dockerfile: context.recipe.dockerfile(&context)?,
+            digest,
             has_indexes: context.dir.is_dir(Path::new("META-INF"))?,
-            warning: filter.warning(),
+            warnings,
             context,
-            tag,
         })
     }
 
-    /// Copies the files and the Dockerfile into an empty folder. Fails if they no longer have the
-    /// tag.
+    /// The tag of the image that these files give with these build arguments.
+    pub fn tag(&self, arguments: &BTreeMap<String, String>) -> String {
+        let dockerfile = self.dockerfile.as_ref().map(Dockerfile::as_str);
+        let instructions = serde_json::json!([dockerfile, arguments]).to_string();
+        let digest = self.digest.clone().chain_update(instructions).finalize();
+        hex::encode(&digest[..TAG_DIGITS / 2])
+    }
+
+    /// Copies the files into an empty folder. Fails if they have changed since they were read.
     pub fn copy_to(&self, dir: &Path) -> Result<(), Error> {
         let bytes = self.context.archive(Vec::new())?;
-        if tag(Sha256::new_with_prefix(&bytes)) != self.tag {
+        if Sha256::digest(&bytes) != self.digest.clone().finalize() {
             return Err(Error::Changed);
         }
         let mut archive = tar::Archive::new(&*bytes);
@@ -277,8 +250,4 @@ impl Sources {
         archive.set_preserve_mtime(false);
         Ok(archive.unpack(dir)?)
     }
-}
-
-fn tag(hash: Sha256) -> String {
-    hex::encode(&hash.finalize()[..TAG_DIGITS / 2])
 }

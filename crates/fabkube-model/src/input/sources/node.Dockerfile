@@ -1,5 +1,5 @@
 FROM docker.io/library/node:22
 WORKDIR /chaincode
 COPY . .
-RUN --mount=type=cache,target=/root/.npm npm install && npm run build --if-present && chmod -R a+rX .
+RUN --mount=type=cache,target=/root/.npm npm ci && npm run build --if-present && chmod -R a+rX .
 ENTRYPOINT ["node_modules/.bin/fabric-chaincode-node", "server"]

@@ -5,7 +5,7 @@ use super::{
     EnvSettings, ImageSettings, ResourceSettings, ServiceAccountSettings, StorageSettings,
 };
 use crate::input::choices::{PodAntiAffinity, RuntimeKind, Sharing};
-use crate::yaml::{Choice, FreeMap, Spanned};
+use crate::yaml::{Choice, FreeMap, Ordered, Spanned};
 use serde::Deserialize;
 
 pod_section! {
@@ -13,6 +13,7 @@ pod_section! {
         runtime: Spanned<Choice<RuntimeKind>>,
         registry: Spanned<String>,
         platform: Spanned<String>,
+        build_args: Ordered<Spanned<String>>,
         k8s: K8sSettings,
         dind: DindSettings,
         docker_socket: DockerSocketSettings,

@@ -13,6 +13,10 @@ pub(crate) const FORMS: &[(&str, &str)] = &[
         ".resources",
         "resources: {requests: {cpu: 500m}, limits: {memory: 1Gi}}",
     ),
+    (
+        ".buildArgs",
+        "buildArgs: {GOPROXY: https://proxy.example.com}",
+    ),
     (".nodeSelector", "nodeSelector: {disk: ssd}"),
     (
         ".tolerations",

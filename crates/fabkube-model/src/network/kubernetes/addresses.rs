@@ -12,7 +12,7 @@ pub mod port {
     pub const ORDERER_CLUSTER: u16 = 7059;
     pub const FABRIC_CA: u16 = 7054;
     /// For chaincodes that run as services.
-    pub const CHAINCODE: u16 = 9999;
+    pub const CHAINCODE: u16 = crate::input::sources::PORT;
     pub const OPERATIONS: u16 = 9443;
     /// For a Docker that peers share, without TLS.
     pub const DOCKER: u16 = 2375;

@@ -18,9 +18,9 @@ use std::path::Path;
 /// The default of PIVT's charts.
 const DEFAULT_LANGUAGE: Language = Language::Node;
 
-/// The default folder of chaincode sources, beside network.yaml. Each chaincode has a subfolder
-/// with its name, as PIVT's scripts expect.
-const SOURCES: &str = "chaincode";
+/// The folders in which a chaincode without `path` has a subfolder with its name, as PIVT's scripts
+/// expect. They are relative to network.yaml: PIVT's samples share the second one.
+const SOURCES: [&str; 2] = ["chaincode", "../chaincode"];
 
 /// How peers run one chaincode.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -186,10 +186,19 @@ impl ChaincodeReader<'_> {
         ))
     }
 
+    /// The first of [`SOURCES`] that has the chaincode, or else the first.
+    fn default_folder(&self, name: &str) -> Option<Folder> {
+        let [own, shared] = SOURCES.map(|parent| self.folder(&Path::new(parent).join(name)));
+        let exists = |folder: &Option<Folder>| folder.as_ref().is_some_and(Folder::exists);
+        if !exists(&own) && exists(&shared) {
+            shared
+        } else {
+            own
+        }
+    }
+
     fn source(&self, name: &Spanned<String>) -> Option<Content> {
-        let path = self
-            .path()
-            .or_else(|| self.folder(&Path::new(SOURCES).join(&name.value)))?;
+        let path = self.path().or_else(|| self.default_folder(name))?;
         let language = if self.entry.language.is_set() {
             settings::choice(self.cx, &self.entry.language, "chaincode language")?
         } else {

@@ -3,6 +3,7 @@
 
 use super::{ChaincodeReader, revision};
 use crate::diag::{Code, Problem};
+use crate::guard;
 use crate::input::choices::{PullPolicy, Sharing};
 use crate::input::given_text;
 use crate::input::network_file::ChaincodeEntry;
@@ -17,6 +18,7 @@ use crate::network::{
     OrgId, Stage, names,
 };
 use crate::yaml::Spanned;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The defaults of `chaincode.logging` in core.yaml.
@@ -29,10 +31,6 @@ const LOGGING: [(&str, &str); 3] = [
          %{id:03x}%{color:reset} %{message}",
     ),
 ];
-
-/// The registry in the names of images that are not pushed. Clusters cannot pull from it by
-/// mistake.
-const LOCAL: &str = "localhost";
 
 /// Where a server's TLS key and certificate are mounted.
 const TLS: &str = "/etc/hyperledger/tls";
@@ -234,16 +232,21 @@ impl Servers<'_> {
         };
         let given = own.registry.trim_end_matches('/');
         settings::check_registry(self.cx, given, &own.registry.place);
-        let registry = if given.is_empty() { LOCAL } else { given };
+        let registry = if given.is_empty() {
+            Build::LOCAL_REGISTRY
+        } else {
+            given
+        };
         let name = self.chaincode.name.to_lowercase();
         let platform = Some(own.platform.value.clone()).filter(|platform| !platform.is_empty());
         // Machines keep an image, so another platform needs another tag.
         let suffix = platform
             .as_ref()
             .map(|platform| format!("-{}", names::slug(platform)));
+        let arguments = build_arguments(self.cx, own);
         let reference = format!(
             "{registry}/{name}:{}{}",
-            sources.tag,
+            sources.tag(&arguments),
             suffix.unwrap_or_default()
         );
         let image = Image {
@@ -255,6 +258,8 @@ impl Servers<'_> {
             sources,
             platform,
             is_pushed: !given.is_empty(),
+            arguments,
+            base_prefix: settings::with_registry(self.cx, ""),
         };
         (image, Some(build))
     }
@@ -362,6 +367,42 @@ const COMMON_NAME_LIMIT: usize = 64;
 
 fn common_name(name: &str, domain: &str) -> String {
     format!("{name}.{domain}")
+}
+
+/// `chaincode.buildArgs`, without those that are reported.
+fn build_arguments(cx: &Context<'_>, own: &ChaincodeSettings) -> BTreeMap<String, String> {
+    let mut arguments = BTreeMap::new();
+    for (name, value) in &own.build_args.0 {
+        let is_name = name.starts_with(|first: char| !first.is_ascii_digit())
+            && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+        if !is_name {
+            let message = format!("invalid name `{name}` in `chaincode.buildArgs`");
+            let help = "use only letters, digits and `_`, as in `GOPROXY`";
+            cx.report_at(Code::InvalidSetting, &name.place, message, help);
+        } else if has_credentials(name, value) {
+            let message = format!(
+                "the build argument `{name}` seems to have credentials, but build arguments are \
+                 public"
+            );
+            let help = "remove them; if the build needs credentials, build the image yourself, \
+                        and write its name as the chaincode's `image` in network.yaml";
+            cx.report_at(Code::InvalidSetting, &name.place, message, help);
+        } else {
+            arguments.insert(name.value.clone(), value.value.clone());
+        }
+    }
+    arguments
+}
+
+/// Whether a build argument is named like a secret, or has a URL with a user.
+fn has_credentials(name: &str, value: &str) -> bool {
+    let mut authorities = value
+        .split("://")
+        .skip(1)
+        .filter_map(|rest| rest.split('/').next());
+    guard::may_hold_password(name)
+        || name.to_lowercase().ends_with("token")
+        || authorities.any(|authority| authority.contains('@'))
 }
 
 fn replicas(cx: &Context<'_>, setting: &Spanned<i64>) -> u32 {

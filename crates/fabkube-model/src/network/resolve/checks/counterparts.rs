@@ -285,13 +285,25 @@ fn check_chaincode(cx: &Context<'_>, chaincode: &Chaincode, content: &Content, p
             cx.report_at(Code::ContradictorySetting, &chaincode.place, message, help);
         }
     }
-    if content.indexes().is_some() && matches!(peer.state_database, Some(StateDatabase::LevelDb)) {
+    if let Some(folder) = content.indexes()
+        && matches!(peer.state_database, Some(StateDatabase::LevelDb))
+    {
         let message = format!(
             "the chaincode `{name}` has CouchDB indexes, but rich queries fail on peers with \
              LevelDB"
         );
-        let help = "if these peers have never run, write `stateDatabase: couchdb` for them; if \
-                    you need no rich queries, remove the chaincode's `path`";
+        // Beside an `image`, the folder is only named for its indexes.
+        let path = folder.path.to_string_lossy();
+        let mut inputs = cx.inputs.network.iter();
+        let indexes = if inputs.any(|network| network.sources.contains_key(&*path)) {
+            format!("`{}`", folder.shown().join("META-INF").display())
+        } else {
+            "the chaincode's `path`".to_owned()
+        };
+        let help = format!(
+            "if these peers have never run, write `stateDatabase: couchdb` for them; if you need \
+             no rich queries, remove {indexes}"
+        );
         let problem = Problem::new(Code::ContradictorySetting, message).at(&chaincode.place);
         cx.report_listed(problem.help(help), &format!("`{}`", peer.name));
     }

@@ -1,0 +1,160 @@
+//! How a folder becomes an image: the standard Dockerfile for each language, and the lock files of
+//! its package manager.
+
+use super::{Context, DOCKERFILE, Error, Filter, gradle};
+use crate::fs::Dir;
+use std::path::Path;
+
+/// How the standard Dockerfiles begin the line that names a base image.
+const FROM_DOCKER_HUB: &str = "FROM docker.io/";
+
+/// The files in which package managers list dependencies, each with its lock files.
+const LOCK_FILES: [(&str, &[&str]); 4] = [
+    ("go.mod", &["go.sum"]),
+    (
+        "package.json",
+        &[
+            "package-lock.json",
+            "npm-shrinkwrap.json",
+            "yarn.lock",
+            "pnpm-lock.yaml",
+        ],
+    ),
+    ("build.gradle", &["gradle.lockfile"]),
+    ("build.gradle.kts", &["gradle.lockfile"]),
+];
+
+#[derive(Clone, Copy, Debug)]
+enum Tool {
+    /// The folder has its own Dockerfile.
+    Docker,
+    Go,
+    Npm,
+    Gradle,
+    Maven,
+}
+
+/// How to build one kind of folder.
+#[derive(Debug)]
+pub(super) struct Recipe {
+    /// The file by which it is recognized.
+    pub marker: &'static str,
+    tool: Tool,
+    /// The results of builds on the user's machine, as lines of a `.dockerignore`.
+    pub ignored: &'static str,
+}
+
+/// The first that matches is used.
+const RECIPES: [Recipe; 7] = [
+    Recipe::new(DOCKERFILE, Tool::Docker, ""),
+    Recipe::new("go.mod", Tool::Go, ""),
+    Recipe::new("tsconfig.json", Tool::Npm, "**/node_modules\ndist"),
+    Recipe::new("package.json", Tool::Npm, "**/node_modules"),
+    Recipe::new("build.gradle", Tool::Gradle, "build\nbin\n.gradle"),
+    Recipe::new("build.gradle.kts", Tool::Gradle, "build\nbin\n.gradle"),
+    Recipe::new("pom.xml", Tool::Maven, "target"),
+];
+
+impl Recipe {
+    const fn new(marker: &'static str, tool: Tool, ignored: &'static str) -> Self {
+        Self {
+            marker,
+            tool,
+            ignored,
+        }
+    }
+
+    pub(super) fn of(dir: &Dir) -> Option<&'static Self> {
+        RECIPES
+            .iter()
+            .find(|recipe| dir.path(recipe.marker.as_ref()).is_file())
+    }
+
+    /// The standard Dockerfile for these files; `None` if they have their own.
+    pub(super) fn dockerfile(&self, context: &Context) -> Result<Option<Dockerfile>, Error> {
+        let text = match self.tool {
+            Tool::Docker => return Ok(None),
+            Tool::Go => go(context),
+            Tool::Npm => npm(context)?,
+            Tool::Gradle => gradle::adapt(
+                include_str!("gradle.Dockerfile"),
+                &context.text(gradle::PROPERTIES)?,
+            ),
+            Tool::Maven => include_str!("maven.Dockerfile").to_owned(),
+        };
+        Ok(Some(Dockerfile(text)))
+    }
+}
+
+fn go(context: &Context) -> String {
+    let text = include_str!("go.Dockerfile");
+    // Vendored modules need no checksums, and the option would bypass them.
+    if context.ignored_lock_file == Some("go.sum") && !context.has("vendor/modules.txt") {
+        text.replace("go build", "go build -mod=mod")
+    } else {
+        text.to_owned()
+    }
+}
+
+fn npm(context: &Context) -> Result<String, Error> {
+    let mut text = include_str!("node.Dockerfile").to_owned();
+    // Peers decide in the same way (fabric `core/chaincode/platforms/node/platform.go`).
+    if !context.has("package-lock.json") && !context.has("npm-shrinkwrap.json") {
+        text = text.replace("npm ci", "npm install");
+    }
+    // Without the contract API, only the chaincode's own code can start a server.
+    let manifest = context.text("package.json")?;
+    if !manifest.contains("fabric-contract-api") && !manifest.contains("fabric-chaincode-node") {
+        text = text.replace(
+            r#"["node_modules/.bin/fabric-chaincode-node", "server"]"#,
+            r#"["npm", "start", "--cache=/tmp/npm", "--no-update-notifier"]"#,
+        );
+    }
+    Ok(text)
+}
+
+/// The lock file that the build lacks because it is ignored. It need not exist: other clones do not
+/// have it, and must build the same image.
+pub(super) fn ignored_lock_file(
+    context: &Context,
+    filter: &mut Filter,
+) -> Result<Option<&'static str>, Error> {
+    for (manifest, names) in LOCK_FILES {
+        if !context.has(manifest) || names.iter().any(|name| context.has(name)) {
+            continue;
+        }
+        for name in names {
+            if filter.skips(Path::new(name))? {
+                return Ok(Some(name));
+            }
+        }
+    }
+    Ok(None)
+}
+
+/// A standard Dockerfile, with base images from Docker Hub.
+#[derive(Clone, Debug)]
+pub struct Dockerfile(String);
+
+impl Dockerfile {
+    pub(super) fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    /// Its base images without their registry, such as `library/node:22`.
+    pub fn base_images(&self) -> impl Iterator<Item = &str> {
+        self.0
+            .lines()
+            .filter_map(|line| line.strip_prefix(FROM_DOCKER_HUB)?.split(' ').next())
+    }
+
+    /// Its text for a build. `prefix` is the registry of the base images with a final slash, or
+    /// empty. The commands of the build get the arguments with these `names` as variables.
+    pub fn text<'a>(&self, prefix: &str, names: impl Iterator<Item = &'a String>) -> String {
+        let text = self.0.replace(FROM_DOCKER_HUB, &format!("FROM {prefix}"));
+        let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();
+        // Only the first stage runs commands.
+        lines.splice(1..1, names.map(|name| format!("ARG {name}")));
+        lines.join("\n") + "\n"
+    }
+}
