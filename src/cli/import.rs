@@ -1,21 +1,25 @@
-//! `fabkube import`: the exported data of other companies.
+//! `fabkube import`: the blocks, organizations and exports of other companies.
 
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::{given_file, print, report};
-use fabkube_generate::party::PartyFile;
+use fabkube_generate::party::{self, PartyFile};
 use fabkube_generate::pipeline::{self, Imported};
-use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::{advice, command};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
-    /// Files from `fabkube export` (`-`: stdin)
+    /// Config blocks, the JSON of `configtxgen -printOrg`, or files from `fabkube export` (`-`:
+    /// stdin)
     #[arg(value_name = "FILE", required = true)]
     files: Vec<PathBuf>,
-    /// Accept new CAs, administrators or addresses of a known organization, or a genesis block
-    /// that differs from your files; repeatable
+    /// The domain of the organization in a JSON file, such as `acme.example.com`
+    #[arg(long)]
+    domain: Option<String>,
+    /// Accept new CAs, administrators or addresses of a known organization or channel, or a genesis
+    /// block that differs from your files; repeatable
     #[arg(long, value_name = "FINGERPRINT")]
     trust: Vec<String>,
 }
@@ -34,11 +38,22 @@ impl Args {
         })?;
         import.messages.iter().for_each(report::line);
         report::made(Path::new(""), &generated);
-        print(import.for_configtx())?;
-        let mut next = vec![advice!(
-            "add the printed entries to configtx.yaml, unless it has them already (`fabkube \
-             explain parties`)"
-        )];
+        let entries = import.for_configtx();
+        let mut next = Vec::new();
+        for name in import.unlisted_channels() {
+            next.push(advice!(
+                "to follow `{name}` with your peers, write `network: {{channels: [{name}]}}` in \
+                 network.yaml, and run {}",
+                command::apply()
+            ));
+        }
+        if !entries.is_empty() {
+            next.push(advice!(
+                "if your profiles need these organizations, add the printed entries to \
+                 configtx.yaml (`fabkube explain parties`)"
+            ));
+        }
+        print(entries)?;
         if import.has_redirections() {
             next.push(advice!(
                 "before a channel uses these nodes, run {}, so that their names resolve",
@@ -56,10 +71,16 @@ impl Args {
     ) -> Result<Vec<PartyFile>, Stop> {
         let mut given = Vec::new();
         for file in &self.files {
-            match given_file::read(&project.named(file), "`fabkube export`", problems) {
+            let path = project.named(file);
+            if let Some(problem) = unfit(&path) {
+                problems.push(problem);
+                continue;
+            }
+            match given_file::read(&path, "`fabkube export`", problems) {
                 Ok(file) => given.push(PartyFile {
                     file: file.place.name().into(),
                     bytes: file.bytes,
+                    domain: self.domain.clone(),
                 }),
                 // Report all missing files at once.
                 Err(Stop::Reported) => {}
@@ -69,4 +90,16 @@ impl Args {
         problems.stop_on_errors()?;
         Ok(given)
     }
+}
+
+/// The problem of a folder, or of a file that is too large to read.
+fn unfit(path: &Path) -> Option<Problem> {
+    let found = path.metadata().ok()?;
+    if !found.is_dir() {
+        return (found.len() > party::LARGEST_FILE as u64).then(|| party::too_large(path));
+    }
+    let help = "an MSP folder needs no import: copy it into your project, and write its path as \
+                `MSPDir` of the organization in configtx.yaml (`fabkube explain parties`)";
+    let problem = Problem::new(Code::InvalidImport, "this is a folder, and not a file");
+    Some(problem.at(&Place::file(path)).help(help))
 }

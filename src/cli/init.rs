@@ -175,9 +175,10 @@ impl Args {
             reporter.next(&[
                 advice!("expose your peers in values.yaml (`fabkube explain exposure`)"),
                 advice!(
-                    "send the output of {} to a member of the channel, and use their \
-                     configtx.yaml once they have added you (`fabkube explain parties`)",
-                    command::fabkube("export")
+                    "run {}, and send the output of {} to a member of the channel, who adds you \
+                     and sends its genesis block (`fabkube explain parties`)",
+                    command::fabkube("crypto generate"),
+                    command::fabkube(format!("channel org {}", choices.orgs.join("|")))
                 ),
             ]);
         } else {

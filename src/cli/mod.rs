@@ -187,11 +187,12 @@ enum Command {
     /// companies read the file with `fabkube import`.
     #[command(after_help = "Examples:\n  fabkube export --same-cluster > acme.yaml")]
     Export(export::Args),
-    /// Import a file that another company created with `fabkube export`
+    /// Import the blocks and organizations of other companies
     ///
-    /// Saves the file's certificates and genesis blocks in your project, and prints the entries to
-    /// add to configtx.yaml. Existing files are never overwritten.
-    #[command(after_help = "Examples:\n  fabkube import acme.yaml")]
+    /// Saves the certificates and blocks in your project, and prints the entries of organizations
+    /// for configtx.yaml. With a channel's genesis block, your peers can follow that channel.
+    #[command(after_help = "Examples:\n  fabkube import trade.block\n  \
+                            fabkube import acme.json --domain acme.example.com")]
     Import(import::Args),
     /// Print an organization's connection profile, for older Fabric SDKs
     ///

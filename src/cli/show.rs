@@ -160,6 +160,13 @@ fn channel_line(channel: &Channel, network: &Network) -> String {
     } else {
         members.join(", ")
     };
+    if channel.followed.is_some() {
+        let others = first_few(5, channel.others().iter());
+        return format!(
+            "channel {} (follows {others}): peers of {members}",
+            channel.name
+        );
+    }
     let what = match channel.created_by {
         CreatedBy::SystemBlock => format!("system channel, {ordered}"),
         CreatedBy::Block => format!("peers of {members}, {ordered}"),

@@ -176,6 +176,7 @@ approve() {
 # An org approves when its peers and its server are ready, so the commit waits for the whole project.
 commit() {
   local lacking
+  if holds channel.is_followed; then refuse "it is approved, but no member has committed it"; fi
   holds 'chaincode.committers != []' || refuse "only other companies can commit it"
   lacking=$(get '[chaincode.approvers[] | select($found.approvals[.] | not)] | join(", ")' --argjson found "$approvals")
   [[ -z $lacking ]] || fail "$chaincode lacks the approval of $lacking"
@@ -215,6 +216,7 @@ initialize() {
   fi
   # For example, the chaincode's server may not answer yet.
   [[ $error == *"has not been initialized"* ]] || fail "$error"
+  if holds channel.is_followed; then refuse "no member has initialized it"; fi
 
   if ((current == 1)) && [[ $instantiated == '{}' ]]; then
     input=$(get chaincode.init)

@@ -41,7 +41,7 @@ of $newer since: get the newest files, or undo the \`git revert\`, and run \`fab
   [[ -z $removed ]] || stop "Fabric cannot remove the collection $removed: put it back into network.yaml"
   edits=$(with_record 'refused_edits($record)')
   [[ -n $edits ]] || return 0
-  is_recorded || stop "your files change $edits since the first block, which this Job cannot do: run \
+  is_recorded || holds channel.is_followed || stop "your files change $edits since the first block, which this Job cannot do: run \
 \`fabkube apply\`; or, if the network has never run, deploy \`fabkube render --new-network\`"
   refuse "your files change $edits, which this Job cannot do"
 }

@@ -82,6 +82,20 @@ impl Error {
     }
 }
 
+/// Whether a peer's log shows that the orderers of a channel have refused it since its last block
+/// (fabric `blocksprovider.go`, and `gossip/privdata/coordinator.go`).
+pub fn is_shut_out(log: &[String], channel: &str) -> bool {
+    let of_channel = format!("channel={channel}");
+    let in_json = format!(r#""channel":"{channel}""#);
+    let last = log.iter().rfind(|line| {
+        let is_of_channel =
+            line.split(' ').any(|word| word == of_channel) || line.contains(&in_json);
+        is_of_channel
+            && (line.contains("Received block [") || line.contains("bad status FORBIDDEN"))
+    });
+    last.is_some_and(|line| line.contains("FORBIDDEN"))
+}
+
 /// The channels whose ledgers a peer has failed to load at its start, each with the line of its log
 /// (fabric `core/peer/peer.go`, Initialize). Later lines can quote what clients have sent.
 pub fn unloaded_channels(log: &[String]) -> impl Iterator<Item = (&str, &String)> {

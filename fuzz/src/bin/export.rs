@@ -1,4 +1,4 @@
-//! The files of `fabkube export`.
+//! The files of `fabkube import`: exports, blocks, and the JSON of `configtxgen -printOrg`.
 
 #![no_main]
 
@@ -12,6 +12,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let file = PartyFile {
         file: "export.yaml".into(),
         bytes: bytes.to_vec(),
+        domain: Some("far.example.org".into()),
     };
     SAMPLE.with(|sample| {
         let local = LocalState {

@@ -16,6 +16,7 @@ mod leak;
 mod migrate;
 mod operator;
 mod parties;
+mod partners;
 mod settings;
 mod upgrade;
 

@@ -9,6 +9,10 @@ use serde_json::json;
 #[ignore = "needs a cluster"]
 fn long_join_and_found() {
     let mut page = Page::open("parties");
+    // `partners` has the tests of these sections.
+    for heading in super::partners::HEADINGS {
+        page.section(heading);
+    }
     let mut project = Project::empty("parties");
     project.sh(&format!(
         "mkdir samples; cp -r '{REPOSITORY}'/samples/{{parties,founders}} samples"

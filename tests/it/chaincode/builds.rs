@@ -252,7 +252,7 @@ fn node_chaincode_without_the_contract_api_starts_itself() {
 #[test]
 fn chaincode_without_a_server_gets_a_warning_before_its_build() {
     let project = project();
-    project.write("code/vendor/shim/shim.go", "return ChaincodeServer{}");
+    project.write("code/vendor/shim/shim.go", "return shim.ChaincodeServer{}");
     project.write(
         "code/main.go",
         "package main\nfunc main() { shim.Start(c) }",

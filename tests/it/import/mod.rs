@@ -1,4 +1,5 @@
 //! `fabkube export` and `fabkube import`.
 
+mod follow;
 pub mod parties;
 mod trust;

@@ -165,20 +165,20 @@ fn channels(network: &Network) -> Vec<Channel> {
             .map(|defined| chaincode(network, defined))
             .collect(),
         created_by: channel.created_by,
-        is_bft: matches!(channel.config.consensus(), Some(Consensus::Bft { .. })),
-        has_other_consenters: channel
-            .config
-            .consenters()
-            .iter()
-            .any(|consenter| consenter.node().is_none()),
+        is_bft: matches!(channel.config.consensus(), Some(Consensus::Bft { .. }))
+            || channel
+                .followed
+                .as_ref()
+                .is_some_and(|followed| followed.bft),
+        has_other_consenters: channel.followed.is_some()
+            || channel
+                .config
+                .consenters()
+                .iter()
+                .any(|consenter| consenter.node().is_none()),
         genesis: None,
         digests: Digests::default(),
-        others: channel
-            .config
-            .orgs()
-            .filter(|(_, org)| org.org().is_none())
-            .map(|(_, org)| org.msp_id.clone())
-            .collect(),
+        others: channel.others(),
         without_anchors: channel
             .config
             .application_orgs()

@@ -2,7 +2,8 @@
 //! copy.
 
 use super::organization::{Organization, PartyNode};
-use fabkube_model::network::OrgKind;
+use fabkube_model::network::{OrgKind, Policy};
+use serde_json::json;
 
 /// An entry of `Organizations`, and for an ordering organization also its consenters.
 pub(super) fn entry(organization: &Organization) -> String {
@@ -12,26 +13,12 @@ pub(super) fn entry(organization: &Organization) -> String {
     // YAML 1.1, which configtxgen reads, allows fewer characters in anchors than MSP IDs can
     // contain.
     let anchor = msp_id.replace(|c: char| !c.is_ascii_alphanumeric() && c != '_', "-");
-    let (readers, writers) = if is_orderer {
-        let members = format!("OR('{msp_id}.member')");
-        (members.clone(), members)
-    } else {
-        (
-            format!("OR('{msp_id}.admin', '{msp_id}.peer', '{msp_id}.client')"),
-            format!("OR('{msp_id}.admin', '{msp_id}.client')"),
-        )
-    };
     let mut text = format!(
         "# Organizations:\n  - &{anchor}\n    Name: {msp_id}\n    ID: {msp_id}\n    \
-         MSPDir: {dir}/msp\n    Policies:\n      \
-         Readers: {{Type: Signature, Rule: \"{readers}\"}}\n      \
-         Writers: {{Type: Signature, Rule: \"{writers}\"}}\n      \
-         Admins: {{Type: Signature, Rule: \"OR('{msp_id}.admin')\"}}\n"
+         MSPDir: {dir}/msp\n    Policies:\n{}",
+        policies(organization)
     );
     if !is_orderer {
-        text.push_str(&format!(
-            "      Endorsement: {{Type: Signature, Rule: \"OR('{msp_id}.peer')\"}}\n"
-        ));
         if let Some(node) = nodes.first() {
             text.push_str(&format!(
                 "    AnchorPeers:\n      - {{Host: {}, Port: {}}}\n",
@@ -43,6 +30,10 @@ pub(super) fn entry(organization: &Organization) -> String {
     text.push_str("    OrdererEndpoints:\n");
     for node in nodes {
         text.push_str(&format!("      - {}:{}\n", node.host, node.port));
+    }
+    // Such a file lacks the certificates of consenters.
+    if organization.printed.is_some() {
+        return text;
     }
     text.push_str("# Consenters:\n");
     for PartyNode {
@@ -58,4 +49,39 @@ pub(super) fn entry(organization: &Organization) -> String {
         ));
     }
     text
+}
+
+/// The lines below `Policies`: those that the organization has sent, or else the usual ones.
+fn policies(organization: &Organization) -> String {
+    let line = |name: &str, kind: &str, rule: &str| {
+        format!("      {name}: {{Type: {kind}, Rule: {}}}\n", json!(rule))
+    };
+    if let Some(printed) = &organization.printed {
+        let lines = printed.policies.iter().map(|(name, policy)| match policy {
+            Policy::Signature(_) => line(name, "Signature", &policy.to_string()),
+            Policy::ImplicitMeta { .. } => line(name, "ImplicitMeta", &policy.to_string()),
+        });
+        return lines.collect();
+    }
+
+    let roles: &[(&str, &[&str])] = if organization.kind() == Some(OrgKind::Orderer) {
+        &[
+            ("Readers", &["member"]),
+            ("Writers", &["member"]),
+            ("Admins", &["admin"]),
+        ]
+    } else {
+        &[
+            ("Readers", &["admin", "peer", "client"]),
+            ("Writers", &["admin", "client"]),
+            ("Admins", &["admin"]),
+            ("Endorsement", &["peer"]),
+        ]
+    };
+    let lines = roles.iter().map(|(name, roles)| {
+        let principal = |role| format!("'{}.{role}'", organization.msp_id);
+        let principals: Vec<_> = roles.iter().map(principal).collect();
+        line(name, "Signature", &format!("OR({})", principals.join(", ")))
+    });
+    lines.collect()
 }

@@ -4,7 +4,7 @@
 use super::import::LocalState;
 use super::organization::Organization;
 use super::{PartyChannel, trust};
-use crate::channel::{self, FirstBlock};
+use crate::channel::{self, BlockContent};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::lock;
 use fabkube_model::yaml::Spanned;
@@ -15,7 +15,7 @@ pub(super) fn check(
     channel: &Spanned<PartyChannel>,
     bytes: &[u8],
     problems: &mut Problems,
-) -> Option<FirstBlock> {
+) -> Option<BlockContent> {
     let name = &channel.name;
     let place = &channel.place;
     let (code, message) = match channel::first_block(bytes) {
@@ -43,7 +43,7 @@ pub(super) fn check(
 
 /// The problem of a block that differs from the one in the lock file, which no longer exists here:
 /// the next run would reject it.
-pub(super) fn other_than_locked(first: &FirstBlock, place: &Place) -> Problem {
+pub(super) fn other_than_locked(first: &BlockContent, place: &Place) -> Problem {
     let message = format!(
         "`fabkube.lock` lists another genesis block for channel `{}`, but that block was not found",
         first.channel
@@ -59,7 +59,7 @@ pub(super) fn other_than_locked(first: &FirstBlock, place: &Place) -> Problem {
 
 /// Reports blocks that contain other CAs for an organization than this party knows.
 pub(super) fn check_roots(
-    first: &FirstBlock,
+    first: &BlockContent,
     local: LocalState<'_>,
     imported: &[Spanned<Organization>],
 ) -> Result<Vec<Problem>, Stop> {
@@ -88,7 +88,7 @@ pub(super) fn check_roots(
 
 /// Warns of a new block that lacks organizations of this party: those that its files have in the
 /// channel, or else all of them.
-pub(super) fn check_members(first: &FirstBlock, local: LocalState<'_>) -> Option<Problem> {
+pub(super) fn check_members(first: &BlockContent, local: LocalState<'_>) -> Option<Problem> {
     let is_in_block = |id: &&str| first.orgs.iter().any(|org| org.msp_id == *id);
     let channel = local.network.channel(&first.channel);
     let members = channel.iter().flat_map(|channel| channel.config.orgs());
@@ -109,7 +109,7 @@ pub(super) fn check_members(first: &FirstBlock, local: LocalState<'_>) -> Option
         first.channel,
         missing.join("`, `")
     );
-    let help = "if you join a running channel, send your export to a member, who adds you; if you \
-                should be a founder, ask for a new block before you apply";
+    let help = "if you join a running channel, a member has to add you, and you need to do nothing \
+                more; if you should be a founder, ask for a new block before you apply";
     Some(Problem::new(Code::BlockWithoutOwnOrg, message).help(help))
 }

@@ -1,11 +1,10 @@
 //! Saves the certificates and genesis blocks from the files of other parties. Existing files are
 //! never overwritten; conflicts are errors.
 
+use super::blocks::{Channels, SentBlock};
 use super::organization::{self, Organization};
-use super::{
-    ImportedFile, KIND, PartyChannel, VERSION, configtx, first_blocks, other_nodes, trust,
-};
-use crate::channel::{self, FirstBlock};
+use super::{ImportedFile, KIND, VERSION, configtx, first_blocks, other_nodes, printed_org, trust};
+use crate::channel;
 use crate::crypto;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -27,7 +26,25 @@ pub struct PartyFile {
     /// Its path, for messages.
     pub file: PathBuf,
     pub bytes: Vec<u8>,
+    /// The domain of the organization, which the JSON of `configtxgen -printOrg` lacks.
+    pub domain: Option<String>,
 }
+
+/// The most bytes of a file. The configuration of a hundred organizations has less than 1 MiB.
+pub const LARGEST_FILE: usize = 16 << 20;
+
+/// The problem of a file with more than [`LARGEST_FILE`] bytes.
+pub fn too_large(file: &Path) -> Problem {
+    let message = format!("this file has more than {} MiB", LARGEST_FILE >> 20);
+    Problem::new(Code::InvalidImport, message)
+        .at(&Place::file(file))
+        .help(WHAT_TO_SEND)
+}
+
+/// The help for a file that cannot be read.
+pub(super) const WHAT_TO_SEND: &str = "ask the sender for a block from `peer channel fetch 0` or `peer \
+                            channel fetch config`, for the JSON of `configtxgen -printOrg`, or for \
+                            a file from `fabkube export`";
 
 /// The checked content of the files.
 #[derive(Clone, Debug, Default)]
@@ -39,6 +56,7 @@ pub struct Import {
     blocks: New,
     /// The genesis blocks by channel, for the lock file.
     begun: BTreeMap<String, ChannelLock>,
+    pub(super) channels: Channels,
 }
 
 impl Import {
@@ -48,6 +66,11 @@ impl Import {
             .iter()
             .map(|organization| configtx::entry(organization))
             .collect()
+    }
+
+    /// The channels of its blocks that the files do not list yet.
+    pub fn unlisted_channels(&self) -> impl Iterator<Item = &String> {
+        self.channels.unlisted.iter()
     }
 
     /// Whether one of their nodes needs a redirection.
@@ -60,7 +83,13 @@ impl Import {
     /// ones of the same organization, unless its file contains none.
     pub fn remember(&mut self, lock: &mut Lock) {
         lock.channels.extend(self.begun.clone());
-        for organization in &self.organizations {
+        self.channels.remember(lock);
+        // The addresses in the JSON of configtxgen only go into the printed entry.
+        let exported = self
+            .organizations
+            .iter()
+            .filter(|org| org.printed.is_none());
+        for organization in exported {
             let key = lock::key(&organization.dir());
             if organization.nodes.is_empty() {
                 if lock.external_nodes.entry(key).or_default().is_empty() {
@@ -89,7 +118,7 @@ impl Import {
     /// replace the old ones, which are kept.
     pub fn store(&mut self, keys: &Store, blocks: &Store) -> Result<Vec<String>, Stop> {
         let mut made = Vec::new();
-        if !self.blocks.is_empty() {
+        if !self.blocks.is_empty() || self.channels.has_newer_blocks() {
             // Check this before writing the first certificate, so that nothing is imported if a
             // folder is read-only.
             blocks.dir().try_writing()?;
@@ -133,6 +162,7 @@ impl Import {
             }
             store.keep()?;
         }
+        made.extend(self.channels.store(blocks)?);
         Ok(made)
     }
 }
@@ -148,6 +178,15 @@ pub struct LocalState<'a> {
     pub trusted: &'a [String],
 }
 
+impl LocalState<'_> {
+    /// Whether the user accepts a fingerprint. `sha256sum` prints it without its prefix.
+    pub(super) fn trusts(&self, fingerprint: &str) -> bool {
+        let digits = fingerprint.trim_start_matches("sha256:");
+        let mut trusted = self.trusted.iter();
+        trusted.any(|given| given.trim_start_matches("sha256:") == digits)
+    }
+}
+
 /// Reads files of other parties, and compares them with each other and with the local state.
 pub fn read(
     files: &[PartyFile],
@@ -156,13 +195,33 @@ pub fn read(
 ) -> Result<Import, Stop> {
     let mut import = Import::default();
     let mut begun = Vec::new();
+    let mut later = Vec::new();
     for given in files {
-        let Some(read) = read_file(given, problems) else {
+        let Some(content) = read_file(given, problems) else {
             continue;
         };
         import
             .messages
             .push(format!("`{}` makes you trust:", given.file.display()));
+        let read = match content {
+            Content::Export(read) => read,
+            Content::Organization(organization) => {
+                import.add_organization(organization, local, problems)?;
+                continue;
+            }
+            Content::Block(block) => {
+                import.messages.extend(block.describe());
+                if let Some(problem) = block.refusal(local)? {
+                    problems.push(problem);
+                } else if block.content.number > 0 {
+                    later.push(block);
+                } else {
+                    import.add_first_block(&block, local, problems)?;
+                    begun.push(block);
+                }
+                continue;
+            }
+        };
         for organization in read.organizations {
             import.add_organization(organization, local, problems)?;
         }
@@ -178,10 +237,23 @@ pub fn read(
             continue;
         };
         for channel in channels {
-            let first = import.add_first_block(&channel, local, problems)?;
-            begun.extend(first.map(|first| (first, channel.place)));
+            let bytes = BASE64_STANDARD.decode(&channel.block).unwrap_or_default();
+            let bytes = channel::as_created(bytes);
+            if let Some(content) = first_blocks::check(&channel, &bytes, problems) {
+                let block = SentBlock {
+                    fingerprint: channel::sha256(&bytes),
+                    bytes,
+                    content,
+                    place: channel.place,
+                };
+                let line = trust::describe_block(&block.content.channel, &block.fingerprint);
+                import.messages.push(line);
+                import.add_first_block(&block, local, problems)?;
+                begun.push(block);
+            }
         }
     }
+    import.channels = Channels::read(&begun, later, local, problems)?;
 
     other_nodes::check(&import.organizations, local.network, local.lock, problems);
     let mut known_ids: Vec<&str> = local.network.msp_ids().collect();
@@ -190,12 +262,13 @@ pub fn read(
         problems.extend(alike.into_iter().map(|found| found.at(&organization.place)));
         known_ids.push(&organization.msp_id);
     }
-    for (first, place) in &begun {
+    for block in &begun {
+        let (first, place) = (&block.content, &block.place);
         let ids = first.orgs.iter().map(|org| org.msp_id.as_str());
         let mut found = alike_msp_ids(ids, known_ids.iter().copied());
         found.extend(first_blocks::check_members(first, local));
         problems.extend(found.into_iter().map(|problem| problem.at(place)));
-        let found = import.check_trust(first, local)?;
+        let found = import.check_trust(block, local)?;
         problems.extend(found.into_iter().map(|problem| problem.at(place)));
     }
     problems.stop_on_errors()?;
@@ -204,7 +277,8 @@ pub fn read(
 
 impl Import {
     /// Compares the CAs and administrators in a new block with those that this party knows.
-    fn check_trust(&self, first: &FirstBlock, local: LocalState<'_>) -> Result<Vec<Problem>, Stop> {
+    fn check_trust(&self, block: &SentBlock, local: LocalState<'_>) -> Result<Vec<Problem>, Stop> {
+        let first = &block.content;
         let organizations = &self.organizations;
         // Members may have replaced their CAs since this party has accepted the block.
         let known = local.lock.channels.get(&first.channel);
@@ -214,7 +288,12 @@ impl Import {
         };
         let mut found = first_blocks::check_roots(first, local, organizations)?;
         if new.unchecked && found.is_empty() {
-            found.extend(trust::check_block(first, &new.block, local, organizations)?);
+            found.extend(trust::check_block(
+                first,
+                &block.fingerprint,
+                local,
+                organizations,
+            )?);
         }
         Ok(found)
     }
@@ -273,14 +352,12 @@ impl Import {
 
     fn add_first_block(
         &mut self,
-        channel: &Spanned<PartyChannel>,
+        sent: &SentBlock,
         local: LocalState<'_>,
         problems: &mut Problems,
-    ) -> Result<Option<FirstBlock>, Stop> {
-        let bytes = channel::as_created(BASE64_STANDARD.decode(&channel.block).unwrap_or_default());
-        let Some(first) = first_blocks::check(channel, &bytes, problems) else {
-            return Ok(None);
-        };
+    ) -> Result<(), Stop> {
+        let SentBlock { bytes, place, .. } = sent;
+        let first = &sent.content;
         let name = &first.channel;
         let known = local.network.channel(name);
         let file = known.map_or_else(|| format!("{name}.block"), Channel::file);
@@ -288,8 +365,8 @@ impl Import {
         let received = Received {
             dir: Path::new(""),
             path: &file,
-            bytes: &bytes,
-            place: &channel.place,
+            bytes,
+            place,
         };
         add(
             &mut self.blocks,
@@ -298,33 +375,42 @@ impl Import {
             local.blocks,
             problems,
         )?;
-        let hash = channel::sha256(&bytes);
+        let hash = channel::sha256(bytes);
         let locked = local.lock.channels.get(name);
-        self.messages.push(trust::describe_block(name, &hash));
         let block = ChannelLock {
-            unchecked: !local.trusted.contains(&hash)
+            unchecked: !local.trusts(&hash)
+                && !local.trusts(&sent.fingerprint)
                 && locked.is_none_or(|locked| locked.unchecked || locked.block != hash),
             block: hash,
         };
         if locked.is_some_and(|locked| locked.block != block.block)
             && local.blocks.read(Path::new(&file))?.is_none()
         {
-            problems.push(first_blocks::other_than_locked(&first, &channel.place));
+            problems.push(first_blocks::other_than_locked(first, place));
         }
         self.begun.insert(name.clone(), block);
-        Ok(Some(first))
+        Ok(())
     }
 }
 
 /// Files to add, by folder, because the files of an org are added together or not at all.
 type New = BTreeMap<PathBuf, BTreeMap<PathBuf, Vec<u8>>>;
 
+/// What a file contains.
+enum Content {
+    Export(ImportedFile),
+    Organization(Spanned<Organization>),
+    Block(SentBlock),
+}
+
 /// Parses a file. A private key in it is reported before anything else, because the sender must
 /// know.
-fn read_file(
-    PartyFile { file, bytes }: &PartyFile,
-    problems: &mut Problems,
-) -> Option<ImportedFile> {
+fn read_file(given: &PartyFile, problems: &mut Problems) -> Option<Content> {
+    let PartyFile { file, bytes, .. } = given;
+    if bytes.len() > LARGEST_FILE {
+        problems.push(too_large(file));
+        return None;
+    }
     let text = String::from_utf8_lossy(bytes);
     if text.contains("PRIVATE KEY") || guard::holds_key(bytes) {
         let message = "this file contains a private key, which must never be sent to others";
@@ -332,7 +418,42 @@ fn read_file(
         problems.report_at(Code::KeyInExport, &Place::file(file), message, help);
         return None;
     }
-    let tree = yaml::parse(file, &text, problems)?;
+
+    // A block begins with its header, whose tag is a line feed.
+    let is_binary = |c: char| c.is_control() && !c.is_whitespace();
+    let read =
+        if str::from_utf8(bytes).is_err() || text.starts_with('\n') && text.contains(is_binary) {
+            SentBlock::read(given).map(Content::Block)
+        } else if text.trim_start().starts_with('{') && !text.contains("apiVersion") {
+            read_printed_org(given).map(Content::Organization)
+        } else {
+            return read_export(file, &text, problems).map(Content::Export);
+        };
+    read.map_err(|problem| problems.push(*problem)).ok()
+}
+
+fn read_printed_org(given: &PartyFile) -> Result<Spanned<Organization>, Box<Problem>> {
+    let place = Place::file(&given.file);
+    let refusal = |message: String| Problem::new(Code::InvalidImport, message).at(&place);
+    let domain = given.domain.as_deref();
+    let organization = printed_org::read(&given.bytes, domain.unwrap_or_default());
+    let organization = organization.map_err(|reason| {
+        refusal(format!("this file is not an organization: {reason}")).help(WHAT_TO_SEND)
+    })?;
+    if domain.is_none() {
+        let message = format!(
+            "this file does not have the domain of {:?}",
+            organization.msp_id
+        );
+        let help = "add an option such as `--domain acme.example.com`; it names the organization's \
+                    folder in `crypto-config`";
+        return Err(refusal(message).help(help).into());
+    }
+    Ok(Spanned::new(organization, place))
+}
+
+fn read_export(file: &Path, text: &str, problems: &mut Problems) -> Option<ImportedFile> {
+    let tree = yaml::parse(file, text, problems)?;
     let read: ImportedFile = yaml::read(&tree.merged(Dialect::Strict, problems), STRICT, problems)?;
     let version = &read.api_version;
     let kind = &read.kind;
@@ -340,8 +461,7 @@ fn read_file(
         let whole = Place::file(file);
         let place = if given(kind) { &kind.place } else { &whole };
         let message = format!("this file does not have `apiVersion: {VERSION}` and `kind: {KIND}`");
-        let help = "use a file that `fabkube export` wrote";
-        problems.report_at(Code::InvalidImport, place, message, help);
+        problems.report_at(Code::InvalidImport, place, message, WHAT_TO_SEND);
         return None;
     }
     Some(read)

@@ -2,17 +2,19 @@
 //! their nodes, and the genesis blocks of shared channels. All of it is public: its types cannot
 //! contain a private key.
 
+mod blocks;
 mod configtx;
 mod external_access;
 mod first_blocks;
 mod import;
 mod organization;
 mod other_nodes;
+mod printed_org;
 mod trust;
 
 pub use external_access::{ExternalAccess, Machines, Services};
 pub(crate) use import::Import;
-pub use import::{LocalState, PartyFile, read};
+pub use import::{LARGEST_FILE, LocalState, PartyFile, read, too_large};
 
 use crate::channel::{self, ChannelBlock};
 use crate::crypto::{MspFolder, PublicMaterial};
@@ -200,6 +202,7 @@ fn organization(
         files,
         nodes,
         former_cas: of_org.former_keys(),
+        printed: None,
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::crypto::{self, MspFolder};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::lock::ExternalNodeLock;
-use fabkube_model::network::{HostPort, Network, OrgKind, Role};
+use fabkube_model::network::{HostPort, Network, OrgKind, Policy, Role};
 use fabkube_model::store::Store;
 use fabkube_model::yaml::Spanned;
 use serde::{Deserialize, Serialize};
@@ -25,6 +25,18 @@ pub(super) struct Organization {
     /// The fingerprints of the CAs that it has replaced, which genesis blocks can still contain.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub former_cas: Vec<String>,
+    /// Set if it comes from `configtxgen -printOrg`.
+    #[serde(skip)]
+    pub printed: Option<Printed>,
+}
+
+/// What only the JSON of `configtxgen -printOrg` says about an organization.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Printed {
+    /// The fingerprint of the file.
+    pub file: String,
+    /// By name.
+    pub policies: BTreeMap<String, Policy>,
 }
 
 impl Organization {
@@ -119,9 +131,12 @@ pub(super) fn check(
     let refusal =
         |message: String| Problem::new(Code::InvalidImport, message).at(&organization.place);
     if let Some(value) = organization.invalid_value() {
-        let message = format!(
-            "an organization contains a value that `fabkube export` never writes: {value:?}"
-        );
+        let message = match organization.printed {
+            Some(_) => format!("the organization has an invalid name or address: {value:?}"),
+            None => format!(
+                "an organization contains a value that `fabkube export` never writes: {value:?}"
+            ),
+        };
         return Err(refusal(message).help(ASK_AGAIN));
     }
     if let Some(own) = network
@@ -177,7 +192,7 @@ pub(super) fn check_together(
 
 /// Whether a word is safe as an ID, a host or the name of a node, which become parts of paths and
 /// of text to copy.
-fn is_plain(word: &str) -> bool {
+pub(super) fn is_plain(word: &str) -> bool {
     word.starts_with(|c: char| c.is_ascii_alphanumeric())
         && word
             .chars()

@@ -3,7 +3,7 @@
 
 use super::import::LocalState;
 use super::organization::Organization;
-use crate::channel::FirstBlock;
+use crate::channel::BlockContent;
 use crate::crypto::{MspFolder, Trusted};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::lock;
@@ -54,12 +54,16 @@ pub(super) fn check_organization(
 
     let name = &organization.msp_id;
     let mut ask = |added: &Trusted, message: String| {
-        if !local.trusted.contains(&added.fingerprint) {
-            let help = format!(
-                "ask the company that runs `{name}` whether its own `fabkube export` prints this \
-                 fingerprint; if so, add `--trust {}`",
-                added.fingerprint
-            );
+        let printed = organization.printed.as_ref();
+        let fingerprint = printed.map_or(&added.fingerprint, |printed| &printed.file);
+        if !local.trusts(fingerprint) {
+            let help = match printed {
+                Some(_) => ask_for_checksum(fingerprint),
+                None => format!(
+                    "ask the company that runs `{name}` whether its own `fabkube export` prints \
+                     this fingerprint; if so, add `--trust {fingerprint}`"
+                ),
+            };
             problems.report_at(Code::NewTrust, &organization.place, message, help);
         }
     };
@@ -86,7 +90,7 @@ pub(super) fn check_organization(
 
 /// Reports a block that lets others act for an organization that this party knows.
 pub(super) fn check_block(
-    block: &FirstBlock,
+    block: &BlockContent,
     hash: &str,
     local: LocalState<'_>,
     imported: &[Spanned<Organization>],
@@ -132,6 +136,9 @@ pub(super) fn describe(organization: &Organization) -> Vec<String> {
     trusted.extend(addresses(organization));
 
     let mut lines = vec![format!("{}:", organization.msp_id)];
+    if let Some(printed) = &organization.printed {
+        lines.push(format!("  the file ({})", printed.file));
+    }
     lines.extend(trusted.iter().map(|trusted| format!("  {trusted}")));
     lines.extend(address_lines(organization));
     lines
@@ -162,4 +169,12 @@ fn address_lines(organization: &Organization) -> Vec<String> {
 /// The line with the fingerprint of a genesis block.
 pub(super) fn describe_block(channel: &str, hash: &str) -> String {
     format!("the genesis block of `{channel}` ({hash})")
+}
+
+/// The help for a file from Fabric's tools, which has this fingerprint.
+pub(super) fn ask_for_checksum(fingerprint: &str) -> String {
+    format!(
+        "ask the sender by phone whether `sha256sum` prints this number for the file; if so, add \
+         `--trust {fingerprint}`"
+    )
 }

@@ -6,7 +6,7 @@ use super::{Options, Stores, generate};
 use crate::channel::{self, AddressForm, Encoding, LocalParts};
 use crate::crypto::Material;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::network::{Network, Stage};
+use fabkube_model::network::{Network, Stage, StandaloneOrg};
 use fabkube_model::project::Project;
 use fabkube_model::{advice, command};
 
@@ -42,7 +42,14 @@ pub fn organization(
         wanted.profile,
         problems,
     )?;
-    needs_ports(project, &network, problems)?;
+    let has_addresses = match &org {
+        StandaloneOrg::Foreign => false,
+        StandaloneOrg::Orderer(member) => !member.orderer_endpoints.is_empty(),
+        StandaloneOrg::Application(member) => !member.anchor_peers.is_empty(),
+    };
+    if has_addresses {
+        needs_ports(project, &network, problems)?;
+    }
     channel::organization(
         &network,
         &project.crypto_store(),

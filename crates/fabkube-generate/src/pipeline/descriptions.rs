@@ -32,7 +32,13 @@ impl BundleContent {
             let mut content = self.channel(channel, block);
             if let Some(block) = block {
                 let first = first_block(&block.bytes).map_err(Stop::Internal)?;
-                content.extend(first.other_rights_than(&self.payload.configs[name]));
+                match &block.newest {
+                    None => content.extend(first.other_rights_than(&self.payload.configs[name])),
+                    Some(newest) if newest.content.number > 0 => {
+                        add("channel", name, "newest", newest.content.in_words().into());
+                    }
+                    Some(_) => {}
+                }
                 add("channel", name, "block", first.in_words().into());
             }
             add("channel", name, "config", content.into());

@@ -37,6 +37,9 @@ pub struct NewBlock {
 pub fn new_block(options: Options<'_>, problems: &mut Problems) -> Result<NewBlock, Stop> {
     let mut network = load::network_for(options.project, Stage::Channels, problems)?;
     let channel = one_channel_with_block(&network, problems)?.clone();
+    if channel.followed.is_some() {
+        return Err(channel::belongs_to_others(&channel).into());
+    }
     // If all orgs have their MSPs, the block only needs these and the consenters. Otherwise,
     // generates the keys of peers and users too.
     let store = Store::open(&options.project.crypto_store())?;

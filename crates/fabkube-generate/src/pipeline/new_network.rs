@@ -44,6 +44,14 @@ pub(super) fn prepare(
     }
 
     for (file, bytes) in crypto::artifact_files(stores.blocks.dir())? {
+        let hash = channel::sha256(&bytes);
+        if former
+            .imported_channels
+            .values()
+            .any(|imported| imported.newest == hash)
+        {
+            continue;
+        }
         let shared = if stage > Stage::Keys {
             shared_channel(&bytes, network, &former)
         } else {

@@ -261,6 +261,11 @@ impl Cluster {
             .await
     }
 
+    /// The end of a container's log.
+    pub async fn recent_lines(&self, pod: &Key, container: &str) -> Vec<String> {
+        self.log(pod, container, Some(TRACE_LINES)).await
+    }
+
     /// What a container has written at its start.
     pub async fn first_lines(&self, pod: &Key, container: &str) -> Vec<String> {
         self.log(pod, container, None).await

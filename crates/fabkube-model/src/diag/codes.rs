@@ -337,6 +337,7 @@ codes! {
     FK0932 Warning BlockWithoutOwnOrg
     FK0933 Error ClockSkew
     FK0934 Error HelmRelease
+    FK0937 Warning DisputedOrderer
 
     // Any subject. A new code takes the next number.
     FK1006 Error RestoreWithoutNamespace

@@ -40,6 +40,12 @@ pub struct Lock {
     pub replacing: Replacements,
     /// By channel name.
     pub channels: BTreeMap<String, ChannelLock>,
+    /// The channels whose genesis blocks other companies have sent, by name.
+    #[serde(
+        rename = "importedChannels",
+        skip_serializing_if = "BTreeMap::is_empty"
+    )]
+    pub imported_channels: BTreeMap<String, ImportedChannel>,
     /// The blocks that `channel genesis --replace` has replaced. Volumes are marked before their
     /// nodes join a channel, so they may know the network only by these.
     #[serde(rename = "replacedBlocks", skip_serializing_if = "BTreeSet::is_empty")]
@@ -213,6 +219,21 @@ pub struct ChannelLock {
     pub unchecked: bool,
 }
 
+/// What `fabkube import` has read in the blocks of a channel.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ImportedChannel {
+    /// See [`ChannelLock::block`].
+    pub block: String,
+    /// The same for its newest configuration block; empty if that is the genesis block.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub newest: String,
+    /// The MSP IDs in the newest block. The running channel can have others.
+    pub members: BTreeSet<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub bft: bool,
+}
+
 /// The key of an org in the lock file: its folder in `crypto-config`, with `/` on every system.
 pub fn key(dir: &Path) -> String {
     fs::slashed(dir)
@@ -238,7 +259,19 @@ const END: &str = "# The end.";
 impl Lock {
     /// Whether it records no network. No run writes such a file.
     pub fn is_empty(&self) -> bool {
-        self.orgs.is_empty() && self.node_ports.is_empty() && self.external_nodes.is_empty()
+        self.orgs.is_empty()
+            && self.node_ports.is_empty()
+            && self.external_nodes.is_empty()
+            && self.imported_channels.is_empty()
+    }
+
+    /// The entry of an imported channel, unless another genesis block has taken its place.
+    pub fn imported(&self, channel: &str) -> Option<&ImportedChannel> {
+        let imported = self.imported_channels.get(channel)?;
+        let current = self.channels.get(channel);
+        current
+            .is_none_or(|current| current.block == imported.block)
+            .then_some(imported)
     }
 
     /// The first server of an org for one version of a chaincode, with its key. `org` is the org's
@@ -283,10 +316,13 @@ impl Lock {
         let lock = Self::read(file, lock_policy, &mut found);
         let lock = found.absorb(lock);
         if lock_policy == LockPolicy::Replace {
-            // External nodes stay, because they belong to other companies. An unreadable lock file
-            // is ignored.
+            // External nodes and channels stay, because they belong to other companies. An
+            // unreadable lock file is ignored.
             let before = lock.unwrap_or_default().unwrap_or_default();
+            let mut imported_channels = before.imported_channels.clone();
+            imported_channels.retain(|name, _| before.imported(name).is_some());
             return Ok(Self {
+                imported_channels,
                 external_nodes: before.external_nodes,
                 ..Self::default()
             });

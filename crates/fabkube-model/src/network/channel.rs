@@ -4,8 +4,10 @@ use super::{
     Consensus, Consenter, HostPort, Listener, Node, NodeId, OrgId, Policy, take_definitions,
 };
 use crate::diag::Place;
+use crate::lock::ImportedChannel;
 use crate::project::AddressForm;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// The file with the genesis block of a system channel, in the folder of artifacts.
@@ -22,6 +24,10 @@ pub struct Channel {
     /// The local peer orgs whose peers join.
     pub members: Vec<OrgId>,
     pub config: ChannelConfig,
+    /// Set if the channel belongs to other companies. It then has no profile, and its `config` has
+    /// only the orgs of this network.
+    #[serde(skip)]
+    pub followed: Option<ImportedChannel>,
     /// Where the user wrote it.
     #[serde(skip)]
     pub place: Place,
@@ -34,6 +40,22 @@ impl Channel {
         self.config
             .orgs()
             .any(|(_, org)| matches!(&org.msp, MspSource::Folder(msp) if msp.ends_with(&msp_dir)))
+    }
+
+    /// The MSP IDs of the members that other companies run.
+    pub fn others(&self) -> BTreeSet<String> {
+        let mut all = self
+            .followed
+            .as_ref()
+            .map_or_else(BTreeSet::new, |followed| followed.members.clone());
+        for (_, org) in self.config.orgs() {
+            if org.org().is_none() {
+                all.insert(org.msp_id.clone());
+            } else if self.followed.is_some() {
+                all.remove(&org.msp_id);
+            }
+        }
+        all
     }
 
     /// Whether fabkube has chosen its name, because only configtx.yaml defines the channel.

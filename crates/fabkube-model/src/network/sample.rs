@@ -28,6 +28,7 @@ pub const NO_LOCK: &Lock = &Lock {
     immutable: BTreeMap::new(),
     guessed_channels: BTreeMap::new(),
     replaced_blocks: BTreeSet::new(),
+    imported_channels: std::collections::BTreeMap::new(),
     orderer_history: BTreeMap::new(),
     node_ports: BTreeMap::new(),
     chaincodes: BTreeMap::new(),

@@ -148,7 +148,7 @@ pub(super) fn configtx(choices: &Choices, members: &[Member]) -> String {
     let organizations = organizations.join("\n");
     if choices.channels.is_empty() {
         return format!(
-            "# Your organization. Once the channel's members have added it to their configtx.yaml, use their file instead.
+            "# Your organization, as the channels that you join should have it.
 Organizations:
 {organizations}"
         );

@@ -194,6 +194,7 @@ data:
     # An org approves when its peers and its server are ready, so the commit waits for the whole project.
     commit() {
       local lacking
+      if holds channel.is_followed; then refuse "it is approved, but no member has committed it"; fi
       holds 'chaincode.committers != []' || refuse "only other companies can commit it"
       lacking=$(get '[chaincode.approvers[] | select($found.approvals[.] | not)] | join(", ")' --argjson found "$approvals")
       [[ -z $lacking ]] || fail "$chaincode lacks the approval of $lacking"
@@ -233,6 +234,7 @@ data:
       fi
       # For example, the chaincode's server may not answer yet.
       [[ $error == *"has not been initialized"* ]] || fail "$error"
+      if holds channel.is_followed; then refuse "no member has initialized it"; fi
 
       if ((current == 1)) && [[ $instantiated == '{}' ]]; then
         input=$(get chaincode.init)
@@ -1376,7 +1378,7 @@ data:
       [[ -z $removed ]] || stop "Fabric cannot remove the collection $removed: put it back into network.yaml"
       edits=$(with_record 'refused_edits($record)')
       [[ -n $edits ]] || return 0
-      is_recorded || stop "your files change $edits since the first block, which this Job cannot do: run \
+      is_recorded || holds channel.is_followed || stop "your files change $edits since the first block, which this Job cannot do: run \
     \`fabkube apply\`; or, if the network has never run, deploy \`fabkube render --new-network\`"
       refuse "your files change $edits, which this Job cannot do"
     }

@@ -174,6 +174,16 @@ pub(crate) fn read(bytes: &[u8]) -> Result<ConfigBlock, String> {
     Ok(first)
 }
 
+/// Reads a config block with any number that another company has sent.
+pub(crate) fn read_received(bytes: &[u8]) -> Result<ConfigBlock, String> {
+    let block = read_config(bytes)?;
+    if block.number == 0 {
+        return read(bytes);
+    }
+    strict::check(bytes)?;
+    Ok(block)
+}
+
 /// Orderers take their state from the metadata, such as the IDs of Raft's nodes. Only its first two
 /// entries are deployed (see [`Block::remove_additions`]), and early releases write only four.
 fn check_no_history(block: Block) -> Result<(), String> {

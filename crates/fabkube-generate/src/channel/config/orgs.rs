@@ -25,7 +25,7 @@ pub(crate) fn stored_msp(
 }
 
 /// An org's CAs in a block.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct KnownRoots {
     pub msp_id: String,
     roots: Vec<Vec<u8>>,

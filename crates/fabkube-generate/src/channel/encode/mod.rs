@@ -4,6 +4,7 @@
 pub(super) mod creation;
 pub(super) mod definition;
 pub(super) mod definition_json;
+pub(super) mod definition_lines;
 pub(super) mod deployment;
 pub(super) mod genesis;
 pub(super) mod groups;

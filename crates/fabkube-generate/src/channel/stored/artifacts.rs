@@ -1,8 +1,8 @@
 //! Returns the genesis blocks of a network, and creates and stores the missing ones.
 
-use super::genesis::{as_created, sha256};
+use super::genesis::{ReceivedBlock, as_created, sha256};
 use super::history::History;
-use super::overrides::OrdererHistory;
+use super::overrides::{OrdererHistory, endpoints};
 use super::{drift, imported};
 use crate::channel::config::block;
 use crate::channel::encode::groups;
@@ -28,6 +28,12 @@ pub struct Artifacts {
 }
 
 impl Artifacts {
+    /// See [`ChannelBlock::newest`].
+    pub fn newest(&self, channel: &str) -> Option<&ReceivedBlock> {
+        let block = self.blocks.iter().find(|block| block.channel == channel)?;
+        block.newest.as_ref()
+    }
+
     /// Adds the blocks to the lock file.
     pub fn remember(&self, lock: &mut Lock) {
         for known in &self.blocks {
@@ -49,6 +55,8 @@ pub struct ChannelBlock {
     pub bytes: Vec<u8>,
     /// `sha256:` and the hex SHA-256 of the file.
     pub sha256: String,
+    /// For a followed channel, the newest config block that was imported. It can be this one.
+    pub newest: Option<ReceivedBlock>,
 }
 
 impl ChannelBlock {
@@ -59,6 +67,7 @@ impl ChannelBlock {
             file: channel.file(),
             sha256: sha256(&bytes),
             bytes,
+            newest: None,
         }
     }
 }
@@ -74,12 +83,28 @@ pub(crate) fn encode(
     let encoding = Encoding::new(network, public, AddressForm::Deployed);
     let mut blocks = Vec::new();
     let mut made = Vec::new();
-    let mut orderers = OrdererHistory::default();
+    let mut orderers = OrdererHistory::new(network);
     for (channel, stored) in network.channels_with_block().zip(history.blocks) {
+        let later = history.orderers.get(&channel.name);
+        let later = later.cloned().unwrap_or_default();
+        if channel.followed.is_some() {
+            // `history` has reported a missing block.
+            let Some(stored) = stored else { continue };
+            drift::check(&stored, channel, encoding, problems);
+            if let Some(newest) = &stored.newest {
+                let first = endpoints(&stored.group);
+                orderers.follow(&channel.name, first, later, newest.content.orderers());
+            }
+            blocks.push(ChannelBlock {
+                newest: stored.newest,
+                ..ChannelBlock::new(channel, stored.bytes)
+            });
+            continue;
+        }
+
         let group = groups::new_channel_group(channel, encoding, problems)?;
         let first = stored.as_ref().map_or(&group, |stored| &stored.group);
-        let later = history.orderers.get(&channel.name).cloned();
-        orderers.add(&channel.name, first, later.unwrap_or_default(), &group);
+        orderers.add(&channel.name, first, later, &group);
         if let Some(stored) = stored {
             drift::check(&stored, channel, encoding, problems);
             problems.extend(imported::check(&stored, channel, network, group));
@@ -95,6 +120,7 @@ pub(crate) fn encode(
             blocks.push(ChannelBlock::new(channel, block));
         }
     }
+    problems.extend(orderers.warnings());
     problems.stop_on_errors()?;
     Ok(Artifacts {
         blocks,

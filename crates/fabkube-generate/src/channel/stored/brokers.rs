@@ -107,6 +107,7 @@ mod tests {
         group.groups.insert("Orderer".to_owned(), orderer);
         Stored {
             is_unchecked: false,
+            newest: None,
             path: "mychannel.block".into(),
             bytes: Vec::new(),
             group,

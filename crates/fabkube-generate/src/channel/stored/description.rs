@@ -2,7 +2,7 @@
 //! can bring any block with a lock file to match. So reviewers get to read all that Fabric acts on;
 //! `block::read` has refused the rest.
 
-use super::genesis::FirstBlock;
+use super::genesis::BlockContent;
 use crate::channel::config::orgs::msp_of;
 use crate::channel::encode::groups::usual_mod_policy;
 use crate::channel::update::wanted::Wanted;
@@ -10,7 +10,7 @@ use crate::channel::update::{changes, words};
 use fabkube_model::yaml::Mapping;
 use fabric_proto::configtx::ConfigGroup;
 
-impl FirstBlock {
+impl BlockContent {
     /// Its whole configuration, in the form of [`Wanted::in_words`]. It does not depend on the
     /// files, so their edits never change it.
     pub fn in_words(&self) -> Mapping {

@@ -36,6 +36,9 @@ pub(crate) fn check_founder(channel: &Channel, problems: &mut Problems) {
 
 /// A member of the channel whose certificates are not generated here.
 pub(crate) fn shared_with(channel: &Channel) -> Option<String> {
+    if channel.followed.is_some() {
+        return channel.others().pop_first();
+    }
     for (_, org) in channel.config.orgs() {
         if matches!(org.msp, MspSource::Folder(_)) {
             return Some(org.name.clone());

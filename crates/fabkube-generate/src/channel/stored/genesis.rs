@@ -15,11 +15,23 @@ pub(super) struct Stored {
     pub group: ConfigGroup,
     /// See [`fabkube_model::lock::ChannelLock::unchecked`].
     pub is_unchecked: bool,
+    /// For a followed channel, the newest config block that was imported. It can be this one.
+    pub newest: Option<ReceivedBlock>,
 }
 
-/// The content of a genesis block, for members that did not create it.
-pub struct FirstBlock {
+/// A config block from another company.
+#[derive(Clone, Debug)]
+pub struct ReceivedBlock {
+    pub bytes: Vec<u8>,
+    pub content: BlockContent,
+}
+
+/// The content of a config block, for members that did not create it.
+#[derive(Clone, Debug)]
+pub struct BlockContent {
     pub channel: String,
+    /// 0 for a genesis block.
+    pub number: u64,
     pub addresses: Vec<HostPort>,
     pub orgs: Vec<KnownRoots>,
     pub(super) sequence: u64,
@@ -27,17 +39,27 @@ pub struct FirstBlock {
 }
 
 /// Reads a genesis block, or returns why the bytes are not one.
-pub fn first_block(bytes: &[u8]) -> Result<FirstBlock, String> {
+pub fn first_block(bytes: &[u8]) -> Result<BlockContent, String> {
+    content(block::read(bytes)?)
+}
+
+/// Reads a config block with any number, or returns why the bytes are not one.
+pub(crate) fn config_block(bytes: &[u8]) -> Result<BlockContent, String> {
+    content(block::read_received(bytes)?)
+}
+
+fn content(block: block::ConfigBlock) -> Result<BlockContent, String> {
     let block::ConfigBlock {
         channel_id,
+        number,
         sequence,
         group,
-        ..
-    } = block::read(bytes)?;
+    } = block;
     check_channel_name(&channel_id)?;
     let msps = all_orgs(&group).filter_map(msp_of);
-    Ok(FirstBlock {
+    Ok(BlockContent {
         channel: channel_id,
+        number,
         addresses: addresses::addresses(&group),
         orgs: msps.map(KnownRoots::of).collect(),
         sequence,

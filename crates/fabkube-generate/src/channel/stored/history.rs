@@ -1,8 +1,8 @@
 //! Reads the stored genesis blocks and checks them against `fabkube.lock` and the channels in the
 //! files. `drift` checks whether their content still matches the files.
 
-use super::brokers;
 use super::genesis::{Stored, as_created, sha256};
+use super::{brokers, followed};
 use crate::channel::config::consensus::consenters;
 use crate::channel::config::{block, orgs};
 use crate::crypto::{ConsenterKeyKind, KeyInBlock, OrgInBlock, key_fingerprint};
@@ -97,11 +97,15 @@ pub(crate) fn history(
         if bytes.is_none() {
             match known {
                 Some(_) => problems.push(lost(channel, &path)),
+                None if channel.followed.is_some() => {
+                    problems.push(followed::belongs_to_others(channel));
+                }
                 None => history.absent.push(channel.name.clone()),
             }
         }
-        let stored = bytes.and_then(|bytes| stored(channel, path, bytes, known, problems));
-        if let Some(stored) = &stored {
+        let mut stored = bytes.and_then(|bytes| stored(channel, path, bytes, known, problems));
+        if let Some(stored) = &mut stored {
+            stored.newest = followed::newest(channel, &stored.bytes, network, store, problems)?;
             brokers::check(stored, channel, network, problems);
             history
                 .consenter_keys
@@ -187,6 +191,7 @@ fn stored(
             bytes,
             group: block.group,
             is_unchecked: known.is_some_and(|locked| locked.unchecked),
+            newest: None,
         }),
         Ok(other) => {
             let message = format!(

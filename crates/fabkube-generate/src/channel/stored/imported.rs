@@ -1,6 +1,6 @@
 //! Finds what a genesis block from another company lets others do, beyond what the files say.
 
-use super::genesis::{FirstBlock, Stored, sha256};
+use super::genesis::{BlockContent, Stored, sha256};
 use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::orgs::{all_orgs, msp_of, orgs_with_paths};
 use crate::channel::config::policy::required;
@@ -13,7 +13,7 @@ use fabkube_model::diag::{Code, Place, Problem};
 use fabkube_model::network::{Channel, Network};
 use fabric_proto::configtx::ConfigGroup;
 
-impl FirstBlock {
+impl BlockContent {
     /// The ID and the certificates of each MSP.
     pub fn msps(&self) -> Vec<(String, MspFolder)> {
         all_orgs(&self.group)

@@ -2,6 +2,7 @@
 //! lock file and the files.
 
 pub(super) mod artifacts;
+pub(super) mod followed;
 pub(super) mod founding;
 pub(super) mod genesis;
 pub(super) mod history;
@@ -9,7 +10,7 @@ mod imported;
 mod brokers;
 mod description;
 mod drift;
-mod overrides;
+pub(super) mod overrides;
 
 #[cfg(test)]
 mod tests;

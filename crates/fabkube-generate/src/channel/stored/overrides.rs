@@ -3,7 +3,9 @@
 
 use crate::channel::config::addresses::listed;
 use crate::channel::config::orgs::{msp_of, orgs_in};
+use fabkube_model::diag::{Code, Problem};
 use fabkube_model::lock::{Lock, OrdererStates};
+use fabkube_model::network::Network;
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::pem;
 use sha2::{Digest, Sha256};
@@ -42,10 +44,10 @@ impl TlsRoots {
 }
 
 /// By address.
-type Endpoints = BTreeMap<String, TlsRoots>;
+pub(crate) type Endpoints = BTreeMap<String, TlsRoots>;
 
 /// The orderers that peers dial (fabric `internal/pkg/peer/orderers`).
-fn endpoints(group: &ConfigGroup) -> Endpoints {
+pub(super) fn endpoints(group: &ConfigGroup) -> Endpoints {
     let mut found = Endpoints::new();
     for org in orgs_in(group, "Orderer") {
         for address in listed(org, "Endpoints") {
@@ -75,21 +77,8 @@ struct ChannelOrderers {
     later: OrdererStates,
 }
 
-/// The past and current orderers of each channel with a stored block.
-#[derive(Clone, Debug, Default)]
-pub struct OrdererHistory(BTreeMap<String, ChannelOrderers>);
-
-impl OrdererHistory {
-    /// Adds a channel from its genesis block, its entry in the lock file, and the user's files.
-    pub(super) fn add(
-        &mut self,
-        channel: &str,
-        first: &ConfigGroup,
-        mut later: OrdererStates,
-        current: &ConfigGroup,
-    ) {
-        let first = endpoints(first);
-        let current = endpoints(current);
+impl ChannelOrderers {
+    fn new(first: Endpoints, mut later: OrdererStates, current: Endpoints) -> Self {
         let addresses = first.keys().chain(later.keys()).chain(current.keys());
         let addresses: BTreeSet<String> = addresses.cloned().collect();
         for address in addresses {
@@ -100,17 +89,73 @@ impl OrdererHistory {
                 later.entry(address).or_default().insert(state.to_owned());
             }
         }
-        let orderers = ChannelOrderers {
+        Self {
             first,
             current,
             later,
-        };
-        self.0.insert(channel.to_owned(), orderers);
+        }
+    }
+
+    /// Whether any of its configurations has had an address.
+    fn has_had(&self, address: &str) -> bool {
+        self.first.contains_key(address) || self.later.contains_key(address)
+    }
+
+    fn has(&self, address: &str, roots: &TlsRoots) -> bool {
+        let known = self.current.get(address);
+        known.is_some_and(|known| known.id == roots.id)
+    }
+}
+
+/// The past and current orderers of each channel with a stored block.
+#[derive(Clone, Debug, Default)]
+pub struct OrdererHistory {
+    /// The channels that the files define.
+    own: BTreeMap<String, ChannelOrderers>,
+    followed: BTreeMap<String, ChannelOrderers>,
+    /// The addresses in the files, also of channels without a stored block.
+    written: BTreeSet<String>,
+}
+
+impl OrdererHistory {
+    /// Without channels.
+    pub(crate) fn new(network: &Network) -> Self {
+        let channels = network.channels.iter();
+        let addresses = channels.flat_map(|channel| channel.config.endpoints());
+        Self {
+            written: addresses.map(|one| one.deployed().to_string()).collect(),
+            ..Self::default()
+        }
+    }
+
+    /// Adds a channel from its genesis block, its entry in the lock file, and the user's files.
+    pub(super) fn add(
+        &mut self,
+        channel: &str,
+        first: &ConfigGroup,
+        later: OrdererStates,
+        current: &ConfigGroup,
+    ) {
+        let orderers = ChannelOrderers::new(endpoints(first), later, endpoints(current));
+        self.own.insert(channel.to_owned(), orderers);
+    }
+
+    /// Adds or replaces a channel of other companies, with the orderers of its first and its newest
+    /// block.
+    pub(crate) fn follow(
+        &mut self,
+        channel: &str,
+        first: Endpoints,
+        later: OrdererStates,
+        newest: Endpoints,
+    ) {
+        let orderers = ChannelOrderers::new(first, later, newest);
+        self.followed.insert(channel.to_owned(), orderers);
     }
 
     /// Records what the genesis blocks do not show.
     pub fn remember(&self, lock: &mut Lock) {
-        for (name, channel) in &self.0 {
+        for (name, channel) in self.own.iter().chain(&self.followed) {
             if !channel.later.is_empty() {
                 lock.orderer_history
                     .insert(name.clone(), channel.later.clone());
@@ -120,8 +165,87 @@ impl OrdererHistory {
 
     /// One entry for each address that has had more than one state.
     pub fn overrides(&self) -> Vec<AddressOverride<'_>> {
+        let mut all = self.own_overrides();
+        all.extend(self.followed_overrides());
+        all
+    }
+
+    /// An override applies to all channels of a peer, and others choose the addresses of a followed
+    /// channel. So such a channel never redirects an address of our own channels, and leads only to
+    /// an orderer of every channel that has had the address.
+    fn followed_overrides(&self) -> Vec<AddressOverride<'_>> {
+        let mut overrides = BTreeMap::new();
+        for channel in self.followed.values() {
+            for (index, from) in channel.later.keys().enumerate() {
+                let is_ours =
+                    self.written.contains(from) || self.own.values().any(|own| own.has_had(from));
+                let sharing = self.followed.values().filter(|other| other.has_had(from));
+                if is_ours
+                    || sharing
+                        .clone()
+                        .any(|other| other.current.contains_key(from))
+                {
+                    continue;
+                }
+                let common: Vec<_> = channel
+                    .current
+                    .iter()
+                    .filter(|(to, roots)| sharing.clone().all(|other| other.has(to, roots)))
+                    .collect();
+                if let Some((to, roots)) = common.into_iter().cycle().nth(index) {
+                    overrides
+                        .entry(from)
+                        .or_insert(AddressOverride { from, to, roots });
+                }
+            }
+        }
+        overrides.into_values().collect()
+    }
+
+    /// Warns of each former orderer of a followed channel that gets no override because of another
+    /// channel.
+    pub(super) fn warnings(&self) -> Vec<Problem> {
+        let redirected: BTreeSet<_> = self.overrides().iter().map(|one| one.from).collect();
+        let mut found = Vec::new();
+        for (name, channel) in &self.followed {
+            let former = channel
+                .later
+                .keys()
+                .filter(|from| !channel.current.contains_key(*from));
+            for from in former.filter(|from| !redirected.contains(from.as_str())) {
+                let mut all = self.own.iter().chain(&self.followed);
+                let Some((other, _)) = all.find(|(other, one)| *other != name && one.has_had(from))
+                else {
+                    continue;
+                };
+                let message = format!(
+                    "new peers may not catch up with `{name}`: its former orderer {from} cannot be \
+                     redirected, because `{other}` names it too"
+                );
+                let help = "import the newest config block of both channels; if they still \
+                            disagree, ask their members, or start new peers with `joinBy: snapshot`";
+                found.push(Problem::new(Code::DisputedOrderer, message).help(help));
+            }
+        }
+        found
+    }
+
+    /// A followed channel other than `channel` that would lose an override in `after`, with that
+    /// address.
+    pub(crate) fn lost_override(&self, after: &Self, channel: &str) -> Option<(&String, &str)> {
+        let kept: BTreeSet<_> = after.overrides().iter().map(|kept| kept.from).collect();
+        let mut lost = self.overrides().into_iter().map(|known| known.from);
+        lost.find_map(|from| {
+            let mut others = self.followed.iter().filter(|(name, _)| *name != channel);
+            let (name, _) =
+                others.find(|(_, other)| !kept.contains(from) && other.has_had(from))?;
+            Some((name, from))
+        })
+    }
+
+    fn own_overrides(&self) -> Vec<AddressOverride<'_>> {
         let mut changed = BTreeSet::new();
-        for channel in self.0.values() {
+        for channel in self.own.values() {
             for (address, states) in &channel.later {
                 if states.len() > 1 || channel.first.contains_key(address) {
                     changed.insert(address.as_str());
@@ -141,7 +265,7 @@ impl OrdererHistory {
     /// An override applies to all channels of a peer. So an address that any channel still uses is
     /// its own successor, and others get the orderers that serve most of their channels.
     fn successors(&self, address: &str) -> Vec<(&String, &TlsRoots)> {
-        let mut channels: Vec<_> = self.0.values().collect();
+        let mut channels: Vec<_> = self.own.values().collect();
         for &channel in &channels {
             if let Some(same) = channel.current.get_key_value(address) {
                 return vec![same];

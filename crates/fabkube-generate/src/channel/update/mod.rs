@@ -11,6 +11,7 @@ pub(super) mod signing;
 pub(super) mod wanted;
 mod checks;
 mod foreign;
+mod followed;
 pub(super) mod parts;
 pub(super) mod start;
 pub(super) mod order;

@@ -4,6 +4,7 @@
 use super::changes::{self, Change, ChangeKind, Element};
 use super::checks::named_msp_ids;
 use super::current::Current;
+use super::followed;
 use super::settings::{Setting, settings};
 use super::signing::Signable;
 use super::wanted::Wanted;
@@ -89,7 +90,15 @@ impl Current {
         });
 
         let mut hazards = hazards(&self.group, &after);
-        if !deviations.is_empty() {
+        if let Some(own) = wanted.filter(|wanted| wanted.is_followed()) {
+            // The files say nothing about the rest of such a channel.
+            let mut all = std::mem::take(&mut deviations).into_iter();
+            if all.any(|change| followed::needs_consent(&change, &self.group, own.group())) {
+                hazards.insert(
+                    "changes members, policies, ACLs, capabilities or your organization".to_owned(),
+                );
+            }
+        } else if !deviations.is_empty() {
             hazards.insert("differs from your files".to_owned());
         }
         let objections = self.objections(&after, wanted.map_or(&Known::default(), Wanted::known));
@@ -129,6 +138,9 @@ impl Current {
 impl Wanted {
     /// The worst objection to an update, tried on the files in place of the running channel.
     pub fn doubt(&self, update: &Signable) -> Option<Problem> {
+        if self.is_followed() {
+            return None;
+        }
         let group = self.group();
         let found = objections(group, &Walk::new(group).apply(update), self.known());
         let doubt = found.fatal.or_else(|| found.doubts.into_values().next())?;
@@ -400,6 +412,27 @@ mod tests {
             Standing::Open(review) => review,
             other => panic!("{other:?}"),
         }
+    }
+
+    #[test]
+    fn in_a_followed_channel_only_rights_need_consent() {
+        let base = group(&raft_two_orgs(), AddressForm::AsWritten);
+        let own = followed::only_members(without_org2(&base));
+        let needs_consent = |after: &ConfigGroup| {
+            let changes = changes::between(&base, after);
+            let mut all = changes.iter();
+            all.any(|change| followed::needs_consent(change, &base, &own))
+        };
+        let without_anchor_peers = |org: &str| {
+            let mut after = base.clone();
+            let org = at(&mut after, &["Application", org]);
+            org.values.remove("AnchorPeers").unwrap();
+            after
+        };
+        assert!(!needs_consent(&with_timeout(&base, "7s")));
+        assert!(!needs_consent(&without_anchor_peers("Org2MSP")));
+        assert!(needs_consent(&without_anchor_peers("Org1MSP")));
+        assert!(needs_consent(&without_org2(&base)));
     }
 
     #[test]

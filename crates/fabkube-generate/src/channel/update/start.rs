@@ -49,8 +49,12 @@ impl Start {
                 anchors.insert(msp_id, transaction(&block.channel, &envelope, None));
             }
         }
+        let mut differences = differences(&block.group, &target.group);
+        if wanted.is_followed() {
+            differences.extend(of_later_members(&block.group, wanted.group()));
+        }
         Self {
-            differences: differences(&block.group, &target.group),
+            differences,
             parts: wanted.editable_parts(&block.group),
             anchors,
         }
@@ -75,6 +79,23 @@ impl Start {
             anchors: BTreeMap::new(),
         }
     }
+}
+
+/// The differences of our members that the block of a followed channel lacks. The others add them
+/// without anchor peers. Scripts cannot read a BFT channel, so they cannot set those there.
+fn of_later_members(block: &ConfigGroup, own: &ConfigGroup) -> BTreeMap<String, Option<String>> {
+    let mut all = BTreeMap::new();
+    for name in own.groups_at(&["Application"]).keys() {
+        let path = ["Application", name];
+        if block.at(&path).is_none() {
+            let key = SettingKey::new(&path, Part::Value(ANCHOR_PEERS.into()));
+            all.insert(format!("value of {key}"), None);
+            if is_bft(block) {
+                all.insert(key.to_string(), None);
+            }
+        }
+    }
+    all
 }
 
 fn differences(first: &ConfigGroup, target: &ConfigGroup) -> BTreeMap<String, Option<String>> {

@@ -4,8 +4,8 @@
 
 use super::current::{Current, Target};
 use super::foreign::{Elsewhere, key_in};
-use super::normalize;
 use super::settings::{Part, SettingKey};
+use super::{followed, normalize};
 use crate::channel::config::consensus::{consenters, orderer_type, replace_consenters};
 use crate::channel::config::orgs::{key_of, msp_id_of, msp_of, sections};
 use crate::channel::config::trial::{self, Known, Objections, Places};
@@ -53,6 +53,9 @@ struct Content {
     consenter_keys: Vec<Vec<u8>>,
     #[prost(message, required, tag = "9")]
     known: Known,
+    /// Whether the channel belongs to other companies. The group then has only our own members.
+    #[prost(bool, tag = "10")]
+    is_followed: bool,
 }
 
 /// What would fail in a channel.
@@ -139,6 +142,10 @@ impl Wanted {
         if keeps_root && channel.config.orderer_orgs().is_empty() {
             group.groups.remove("Orderer");
         }
+        let is_followed = channel.followed.is_some();
+        if is_followed {
+            group = followed::only_members(group);
+        }
         let network = encoding.network;
         let consenter_keys = network
             .nodes()
@@ -154,6 +161,7 @@ impl Wanted {
             own: network.orgs.iter().map(|org| org.msp_id.clone()).collect(),
             consenter_keys,
             known: known(channel, encoding),
+            is_followed,
         };
         Ok(Self {
             content,
@@ -179,6 +187,11 @@ impl Wanted {
 
     pub fn channel(&self) -> &str {
         &self.content.channel
+    }
+
+    /// Whether the channel belongs to other companies, so that the files have only our members.
+    pub(crate) fn is_followed(&self) -> bool {
+        self.content.is_followed
     }
 
     /// The encoded list of the parts that the files only name.
@@ -257,7 +270,9 @@ impl Wanted {
 
     /// Whether no part of the configuration is known only to the running channel.
     fn is_complete(&self) -> bool {
-        !self.content.keeps_root && self.content.elsewhere == Elsewhere::default()
+        !self.content.keeps_root
+            && !self.is_followed()
+            && self.content.elsewhere == Elsewhere::default()
     }
 
     /// Gives a channel that the system channel creates the parts that it gets from there: the
@@ -310,6 +325,7 @@ impl Wanted {
             own,
             consenter_keys,
             known,
+            is_followed,
         } = content;
         use_names_of_channel(&current.group, &mut group);
         for unknown in elsewhere.put_back(&current.group, &mut group) {
@@ -326,12 +342,16 @@ impl Wanted {
         }
         problems.stop_on_errors()?;
         keep_anchor_peers(&current.group, &mut group);
-        if keeps_root {
-            let sections = std::mem::replace(&mut group, current.group.clone()).groups;
-            group.groups.extend(sections);
+        if is_followed {
+            group = followed::with_own_members(&current.group, group, &own);
+        } else {
+            if keeps_root {
+                let sections = std::mem::replace(&mut group, current.group.clone()).groups;
+                group.groups.extend(sections);
+            }
+            keep_other_companies(&current.group, &mut group, &own, &consenter_keys);
+            normalize::normalize(&current.group, &mut group, &own);
         }
-        keep_other_companies(&current.group, &mut group, &own, &consenter_keys);
-        normalize::normalize(&current.group, &mut group, &own);
         Ok(Target {
             group,
             places,

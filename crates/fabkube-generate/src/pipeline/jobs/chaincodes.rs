@@ -94,8 +94,15 @@ fn entry<'a>(
     let is_here = |org: &&Org| org.namespace == namespace;
     let own: Vec<_> = approving.iter().copied().filter(is_here).collect();
 
+    // The files do not have the policies of a followed channel.
+    let knows_policies = channel.followed.is_none();
+    let mut committers = Vec::new();
+    if knows_policies {
+        committers = endorsers(&application.commit_rule(), &approving, application);
+    }
     let mut initializers = Vec::new();
-    if chaincode.init_required
+    if knows_policies
+        && chaincode.init_required
         && running.first().is_some_and(is_here)
         && let Some(policy) = application.endorsement(of.endorsement.as_ref())
     {
@@ -121,7 +128,7 @@ fn entry<'a>(
         servers: servers(network, chaincode, &own),
         approvers: approving.iter().map(|org| &*org.msp_id).collect(),
         is_sent_here: approving.first().is_some_and(is_here),
-        committers: endorsers(&application.commit_rule(), &approving, application),
+        committers,
         runner: running.iter().copied().find(is_here).map(|org| &*org.name),
         initializers,
     })

@@ -3,7 +3,7 @@
 use super::chaincodes::{self, ChaincodeEntry, SHARED};
 use super::endorsers::{Endpoint, external_root, with_nodes};
 use super::files::Files;
-use crate::channel::{self, Current, EditablePart, Faults, Part, Start};
+use crate::channel::{self, Current, EditablePart, Faults, Part, ReceivedBlock, Start};
 use crate::desired::{self, Digests, joins, plain};
 use crate::pipeline::bundle::BundleContent;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -34,6 +34,9 @@ pub(super) struct ChannelEntry<'a> {
     first_bytes: Option<String>,
     is_bft: bool,
     is_shared: bool,
+    /// Whether it belongs to other companies. They know its policies, and commit its chaincodes.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_followed: bool,
     /// Those whose nodes have its ledger.
     orgs: Vec<&'a str>,
     /// Those whose orderers join it with its first block.
@@ -92,6 +95,8 @@ pub(super) struct PreparedChannel<'a> {
     digests: Digests,
     first_bytes: Option<String>,
     start: Start,
+    /// The orderers of a followed channel.
+    imported_orderers: Vec<Endpoint>,
     /// The project's orgs in its configuration.
     members: Vec<&'a Org>,
     /// For each of its parts, the first namespace that has all keys for a change.
@@ -105,9 +110,10 @@ struct Quorum {
 }
 
 impl<'a> PreparedChannel<'a> {
-    /// `index` is its position among the network's channels.
+    /// `index` is its position among the network's channels. A followed one has a `newest` block.
     pub(super) fn new(
         network: &'a Network,
+        newest: Option<&ReceivedBlock>,
         content: &'a BundleContent,
         faults: &'a BTreeMap<String, Faults>,
         index: usize,
@@ -134,6 +140,7 @@ impl<'a> PreparedChannel<'a> {
             if channel.created_by == CreatedBy::Block {
                 files.insert(format!("{name}.block"), block.clone());
             }
+            let block = newest.map_or(block, |newest| &newest.bytes);
             let block = Current::from_bytes(block, channel.place.clone(), &mut Problems::new())
                 .map_err(|_| Stop::Internal(format!("the first block of `{name}` is invalid")))?;
             Start::of_block(&block, &configs[name])
@@ -155,8 +162,16 @@ impl<'a> PreparedChannel<'a> {
             }
         }
 
+        let mut imported_orderers = Vec::new();
+        for (address, roots) in newest.iter().flat_map(|newest| newest.content.orderers()) {
+            let root = format!("{name}.{}.pem", roots.id);
+            files.insert(root.clone(), roots.pem);
+            imported_orderers.push(Endpoint { address, root });
+        }
+
         Ok(Self {
             channel,
+            imported_orderers,
             files,
             network,
             desired,
@@ -208,6 +223,7 @@ impl<'a> PreparedChannel<'a> {
             first_bytes: self.first_bytes.clone(),
             is_bft: desired.is_bft,
             is_shared: !desired.others.is_empty(),
+            is_followed: channel.followed.is_some(),
             orgs,
             ordering_orgs: named(&|org| {
                 has_ledger(org)
@@ -262,8 +278,11 @@ impl<'a> PreparedChannel<'a> {
         })
     }
 
-    /// `None` for Solo and Kafka.
+    /// `None` for Solo and Kafka, and for a followed channel.
     fn quorum(&self) -> Option<Quorum> {
+        if self.channel.followed.is_some() {
+            return None;
+        }
         // A profile without orderers gets those of the system channel.
         let system = self.network.system_channel();
         let inherited = system.and_then(|system| system.config.consensus());
@@ -278,6 +297,15 @@ impl<'a> PreparedChannel<'a> {
     }
 
     fn orderers(&self, namespace: &str) -> Vec<OrdererEntry> {
+        if self.channel.followed.is_some() {
+            let all = self.imported_orderers.iter().map(|endpoint| OrdererEntry {
+                endpoint: endpoint.clone(),
+                node: None,
+                is_awaited: false,
+            });
+            return all.collect();
+        }
+
         let mut all = Vec::new();
         for org in self
             .members

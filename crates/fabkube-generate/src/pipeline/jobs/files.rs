@@ -45,7 +45,10 @@ impl<'a> ScriptFiles<'a> {
 
         let mut channels = (0..network.channels.len())
             .into_par_iter()
-            .map(|index| PreparedChannel::new(network, content, faults, index))
+            .map(|index| {
+                let newest = generated.artifacts.newest(&network.channels[index].name);
+                PreparedChannel::new(network, newest, content, faults, index)
+            })
             .collect::<Result<Vec<_>, _>>()?;
         channels.sort_by_key(|own| {
             own.channel.created_by != fabkube_model::network::CreatedBy::SystemBlock

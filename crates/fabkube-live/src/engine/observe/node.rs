@@ -15,7 +15,7 @@ use fabric_client::operations::{Metrics, Operations};
 use fabric_client::orderer::Orderer;
 use fabric_client::participation::{Participation, Relation, State};
 use fabric_client::peer::Peer;
-use fabric_client::symptom::unloaded_channels;
+use fabric_client::symptom::{is_shut_out, unloaded_channels};
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 use std::time::Duration;
@@ -241,6 +241,30 @@ impl<'a> Probe<'a> {
             .map(|(channel, line)| (channel.to_owned(), line.clone()))
             .filter(|(name, _)| node.channels.contains(name) && !ledgers.contains_key(name))
             .collect();
+    }
+
+    /// Only a peer's log shows that the orderers of other companies refuse it.
+    pub(super) async fn ask_shut_out(&mut self) {
+        let (Ok(Client::Peer(_)), Ok(ledgers)) = (&self.client, &mut self.found.ledgers) else {
+            return;
+        };
+        let channels = self.live.desired.channels.iter();
+        let mut shared = channels
+            .filter(|channel| channel.has_other_consenters)
+            .peekable();
+        if shared.peek().is_none() {
+            return;
+        }
+        let lines = self
+            .live
+            .cluster
+            .recent_lines(&self.node.pod(), "peer")
+            .await;
+        for channel in shared {
+            if let Some(Ok(ledger)) = ledgers.get_mut(&channel.name) {
+                ledger.is_shut_out = is_shut_out(&lines, &channel.name);
+            }
+        }
     }
 
     /// Reads block 0 of the channels that have a genesis block in the project.

@@ -1,6 +1,7 @@
 //! The definitions of a chaincode that a channel has committed, or that orgs have approved.
 
 use super::Fact;
+use fabkube_generate::channel::definition_lines;
 use fabkube_generate::desired;
 use fabric_client::peer::Approvals;
 use fabric_proto::rpc::lifecycle;
@@ -114,6 +115,14 @@ impl Definition {
             .iter()
             .find(|(_, differs)| *differs)
             .map(|(what, _)| *what)
+    }
+
+    /// The end of a help, with the lines of network.yaml that lead to this definition.
+    pub fn how_to_accept(&self, channel: &str) -> String {
+        format!(
+            "to accept the committed definition, write these keys in the chaincode's entry:\n{}",
+            definition_lines(&self.content, channel)
+        )
     }
 
     /// Whether it is the definition in the files.

@@ -435,6 +435,9 @@ pub struct Ledger {
     pub is_passive: bool,
     /// Why it refuses to deliver blocks. An orderer may still have its vote.
     pub refusal: Option<fabric_client::Error>,
+    /// Whether the orderers of other companies refuse this peer. They do not deliver the block that
+    /// removes its org, so its ledger does not show that.
+    pub is_shut_out: bool,
     /// The desired chaincodes that this peer should run, by name.
     pub chaincodes: BTreeMap<String, Fact<Runnable>>,
 }

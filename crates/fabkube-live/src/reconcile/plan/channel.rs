@@ -169,6 +169,13 @@ impl<'a> Planner<'a> {
                     out.plan.add_for(node, step);
                     continue;
                 }
+                Some(Ok(ledger)) if ledger.is_shut_out => {
+                    let reason = format!("is refused by the orderers of `{name}`, as if removed");
+                    let mut step = Step::waiting(&node.key, reason);
+                    step.others = companies.iter().cloned().collect();
+                    out.plan.add_for(node, step);
+                    continue;
+                }
                 Some(Err(error)) => format!("cannot read `{name}`: {error}"),
                 Some(Ok(Ledger {
                     refusal: Some(error),

@@ -77,9 +77,8 @@ pub(super) fn check_definition(
         let message =
             format!("somebody else has changed `{key}` of {what}, and fabkube keeps that");
         let help = format!(
-            "write the committed definition in network.yaml, which has version `{}`; to \
-             replace it, write `sequence: {next}`",
-            committed.version
+            "to replace that definition, write `sequence: {next}` in network.yaml; {}",
+            committed.how_to_accept(view.name())
         );
         let problem = Problem::new(Code::ChannelDrift, message).at(&chaincode.place);
         out.plan.obstacles.push(problem.help(help));
@@ -178,7 +177,8 @@ fn unusable_number(
     }
     let message = format!("{what} has sequence {sequence}, and another `{key}` than your files");
     let remedy = if is_shared {
-        format!("write `sequence: {next}`, as the other companies must")
+        let accept = committed.how_to_accept(view.name());
+        format!("write `sequence: {next}`, as the other companies must; {accept}")
     } else {
         "remove `sequence`: fabkube counts it".to_owned()
     };

@@ -117,6 +117,9 @@ impl Diagnosis<'_> {
                     channel.name
                 );
                 finding.help = advice!("if your files are the newer ones, {}", finding.help);
+                if !channel.others.is_empty() {
+                    finding.help += format!("; {}", other.how_to_accept(&channel.name)).as_str();
+                }
             }
             self.report(&chaincode.name, finding);
         }

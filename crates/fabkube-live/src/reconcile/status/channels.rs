@@ -216,6 +216,11 @@ impl Diagnosis<'_> {
             return;
         }
 
+        // Other companies set their own anchor peers.
+        if without.len() < orgs.len() && !channel.others.is_empty() {
+            return;
+        }
+
         let help = advice!("run {}, which adds them", command::apply());
         let finding = if without.len() == orgs.len() {
             let message = "no organization has anchor peers, so applications and private data \

@@ -69,6 +69,9 @@ impl Diagnosis<'_> {
                     if let Some(error) = &ledger.refusal {
                         self.report(&node.key, self.no_blocks(node, error));
                     }
+                    if ledger.is_shut_out {
+                        self.report(&node.key, Self::shut_out(channel));
+                    }
                 }
                 Some(Err(error)) => self.failure(node, error),
                 None => missing.push(channel),
@@ -90,6 +93,14 @@ impl Diagnosis<'_> {
             );
             self.report(&node.key, Cause::NotInFiles.finding(message, help));
         }
+    }
+
+    fn shut_out(channel: &str) -> Finding {
+        Cause::NotJoined.finding(
+            format!("the orderers of `{channel}` refuse to send it blocks"),
+            "ask the other companies whether they have removed your organization, or have not \
+             added it yet",
+        )
     }
 
     fn no_blocks(&self, node: &Node, error: &Error) -> Finding {

@@ -29,14 +29,15 @@ const LIBRARIES: [Library; 3] = [
     Library {
         extensions: &["go"],
         clients: &["shim.Start("],
-        server: "ChaincodeServer{",
+        server: ".ChaincodeServer",
         rewrite: r#"import "os", and replace `shim.Start(chaincode)` with:
 (&shim.ChaincodeServer{
     CCID:     os.Getenv("CHAINCODE_ID"),
     Address:  os.Getenv("CHAINCODE_SERVER_ADDRESS"),
     CC:       chaincode,
     TLSProps: shim.TLSProperties{Disabled: true},
-}).Start()"#,
+}).Start()
+if your library lacks these types, run `go get github.com/hyperledger/fabric-chaincode-go@v0.0.0-20220920210243-7bc6fa0dd58b`, and import its `shim`"#,
         versions: &[("go.mod", r"hyperledger/fabric-contract-api-go v([\d.]+)")],
         since: [1, 2, 0],
         upgrade: "in the chaincode's folder, run `go get \
@@ -144,6 +145,7 @@ impl Library {
         let mut client = None;
         for file in context.files.iter().filter(is_source) {
             for (number, line) in (1..).zip(context.text(file)?.lines()) {
+                let line = line.split(" //").next().unwrap_or_default();
                 let is_comment = line.trim_start().starts_with(['/', '*']);
                 if is_comment {
                     continue;

@@ -315,6 +315,18 @@ pub(crate) fn with_capability(level: Level, name: &str) -> Option<Span> {
         .map(|(_, _, since)| Span::since(since.0, since.1))
 }
 
+impl FabricVersion {
+    /// Whether its peers can join a channel with a capability in `/Channel` or, with the path
+    /// `["Application"]`, in that section.
+    pub fn has_capability(self, path: &[&str], name: &str) -> bool {
+        let level = match path {
+            [] => Level::Channel,
+            _ => Level::Application,
+        };
+        with_capability(level, name).is_some_and(|releases| releases.has(self))
+    }
+}
+
 fn span(table: &[(&str, Span)], name: &str) -> Option<Span> {
     table
         .iter()

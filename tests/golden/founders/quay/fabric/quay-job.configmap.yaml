@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: quay
     fabkube/job: quay
 data:
-  current: quay-job-686cbbd00b
+  current: quay-job-fcaa0ee3d0

@@ -74,8 +74,10 @@ impl ChaincodeReader<'_> {
     /// The channels that are missing because of an error in their profile, which has been reported.
     pub(super) fn broken_channels(&self) -> impl Iterator<Item = &str> {
         let wanted = self.cx.wanted.list.iter();
+        let followed = self.cx.wanted.followed.iter();
         wanted
             .map(|channel| channel.name.as_str())
+            .chain(followed.map(|entry| entry.name.as_str()))
             .filter(|name| self.channels.iter().all(|channel| channel.name != *name))
     }
 
@@ -144,10 +146,13 @@ impl ChaincodeReader<'_> {
     }
 
     /// The MSP IDs that can hold private data: those of all channels of the chaincode, including
-    /// external organizations.
+    /// external organizations. None if a followed channel can have any.
     pub(super) fn msp_ids(&self, channels: &[ChaincodeChannel]) -> Vec<&str> {
         let known = channels.iter().filter_map(|of| self.channel_of(&of.name));
         let mut all: Vec<&str> = Vec::new();
+        if known.clone().any(|channel| channel.followed.is_some()) {
+            return all;
+        }
         for member in known.flat_map(|channel| channel.config.application_orgs()) {
             if !all.contains(&member.msp_id.as_str()) {
                 all.push(&member.msp_id);

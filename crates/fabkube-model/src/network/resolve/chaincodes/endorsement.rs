@@ -11,16 +11,19 @@ pub(super) fn endorsement(
     text: &Spanned<String>,
     channel: &Channel,
 ) -> Option<Endorsement> {
+    // Only the running channel knows the policies and the members of a followed one.
+    let is_known = channel.followed.is_none();
     if text.starts_with('/') {
-        channel_policy(cx, text, channel);
+        if is_known {
+            channel_policy(cx, text, channel);
+        }
         return Some(Endorsement::Channel(text.value.clone()));
     }
-    let members: Vec<&str> = channel
-        .config
-        .application_orgs()
-        .iter()
-        .map(|org| org.msp_id.as_str())
-        .collect();
+    let mut members: Vec<&str> = Vec::new();
+    if is_known {
+        let orgs = channel.config.application_orgs();
+        members.extend(orgs.iter().map(|org| org.msp_id.as_str()));
+    }
     signature(cx, text, &members).map(Endorsement::Signature)
 }
 

@@ -5,6 +5,7 @@ mod bft;
 mod clusters;
 mod consensus;
 mod consenters;
+mod followed;
 mod guesses;
 mod keys;
 mod learn;
@@ -93,6 +94,9 @@ pub(super) fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures
         // A genesis block fixes the addresses of its channel.
         reader.has_begun = cx.lock.channels.contains_key(&channel.name);
         channels.extend(reader.channel(channel));
+    }
+    for entry in &cx.wanted.followed {
+        channels.extend(reader.followed(entry));
     }
     clusters::separate_ports(cx, exposures, channels)
 }

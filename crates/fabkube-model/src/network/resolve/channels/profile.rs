@@ -82,6 +82,7 @@ impl Reader<'_> {
             created_by,
             members,
             config,
+            followed: None,
             place: wanted.place.clone(),
         })
     }
@@ -335,7 +336,7 @@ impl Reader<'_> {
     }
 
     /// The peer org that an entry in a channel's `orgs` names. Reports an unknown one.
-    fn listed_org(&self, channel: &str, name: &Spanned<String>) -> Option<OrgId> {
+    pub(super) fn listed_org(&self, channel: &str, name: &Spanned<String>) -> Option<OrgId> {
         let peers = self.orgs.iter().filter(|org| org.kind == OrgKind::Peer);
         let found = peers.clone().find(|org| org.is_called(name));
         if found.is_none() && self.known == Known::All {

@@ -4,7 +4,7 @@ use crate::diag::{Code, Problem};
 use crate::network::resolve::context::Context;
 use crate::network::{Channel, Consensus, ExposedBy, MemberOrg, Network, Node, is_inner};
 use crate::yaml;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) fn check(cx: &Context<'_>, network: &Network) {
     let channels = &network.channels;
@@ -39,12 +39,17 @@ fn shut_out(cx: &Context<'_>, network: &Network, channel: &Channel) -> Option<Pr
     if has("ipBlock") || has("namespaceSelector") && network.nodes().any(is_proxied) {
         return None;
     }
+    let unnamed = match channel.followed {
+        Some(_) => channel.others(),
+        None => BTreeSet::new(),
+    };
     let (partner, namespace) = channel
         .config
         .orgs()
         .map(|(_, member)| member)
         .filter(|member| member.org().is_none())
-        .map(|partner| (partner, namespace(network, partner)))
+        .map(|partner| (partner.name.clone(), namespace(network, partner)))
+        .chain(unnamed.into_iter().map(|msp_id| (msp_id, None)))
         .find(|(_, namespace)| !namespace.is_some_and(|name| may_select(&sources, name)))?;
     let source = match namespace {
         Some(name) => format!(
@@ -54,7 +59,7 @@ fn shut_out(cx: &Context<'_>, network: &Network, channel: &Channel) -> Option<Pr
     };
     let message = format!(
         "network policies shut out `{}`, which is a member of `{}`",
-        partner.name, channel.name
+        partner, channel.name
     );
     let help = format!("add `{source}` to `networkPolicies.clients` (`fabkube explain security`)");
     Some(

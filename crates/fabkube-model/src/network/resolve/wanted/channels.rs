@@ -5,12 +5,14 @@ use super::names::{DEFAULT_CHANNEL, Names, channel_name};
 use super::system_channel::{SystemChannel, system_channel, wanted_system_channel};
 use crate::diag::{Code, Place, Problem, Problems};
 use crate::input::configtx::{ConfigTx, Profile};
+use crate::input::network_file::ChannelEntry;
 use crate::input::{Inputs, given_text, place_or};
 use crate::lock::Lock;
 use crate::network::fabric::versions::Level;
 use crate::network::{CreatedBy, MspVersion, check_channel_name};
 use crate::words::names_or;
 use crate::yaml::Spanned;
+use crate::{advice, command};
 use std::path::Path;
 
 /// A channel to build from its profile.
@@ -63,6 +65,8 @@ pub(super) fn orderer_type(profile: &Profile) -> Option<&str> {
 pub(crate) struct WantedChannels<'a> {
     /// In the files' order, the system channel first.
     pub list: Vec<Wanted<'a>>,
+    /// The channels of other companies, which have an imported block instead of a profile.
+    pub followed: Vec<&'a Spanned<ChannelEntry>>,
     /// Whether the files define a system channel, even an invalid one.
     pub has_system_channel: bool,
     /// Problems with the channels. They are not reported if no channels are needed.
@@ -76,7 +80,7 @@ impl<'a> WantedChannels<'a> {
             return Self::default();
         };
         let mut problems = Problems::new();
-        let system = system_channel(inputs, &mut problems);
+        let system = system_channel(inputs, lock, &mut problems);
         let list = wanted(
             inputs,
             &configtx.content,
@@ -87,7 +91,19 @@ impl<'a> WantedChannels<'a> {
         let has_system_block = list
             .iter()
             .any(|channel| channel.created_by == CreatedBy::SystemBlock);
+        let mut followed = Vec::new();
+        let network = inputs.network.iter();
+        for entry in network.flat_map(|network| &network.content.network.channels) {
+            let is_new = |known: &&Spanned<ChannelEntry>| known.name.value != entry.name.value;
+            if is_followed(entry, &configtx.content, lock)
+                && followed.iter().all(is_new)
+                && list.iter().all(|known| known.name != entry.name.value)
+            {
+                followed.push(entry);
+            }
+        }
         Self {
+            followed,
             has_system_channel: system.is_some() || has_system_block,
             list,
             problems,
@@ -111,6 +127,14 @@ impl<'a> WantedChannels<'a> {
         });
         versions.min()
     }
+}
+
+/// A profile that was lost or misspelt must not turn one of our own channels into a followed one.
+pub(super) fn is_followed(entry: &ChannelEntry, configtx: &ConfigTx, lock: &Lock) -> bool {
+    entry.profile.is_none()
+        && configtx.profiles.get(&entry.name).is_none()
+        && check_channel_name(&entry.name).is_ok()
+        && lock.imported(&entry.name).is_some()
 }
 
 pub(super) fn is_system_channel(profile: &Profile) -> bool {
@@ -186,8 +210,19 @@ fn wanted<'a>(
                     problems.report_at_both(Code::DuplicateChannel, places, message, help);
                     continue;
                 }
+                if is_followed(entry, configtx, lock) {
+                    continue;
+                }
                 let Some(profile) = configtx.profiles.get(profile_name) else {
-                    problems.push(unknown_profile(name, "profile", profile_name, configtx));
+                    let mut problem = unknown_profile(name, "profile", profile_name, configtx);
+                    if let (None, Some(help)) = (&entry.profile, &mut problem.help) {
+                        *help += advice!(
+                            "; if the channel belongs to other companies, import its genesis \
+                             block instead: {}",
+                            command::fabkube("import FILE")
+                        );
+                    }
+                    problems.push(problem);
                     continue;
                 };
                 channels.push(Wanted {

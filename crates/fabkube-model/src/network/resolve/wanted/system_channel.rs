@@ -2,8 +2,8 @@
 
 use super::Wanted;
 use super::channels::{
-    bad_name, is_standalone_channel, is_system_channel, needs_system_channel, orderer_type,
-    unknown_profile,
+    bad_name, is_followed, is_standalone_channel, is_system_channel, needs_system_channel,
+    orderer_type, unknown_profile,
 };
 use crate::diag::{Code, Problems};
 use crate::input::Inputs;
@@ -26,6 +26,7 @@ pub(super) struct SystemChannel<'a> {
 /// channel works without one.
 pub(super) fn system_channel<'a>(
     inputs: &'a Inputs,
+    lock: &Lock,
     problems: &mut Problems,
 ) -> Option<SystemChannel<'a>> {
     let section = inputs
@@ -36,7 +37,8 @@ pub(super) fn system_channel<'a>(
     if let Some(profile) = section.and_then(|section| section.genesis_profile.as_ref()) {
         return Some(SystemChannel { profile, name });
     }
-    let profiles = &inputs.configtx.as_ref()?.content.profiles;
+    let configtx = &inputs.configtx.as_ref()?.content;
+    let profiles = &configtx.profiles;
     let candidates: Vec<&(Spanned<String>, Spanned<Profile>)> = profiles
         .iter()
         .filter(|(_, profile)| is_system_channel(profile))
@@ -49,9 +51,14 @@ pub(super) fn system_channel<'a>(
         // Without orderers, the system channel belongs to another company. `--profile` asks for
         // only one channel.
         listed => {
+            let mut own = listed
+                .iter()
+                .filter(|entry| !is_followed(entry, configtx, lock))
+                .peekable();
             candidates.len() == 1
                 && orderers > 0
-                && listed.iter().all(|entry| {
+                && own.peek().is_some()
+                && own.all(|entry| {
                     let profile = profiles.get(entry.profile.as_ref().unwrap_or(&entry.name));
                     entry.place.line().is_some()
                         && profile.is_some_and(|profile| needs_system_channel(profile))

@@ -1,0 +1,84 @@
+//! A chaincode's definition as the lines of network.yaml that lead to it.
+
+use crate::channel::config::policy::{endorsement, read_policy};
+use fabric_proto::peer::ApplicationPolicy;
+use fabric_proto::policies::{POLICY_SIGNATURE, Policy, SignaturePolicyEnvelope};
+use fabric_proto::rpc::lifecycle::{Definition, StaticCollectionConfig};
+use prost::Message;
+use serde_json::{Value, json};
+
+/// The keys of a chaincode's entry that its definition in a channel consists of. Other companies have
+/// chosen the values, so they are written as JSON.
+pub fn definition_lines(definition: &Definition, channel: &str) -> String {
+    let mut of_channel = format!("name: {channel}");
+    if definition.validation_parameter != endorsement(None) {
+        let policy = ApplicationPolicy::decode(&*definition.validation_parameter);
+        let policy = policy.unwrap_or_default();
+        let text = match policy.channel_config_policy_reference {
+            Some(path) => path.into(),
+            None => rule(policy.signature_policy.as_ref()),
+        };
+        of_channel += &format!(", policy: {text}");
+    }
+
+    let mut lines = vec![format!("version: {}", json!(definition.version))];
+    if definition.sequence > 0 {
+        lines.push(format!("sequence: {}", definition.sequence));
+    }
+    lines.push(format!("initRequired: {}", definition.init_required));
+    for (key, name, usual) in [
+        ("endorsementPlugin", &definition.endorsement_plugin, "escc"),
+        ("validationPlugin", &definition.validation_plugin, "vscc"),
+    ] {
+        if name != usual {
+            lines.push(format!("{key}: {}", json!(name)));
+        }
+    }
+    lines.push(format!("channels: [{{{of_channel}}}]"));
+
+    let configs = definition.collections.iter().flat_map(|all| &all.config);
+    let configs = configs.flat_map(|config| &config.static_collection_config);
+    let collections: Vec<String> = configs.map(collection).collect();
+    if collections.is_empty() {
+        lines.push("collections: []".to_owned());
+    } else {
+        lines.push(format!("collections:\n{}", collections.join("\n")));
+    }
+    lines.join("\n")
+}
+
+fn collection(config: &StaticCollectionConfig) -> String {
+    let members = config.member_orgs_policy.as_ref();
+    let members = members.and_then(|policy| policy.signature_policy.as_ref());
+    let mut lines = vec![
+        format!("- name: {}", json!(config.name)),
+        format!("policy: {}", rule(members)),
+        format!("requiredPeerCount: {}", config.required_peer_count),
+        format!("maxPeerCount: {}", config.maximum_peer_count),
+        format!("blockToLive: {}", config.block_to_live),
+        format!("memberOnlyRead: {}", config.member_only_read),
+        format!("memberOnlyWrite: {}", config.member_only_write),
+    ];
+    if let Some(policy) = &config.endorsement_policy {
+        let entry = match &policy.channel_config_policy_reference {
+            Some(path) => format!("channelConfigPolicy: {}", json!(path)),
+            None => format!(
+                "signaturePolicy: {}",
+                rule(policy.signature_policy.as_ref())
+            ),
+        };
+        lines.push(format!("endorsementPolicy: {{{entry}}}"));
+    }
+    lines.join("\n  ")
+}
+
+fn rule(envelope: Option<&SignaturePolicyEnvelope>) -> Value {
+    let policy = Policy {
+        r#type: POLICY_SIGNATURE,
+        value: envelope.map(Message::encode_to_vec).unwrap_or_default(),
+    };
+    match read_policy(&policy) {
+        Some(policy) => policy.to_string().into(),
+        None => "(network.yaml has no notation for this policy)".into(),
+    }
+}

@@ -1,0 +1,124 @@
+//! The blocks of a channel that belongs to other companies: its genesis block, and the newest
+//! configuration that they have sent.
+
+use super::genesis::{BlockContent, ReceivedBlock, config_block, sha256};
+use super::overrides::{Endpoints, endpoints};
+use crate::channel::config::consensus::is_bft;
+use crate::channel::config::orgs::{all_orgs, msp_id_of};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::lock::ImportedChannel;
+use fabkube_model::network::{Channel, Network};
+use fabkube_model::store::Store;
+use fabkube_model::{advice, command};
+use fabric_proto::configuration::Capabilities;
+use std::path::PathBuf;
+
+/// The file of the newest config block, as `peer channel fetch config` names it. No genesis block
+/// has such a name, because the names of channels have no underscore.
+pub(crate) fn newest_file(channel: &str) -> PathBuf {
+    format!("{channel}_config.block").into()
+}
+
+impl BlockContent {
+    /// The orderers that peers and clients dial.
+    pub(crate) fn orderers(&self) -> Endpoints {
+        endpoints(&self.group)
+    }
+
+    /// Whether peers can join the channel.
+    pub(crate) fn is_for_peers(&self) -> bool {
+        let has = |section| self.group.groups.contains_key(section);
+        has("Application") && !has("Consortiums") && !self.orderers().is_empty()
+    }
+
+    /// The entry for the lock file, without the digests of blocks.
+    pub(crate) fn summary(&self) -> ImportedChannel {
+        ImportedChannel {
+            members: all_orgs(&self.group).filter_map(msp_id_of).collect(),
+            bft: is_bft(&self.group),
+            ..ImportedChannel::default()
+        }
+    }
+
+    /// A capability that the network's peers lack. They would crash when they reach it.
+    fn unknown_capability(&self, network: &Network) -> Option<String> {
+        for path in [&[][..], &["Application"]] {
+            let found = self.group.at(path)?.value::<Capabilities>("Capabilities");
+            let mut names = found.unwrap_or_default().capabilities.into_keys();
+            let unknown = names.find(|name| !network.fabric_version.has_capability(path, name));
+            if unknown.is_some() {
+                return unknown;
+            }
+        }
+        None
+    }
+}
+
+/// The newest block of an imported channel; `None` if its file is missing or has changed. `first` is
+/// its genesis block.
+pub(crate) fn stored_newest(
+    name: &str,
+    imported: &ImportedChannel,
+    first: &[u8],
+    store: &Store,
+) -> Result<Option<ReceivedBlock>, Stop> {
+    let bytes = if imported.newest.is_empty() {
+        Some(first.to_vec())
+    } else {
+        let stored = store.read(&newest_file(name))?;
+        stored.filter(|bytes| sha256(bytes) == imported.newest)
+    };
+    Ok(bytes.and_then(|bytes| {
+        let content = config_block(&bytes).ok()?;
+        (content.channel == name).then_some(ReceivedBlock { bytes, content })
+    }))
+}
+
+/// The newest block of a channel, if it is followed. `first` is its genesis block.
+pub(super) fn newest(
+    channel: &Channel,
+    first: &[u8],
+    network: &Network,
+    store: &Store,
+    problems: &mut Problems,
+) -> Result<Option<ReceivedBlock>, Stop> {
+    let Some(imported) = &channel.followed else {
+        return Ok(None);
+    };
+    let name = &channel.name;
+    let Some(newest) = stored_newest(name, imported, first, store)? else {
+        let message = format!("this is not the block of `{name}` that `fabkube.lock` lists");
+        let help = advice!(
+            "restore the file from git, or import the channel's newest config block: {}",
+            command::fabkube("import FILE")
+        );
+        let place = Place::file(&store.path(&newest_file(name)));
+        problems.report_at(Code::ChangedBlock, &place, message, help);
+        return Ok(None);
+    };
+
+    if let Some(capability) = newest.content.unknown_capability(network) {
+        let message = format!(
+            "peers of Fabric {} cannot join `{name}`, which has the capability `{capability}`",
+            network.fabric_version
+        );
+        let help = "set `fabric.version` in values.yaml to the release that the other members run";
+        problems.report_at(Code::UnsupportedCapability, &channel.place, message, help);
+    }
+    Ok(Some(newest))
+}
+
+/// The problem of a command that would create the genesis block of a followed channel.
+pub(crate) fn belongs_to_others(channel: &Channel) -> Problem {
+    let message = format!(
+        "`{}` belongs to other companies, so fabkube cannot create its genesis block",
+        channel.name
+    );
+    let help = advice!(
+        "ask a member for the block, and run {}",
+        command::fabkube("import FILE")
+    );
+    Problem::new(Code::MissingSharedBlock, message)
+        .at(&channel.place)
+        .help(help)
+}

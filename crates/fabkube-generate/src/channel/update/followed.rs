@@ -1,0 +1,57 @@
+//! In a channel that belongs to other companies, the files define only our own members.
+
+use super::changes::{Change, ChangeKind, Element};
+use super::normalize::normalize;
+use crate::channel::config::orgs::msp_id_of;
+use fabric_proto::configtx::ConfigGroup;
+
+const APPLICATION: &str = "Application";
+
+/// A configuration with nothing but its members.
+pub(super) fn only_members(mut root: ConfigGroup) -> ConfigGroup {
+    let application = root.groups.remove(APPLICATION).unwrap_or_default();
+    let members = ConfigGroup {
+        groups: application.groups,
+        ..ConfigGroup::default()
+    };
+    ConfigGroup {
+        groups: [(APPLICATION.to_owned(), members)].into(),
+        ..ConfigGroup::default()
+    }
+}
+
+/// The running configuration, with the definitions of the members in the `files`. Only the others
+/// can admit one that it lacks. `own` has our MSP IDs.
+pub(super) fn with_own_members(
+    current: &ConfigGroup,
+    mut files: ConfigGroup,
+    own: &[String],
+) -> ConfigGroup {
+    normalize(current, &mut files, own);
+    let mut target = current.clone();
+    for (name, org) in files.groups_at(&[APPLICATION]) {
+        if let Some(known) = target.at_mut(&[APPLICATION, name])
+            && msp_id_of(known) == msp_id_of(org)
+        {
+            known.clone_from(org);
+        }
+    }
+    target
+}
+
+/// Whether a change decides who may do what, or concerns one of our members.
+pub(super) fn needs_consent(change: &Change, current: &ConfigGroup, own: &ConfigGroup) -> bool {
+    let is_ours = current
+        .at(&change.group)
+        .and_then(msp_id_of)
+        .is_some_and(|id| {
+            let mut members = own.groups_at(&[APPLICATION]).values();
+            members.any(|member| msp_id_of(member).as_ref() == Some(&id))
+        });
+    let is_about_rights = match &change.element {
+        Element::Group | Element::Policy(_) => true,
+        // Capabilities can stop our peers, and the MSP of another member says who that is.
+        Element::Value { key, .. } => ["ACLs", "Capabilities", "MSP"].contains(&key.as_str()),
+    };
+    is_ours || is_about_rights || matches!(change.kind, ChangeKind::ModPolicy { .. })
+}

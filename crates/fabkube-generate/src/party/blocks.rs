@@ -1,0 +1,307 @@
+//! The blocks that Fabric's own programs write, and what a member needs to follow their channel. No
+//! signature leads from a genesis block to a newer one, so a person has to confirm what that adds.
+
+use super::import::{LocalState, PartyFile, WHAT_TO_SEND};
+use super::trust;
+use crate::channel::{self, BlockContent, OrdererHistory, ReceivedBlock};
+use crate::crypto::MspFolder;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::Mode;
+use fabkube_model::lock::{ImportedChannel, Lock};
+use fabkube_model::network::CreatedBy;
+use fabkube_model::store::Store;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A config block in one of the files.
+pub(super) struct SentBlock {
+    pub bytes: Vec<u8>,
+    pub content: BlockContent,
+    /// What the sender can print for it. A peer adds bytes of its own, which are not stored.
+    pub fingerprint: String,
+    pub place: Place,
+}
+
+impl SentBlock {
+    /// Reads a file that is not text.
+    pub(super) fn read(given: &PartyFile) -> Result<Self, Box<Problem>> {
+        let place = Place::file(&given.file);
+        let bytes = channel::as_created(given.bytes.clone());
+        let reason = match channel::config_block(&bytes) {
+            Ok(content) if content.is_for_peers() => {
+                let fingerprint = channel::sha256(&given.bytes);
+                return Ok(Self {
+                    bytes,
+                    content,
+                    fingerprint,
+                    place,
+                });
+            }
+            Ok(_) => "it describes a system channel, or names no orderer".to_owned(),
+            Err(reason) => reason,
+        };
+        let message = format!("this file is not a config block of a channel for peers: {reason}");
+        let problem = Problem::new(Code::NotAGenesisBlock, message).at(&place);
+        Err(problem.help(WHAT_TO_SEND).into())
+    }
+
+    /// Lines with its fingerprint, its members and its orderers, to compare by phone.
+    pub(super) fn describe(&self) -> Vec<String> {
+        let BlockContent {
+            channel, number, ..
+        } = &self.content;
+        let mut lines = vec![format!(
+            "block {number} of `{channel}` ({}):",
+            self.fingerprint
+        )];
+        let trusted = additions(&self.content, None);
+        lines.extend(trusted.iter().map(|line| format!("  {line}")));
+        lines
+    }
+
+    /// Refuses a block for a channel that only this project defines, unless it is the stored one.
+    pub(super) fn refusal(&self, local: LocalState<'_>) -> Result<Option<Problem>, Stop> {
+        let name = &self.content.channel;
+        let known = local.network.channel(name);
+        let Some(known) = known.filter(|known| known.followed.is_none()) else {
+            return Ok(None);
+        };
+        let (message, help) = if self.content.number > 0 {
+            (
+                format!("`{name}` needs no newer block, because its profile describes it"),
+                "edit the profile in configtx.yaml instead",
+            )
+        } else if known.created_by == CreatedBy::Block && channel::shared_with(known).is_some()
+            || local.blocks.read(known.file().as_ref())?.as_ref() == Some(&self.bytes)
+        {
+            return Ok(None);
+        } else {
+            (
+                format!("this block would replace your own channel `{name}`"),
+                "a peer can join only one channel with a name; if yours has never run, give it \
+                 another name in network.yaml",
+            )
+        };
+        let problem = Problem::new(Code::ImportConflict, message).at(&self.place);
+        Ok(Some(problem.at(&known.place).help(help)))
+    }
+}
+
+/// The CAs, administrators and orderers that a block has beyond an earlier one.
+fn additions(block: &BlockContent, earlier: Option<&BlockContent>) -> BTreeSet<String> {
+    let known: BTreeMap<_, _> = earlier.iter().flat_map(|earlier| earlier.msps()).collect();
+    let nothing = MspFolder::default();
+    let mut lines = BTreeSet::new();
+    for (id, msp) in block.msps() {
+        for trusted in msp.trusted_beyond(known.get(&id).unwrap_or(&nothing)) {
+            lines.insert(format!("`{}` has the {trusted}", id.escape_debug()));
+        }
+    }
+    let known = earlier.map(BlockContent::orderers).unwrap_or_default();
+    for (address, roots) in block.orderers() {
+        if known.get(&address).is_none_or(|known| known.id != roots.id) {
+            lines.insert(format!("an orderer at {}", address.escape_debug()));
+        }
+    }
+    lines
+}
+
+/// The two blocks that are kept of an imported channel.
+#[derive(Clone, Debug)]
+struct Blocks {
+    first: ReceivedBlock,
+    newest: ReceivedBlock,
+}
+
+/// The imported channels that an import adds or changes.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Channels {
+    changed: BTreeMap<String, Blocks>,
+    /// Those that the files do not list.
+    pub unlisted: BTreeSet<String>,
+    orderers: OrdererHistory,
+}
+
+impl Channels {
+    /// Compares genesis blocks and `later` ones with the channels that were imported before.
+    pub(super) fn read(
+        first: &[SentBlock],
+        mut later: Vec<SentBlock>,
+        local: LocalState<'_>,
+        problems: &mut Problems,
+    ) -> Result<Self, Stop> {
+        let stored = stored(local)?;
+        let mut changed = BTreeMap::new();
+        let mut places = BTreeMap::new();
+        for block in first {
+            let name = &block.content.channel;
+            let received = block.received();
+            let known = stored
+                .get(name)
+                .filter(|known| known.first.bytes == block.bytes);
+            let blocks = Blocks {
+                newest: known.map_or(&received, |known| &known.newest).clone(),
+                first: received,
+            };
+            changed.insert(name.clone(), blocks);
+            places.insert(name.clone(), block.place.clone());
+        }
+
+        later.sort_by_key(|block| block.content.number);
+        for block in later {
+            let name = &block.content.channel;
+            let Some(mut blocks) = changed.get(name).or(stored.get(name)).cloned() else {
+                let message = format!(
+                    "this is block {} of `{name}`, but peers join with its genesis block",
+                    block.content.number
+                );
+                let help = "ask the sender also for the block from `peer channel fetch 0`, and \
+                            import both files";
+                problems.report_at(Code::NotAGenesisBlock, &block.place, message, help);
+                continue;
+            };
+            problems.extend(block.check_trust(&blocks.newest.content, local));
+            blocks.newest = block.received();
+            changed.insert(name.clone(), blocks);
+            places.insert(name.clone(), block.place);
+        }
+
+        // A channel that network.yaml no longer lists has no say.
+        let mut all = stored;
+        all.retain(|name, _| local.network.channel(name).is_some());
+        let before = history(&all, local);
+        all.extend(changed.clone());
+        let orderers = history(&all, local);
+        for (name, place) in &places {
+            if let Some((other, address)) = before.lost_override(&orderers, name) {
+                let message = format!(
+                    "`{name}` names {address}, a former orderer of `{other}`, but has no orderer in \
+                     common with it; new peers could then not catch up with `{other}`"
+                );
+                let help = "if both channels have the same orderers, import the newest config block \
+                            of each in one command; otherwise, one of them names an orderer that is not its own: do not follow that one";
+                problems.report_at(Code::ImportConflict, place, message, help);
+                break;
+            }
+        }
+        let mut unlisted: BTreeSet<_> = changed.keys().cloned().collect();
+        unlisted.retain(|name| local.network.channel(name).is_none());
+        Ok(Self {
+            changed,
+            unlisted,
+            orderers,
+        })
+    }
+
+    pub(super) fn remember(&self, lock: &mut Lock) {
+        for (name, Blocks { first, newest }) in &self.changed {
+            let mut entry = ImportedChannel {
+                block: channel::sha256(&first.bytes),
+                ..newest.content.summary()
+            };
+            if newest.content.number > 0 {
+                entry.newest = channel::sha256(&newest.bytes);
+            }
+            lock.imported_channels.insert(name.clone(), entry);
+        }
+        self.orderers.remember(lock);
+    }
+
+    pub(super) fn has_newer_blocks(&self) -> bool {
+        self.newer_blocks().next().is_some()
+    }
+
+    fn newer_blocks(&self) -> impl Iterator<Item = &ReceivedBlock> {
+        let all = self.changed.values().map(|blocks| &blocks.newest);
+        all.filter(|block| block.content.number > 0)
+    }
+
+    /// Saves the newest blocks, and returns the files that have changed. An earlier one is not
+    /// kept, because the channel's ledger has it.
+    pub(super) fn store(&self, store: &Store) -> Result<Vec<String>, Stop> {
+        let mut made = Vec::new();
+        for block in self.newer_blocks() {
+            let file = channel::newest_file(&block.content.channel);
+            match store.read(&file)? {
+                Some(known) if known == block.bytes => continue,
+                Some(_) => store.replace(&file, &block.bytes)?,
+                None => store.add(&file, &block.bytes, Mode::Public)?,
+            }
+            made.push(store.path(&file).display().to_string());
+        }
+        if !made.is_empty() {
+            store.keep()?;
+        }
+        Ok(made)
+    }
+}
+
+impl SentBlock {
+    fn received(&self) -> ReceivedBlock {
+        ReceivedBlock {
+            bytes: self.bytes.clone(),
+            content: self.content.clone(),
+        }
+    }
+
+    /// Asks for consent to what a later block adds to the `known` one.
+    fn check_trust(&self, known: &BlockContent, local: LocalState<'_>) -> Option<Problem> {
+        let mut lines = additions(&self.content, Some(known));
+        let orderers = self.content.orderers();
+        for address in known
+            .orderers()
+            .keys()
+            .filter(|old| !orderers.contains_key(*old))
+        {
+            lines.insert(format!("no orderer at {} any more", address.escape_debug()));
+        }
+        if self.content.number < known.number {
+            lines.insert(format!("it is older than your block {}", known.number));
+        }
+        if lines.is_empty() || local.trusts(&self.fingerprint) {
+            return None;
+        }
+        let message = format!(
+            "this block changes whom your peers trust in `{}`",
+            known.channel
+        );
+        let lines: Vec<_> = lines.into_iter().collect();
+        let help = trust::ask_for_checksum(&self.fingerprint);
+        let problem = Problem::new(Code::NewTrust, message).at(&self.place);
+        Some(problem.help(format!("{help}:\n{}", lines.join("\n"))))
+    }
+}
+
+/// The blocks of the channels that were imported before. A lost newer block does not count, so that
+/// an import can replace it.
+fn stored(local: LocalState<'_>) -> Result<BTreeMap<String, Blocks>, Stop> {
+    let mut all = BTreeMap::new();
+    for name in local.lock.imported_channels.keys() {
+        let Some(imported) = local.lock.imported(name) else {
+            continue;
+        };
+        let stored = local.blocks.read(format!("{name}.block").as_ref())?;
+        let bytes = channel::as_created(stored.unwrap_or_default());
+        let Ok(content) = channel::first_block(&bytes) else {
+            continue;
+        };
+        let first = ReceivedBlock { bytes, content };
+        let newest = channel::stored_newest(name, imported, &first.bytes, local.blocks)?;
+        let newest = newest.unwrap_or_else(|| first.clone());
+        all.insert(name.clone(), Blocks { first, newest });
+    }
+    Ok(all)
+}
+
+/// The orderers of those channels that are followed, or that will be once network.yaml lists them.
+fn history(channels: &BTreeMap<String, Blocks>, local: LocalState<'_>) -> OrdererHistory {
+    let mut history = OrdererHistory::new(local.network);
+    for (name, Blocks { first, newest }) in channels {
+        let known = local.network.channel(name);
+        if known.is_none_or(|known| known.followed.is_some()) {
+            let later = local.lock.orderer_history.get(name).cloned();
+            let (first, newest) = (first.content.orderers(), newest.content.orderers());
+            history.follow(name, first, later.unwrap_or_default(), newest);
+        }
+    }
+    history
+}

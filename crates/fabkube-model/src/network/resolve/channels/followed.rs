@@ -1,0 +1,101 @@
+//! A channel that belongs to other companies. The files define only our own members, so nothing that
+//! the others have written gets into its configuration.
+
+use super::Reader;
+use super::members::Section;
+use crate::diag::Code;
+use crate::input::configtx::Organization;
+use crate::input::network_file::ChannelEntry;
+use crate::network::resolve::roster::drafts::OrgDraft;
+use crate::network::{ApplicationConfig, Channel, ChannelConfig, CreatedBy, MemberOrg, OrgKind};
+use crate::yaml::Spanned;
+
+impl Reader<'_> {
+    /// The channel, or `None` if a problem was reported.
+    pub(super) fn followed(&self, entry: &Spanned<ChannelEntry>) -> Option<Channel> {
+        let name = &entry.name;
+        let imported = self.cx.lock.imported(name)?;
+        let mut ordering = self.orgs.iter().filter(|org| org.kind == OrgKind::Orderer);
+        if let Some(org) = ordering.find(|org| imported.members.contains(&org.msp_id)) {
+            let message = format!(
+                "the channel `{name}` needs a profile, because your `{}` orders for it",
+                org.short_name
+            );
+            let help = "write its `profile` in network.yaml, and share that profile of \
+                        configtx.yaml with the other companies (`fabkube explain parties`)";
+            self.cx
+                .report_at(Code::UnknownProfile, &name.place, message, help);
+            return None;
+        }
+
+        let orgs = self.own_members(entry)?;
+        // Only the running channel knows its capabilities, so those of our peers are assumed.
+        let (of_channel, of_application) = if self.cx.version.features().lifecycle {
+            ("V2_0", "V2_0")
+        } else {
+            ("V1_4_3", "V1_4_2")
+        };
+        Some(Channel {
+            name: name.value.clone(),
+            profile: String::new(),
+            created_by: CreatedBy::Block,
+            members: orgs.iter().filter_map(MemberOrg::org).collect(),
+            config: ChannelConfig {
+                consortium: None,
+                capabilities: Some(vec![of_channel.to_owned()]),
+                policies: Vec::new(),
+                orderer: None,
+                application: Some(ApplicationConfig {
+                    capabilities: Some(vec![of_application.to_owned()]),
+                    policies: Vec::new(),
+                    acls: Vec::new(),
+                    orgs,
+                }),
+                consortiums: None,
+            },
+            followed: Some(imported.clone()),
+            place: name.place.clone(),
+        })
+    }
+
+    /// The orgs that the entry lists, or else all orgs with peers.
+    fn own_members(&self, entry: &Spanned<ChannelEntry>) -> Option<Vec<MemberOrg>> {
+        let name = &entry.name;
+        let mut own: Vec<&OrgDraft> = self.orgs.iter().filter(|org| org.has_peers()).collect();
+        if let Some(listed) = &entry.orgs {
+            let ids: Vec<_> = listed
+                .iter()
+                .filter_map(|org| self.listed_org(name, org))
+                .collect();
+            own.retain(|org| ids.contains(&org.id));
+        }
+
+        let mut definitions = Vec::new();
+        for org in own {
+            let Some(definition) = self.definition_of(org) else {
+                let message = format!(
+                    "`{}` cannot follow `{name}`: `Organizations` in configtx.yaml does not define it",
+                    org.short_name
+                );
+                let help = format!(
+                    "add an entry with `MSPDir: crypto-config/{}/msp`; if it is not a member, list \
+                     your members in `orgs` of the channel",
+                    org.kind.dir(&org.domain).display()
+                );
+                self.cx
+                    .report_at(Code::NotAMember, &name.place, message, help);
+                return None;
+            };
+            definitions.push(definition.clone());
+        }
+        Some(self.member_orgs(&definitions, Section::Application(CreatedBy::Block)))
+    }
+
+    fn definition_of(&self, org: &OrgDraft) -> Option<&Spanned<Organization>> {
+        let mut all = self.configtx.content.organizations.iter();
+        all.find(|entry| {
+            self.in_store(&entry.msp_dir)
+                .is_some_and(|found| found.is_msp() && found.org.id == org.id)
+        })
+    }
+}

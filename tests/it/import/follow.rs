@@ -1,0 +1,246 @@
+//! The files of companies without fabkube, and channels that a member only follows.
+
+use crate::support::Project;
+use fabric_proto::common::{Block, Envelope, Payload};
+use fabric_proto::configtx::{ConfigEnvelope, ConfigGroup};
+use fabric_proto::configuration::OrdererAddresses;
+use prost::Message;
+use sha2::{Digest, Sha256};
+
+const FIRST: &str = "first.harbor.test:7050";
+const SECOND: &str = "second.harbor.test:7050";
+
+fn mill() -> Project {
+    let project = Project::empty();
+    project.ok("init --join --org Mill --peers 1 --database leveldb");
+    project
+}
+
+/// The genesis block of another company's channel, with one orderer.
+fn genesis(channel: &str, orderer: &str) -> Vec<u8> {
+    let project = Project::empty();
+    project.ok(&format!(
+        "init --org Harbor --channel {channel} --peers 1 --orderers 1"
+    ));
+    project.ok("channel genesis");
+    let block = project.bytes(&format!("channel-artifacts/{channel}.block"));
+    with_orderer(&block, 0, orderer)
+}
+
+/// The same configuration with another orderer, as the block with this number.
+fn with_orderer(bytes: &[u8], number: u64, orderer: &str) -> Vec<u8> {
+    edited(bytes, number, |root| {
+        let addresses = OrdererAddresses {
+            addresses: vec![orderer.to_owned()],
+        };
+        for org in root.at_mut(&["Orderer"]).unwrap().groups.values_mut() {
+            org.replace_value("Endpoints", &addresses);
+        }
+    })
+}
+
+fn edited(bytes: &[u8], number: u64, change: impl FnOnce(&mut ConfigGroup)) -> Vec<u8> {
+    let mut block = Block::decode(bytes).unwrap();
+    let data = &mut block.data.as_mut().unwrap().data[0];
+    let mut envelope = Envelope::decode(&**data).unwrap();
+    let mut payload = Payload::decode(&*envelope.payload).unwrap();
+    let mut config = ConfigEnvelope::decode(&*payload.data).unwrap();
+    change(
+        config
+            .config
+            .as_mut()
+            .unwrap()
+            .channel_group
+            .as_mut()
+            .unwrap(),
+    );
+    payload.data = config.encode_to_vec();
+    envelope.payload = payload.encode_to_vec();
+    *data = envelope.encode_to_vec();
+    let header = block.header.as_mut().unwrap();
+    header.data_hash = Sha256::digest(&*data).to_vec();
+    header.number = number;
+    block.encode_to_vec()
+}
+
+/// Writes a file, and returns the command that imports it with the fingerprint from `sha256sum`.
+fn send(project: &Project, bytes: &[u8]) -> String {
+    std::fs::write(project.join("sent"), bytes).unwrap();
+    format!("import sent --trust {:x}", Sha256::digest(bytes))
+}
+
+#[track_caller]
+fn refused(project: &Project, command: &str) -> String {
+    let before = project.tree("");
+    let refusal = project.refusal(command);
+    assert!(before == project.tree(""), "{refusal}");
+    refusal
+}
+
+/// Mill follows `trade`, whose first orderer has been replaced.
+fn following() -> Project {
+    let project = mill();
+    let first = genesis("trade", FIRST);
+    project.ok(&send(&project, &first));
+    project.ok(&send(&project, &with_orderer(&first, 5, SECOND)));
+    project.write("network.yaml", "network: {channels: [trade]}");
+    project
+}
+
+fn overrides(project: &Project) -> Vec<String> {
+    let stream = project.stdout("render --secrets redact");
+    let lines = stream
+        .lines()
+        .map(|line| line.trim_start_matches([' ', '-']));
+    let lines = lines.filter(|line| line.starts_with("from: ") || line.starts_with("to: "));
+    lines.map(|line| line.replace('"', "")).collect()
+}
+
+#[test]
+fn only_an_imported_block_lets_a_channel_do_without_a_profile() {
+    let project = mill();
+    project.write("network.yaml", "network: {channels: [trade]}");
+    assert_contains!(project.refusal("render"), "import its genesis block");
+
+    let block = genesis("trade", FIRST);
+    send(&project, &block);
+    let report = project.stderr("import sent");
+    assert_contains!(report, &format!("{:x}", Sha256::digest(&block)));
+    assert_contains!(project.stdout("render --deny-warnings"), FIRST);
+    let replace = "channel genesis --replace --found";
+    assert_contains!(refused(&project, replace), "belongs to other companies");
+
+    let own = Project::sample_with_stores();
+    let text = own.read("configtx.yaml");
+    own.write("configtx.yaml", text.split("\nProfiles:").next().unwrap());
+    own.write("network.yaml", "network: {channels: [mychannel]}");
+    assert_contains!(own.refusal("render"), "which configtx.yaml does not define");
+    own.ok(&send(&own, &own.bytes("channel-artifacts/mychannel.block")));
+    assert_contains!(own.refusal("render"), "orders for it");
+}
+
+#[test]
+fn newer_block_needs_trust_and_leads_new_peers_to_the_orderers() {
+    let project = mill();
+    let first = genesis("trade", FIRST);
+    let newer = with_orderer(&first, 5, SECOND);
+    assert_contains!(refused(&project, &send(&project, &newer)), "fetch 0");
+
+    project.ok(&send(&project, &first));
+    let trusting = send(&project, &newer);
+    assert_contains!(refused(&project, "import sent"), SECOND);
+    project.ok(&trusting);
+    project.write("network.yaml", "network: {channels: [trade]}");
+    let expected = [format!("from: {FIRST}"), format!("to: {SECOND}")];
+    assert_eq!(overrides(&project), expected);
+
+    send(&project, &with_orderer(&first, 4, SECOND));
+    assert_contains!(refused(&project, "import sent"), "older than your block 5");
+    project.ok(&send(&project, &first));
+    assert_eq!(overrides(&project), expected);
+}
+
+#[test]
+fn block_cannot_redirect_the_orderers_of_another_followed_channel() {
+    let project = following();
+    let before = overrides(&project);
+    let claims_former = send(&project, &genesis("evil", FIRST));
+    assert_contains!(
+        refused(&project, &claims_former),
+        "a former orderer of `trade`"
+    );
+
+    let claims_current = genesis("evil", SECOND);
+    project.ok(&send(&project, &claims_current));
+    project.ok(&send(
+        &project,
+        &with_orderer(&claims_current, 1, "evil.test:7050"),
+    ));
+    project.write("network.yaml", "network: {channels: [evil, trade]}");
+    assert_eq!(overrides(&project), before);
+    assert_contains!(project.stdout("check"), "because `trade` names it too");
+}
+
+#[test]
+fn block_cannot_replace_or_redirect_our_own_channel() {
+    let project = Project::empty();
+    project.ok("init --org Mill --channel ours --peers 1 --orderers 1 -n mill");
+    let same_name = send(&project, &genesis("ours", FIRST));
+    assert_contains!(
+        refused(&project, &same_name),
+        "would replace your own channel"
+    );
+
+    project.ok("channel genesis");
+    let ours = crate::support::block::addresses_in(&project, "channel-artifacts/ours.block");
+    let orderer = ours.iter().find(|one| one.contains("orderer")).unwrap();
+    // The other company must have other MSP IDs.
+    let other = edited(&genesis("evil", orderer), 0, |root| {
+        let application = root.at(&["Application"]).unwrap().groups.clone();
+        let (_, harbor) = application.first_key_value().unwrap();
+        for org in root.at_mut(&["Orderer"]).unwrap().groups.values_mut() {
+            org.values
+                .insert("MSP".into(), harbor.values["MSP"].clone());
+        }
+    });
+    project.ok(&send(&project, &other));
+    project.ok(&send(&project, &with_orderer(&other, 1, "evil.test:7050")));
+    project.write("network.yaml", "network: {channels: [evil, ours]}");
+    assert_eq!(overrides(&project), [""; 0]);
+}
+
+#[test]
+fn damaged_and_huge_files_are_refused() {
+    let project = mill();
+    let block = genesis("trade", FIRST);
+    for (bytes, reason) in [
+        (&block[..block.len() / 2], "not a config block"),
+        (br#"{"values": {"MSP""#, "invalid JSON"),
+        (br#"{"values": {}}"#, "no MSP"),
+        (&vec![b'\n'; 17 << 20], "more than 16 MiB"),
+    ] {
+        send(&project, bytes);
+        assert_contains!(refused(&project, "import sent"), reason);
+    }
+    project.write("msp/config.yaml", "");
+    assert_contains!(refused(&project, "import msp"), "MSPDir");
+}
+
+#[test]
+fn printed_organization_gets_into_the_channel_as_it_was_sent() {
+    let sender = mill();
+    sender.replace(
+        "configtx.yaml",
+        "OR('MillMSP.peer')",
+        "OR('MillMSP.member')",
+    );
+    sender.ok("crypto generate");
+    let json = sender.stdout("channel org Mill");
+
+    let project = Project::sample_with_stores();
+    project.write("mill.json", &json);
+    assert_contains!(refused(&project, "import mill.json"), "--domain");
+    assert_contains!(
+        refused(&project, "import mill.json --domain ../a"),
+        "invalid name"
+    );
+    let entry = project.stdout("import mill.json --domain mill.test");
+    project.write("configtx.yaml", entry.trim_start_matches("# "));
+    project.write("network.yaml", "");
+    assert_eq!(project.stdout("channel org MillMSP"), json);
+
+    let impostor = mill();
+    impostor.ok("crypto generate");
+    let json = impostor.stdout("channel org Mill");
+    let trusting = send(&project, json.as_bytes());
+    let fingerprint = trusting.rsplit(' ').next().unwrap();
+    assert_contains!(
+        refused(&project, "import sent --domain mill.test"),
+        fingerprint
+    );
+    send(&sender, json.as_bytes());
+    assert_contains!(
+        refused(&sender, "import sent --domain other.test"),
+        "already define"
+    );
+}
