@@ -203,6 +203,7 @@ fn build_arguments_with_credentials_are_refused_without_being_shown() {
     let project = project();
     for argument in [
         "GOPROXY=https://ada:hunter2@a.example.com",
+        "HTTPS_PROXY=ada:hunter2@proxy:3128",
         "NPM_TOKEN=hunter2",
     ] {
         let refusal = project.refusal(&format!("render --set chaincode.buildArgs.{argument}"));

@@ -52,6 +52,9 @@ fn a_clone_has_the_same_image_and_package_with_git() {
         project.write(".gitignore", ".env\nlib\n");
         project.write("cc/lib/index.js", "");
         git(&project, "add -f cc/lib");
+        project.write("cc/lib/id.p12", "");
+        assert_lacks!(project.stderr(&render), "`!lib`");
+        project.remove("cc/lib/id.p12");
         assert_contains!(project.stderr(&render), "`!lib` and then `lib/**/.*`");
         project.write("cc/.dockerignore", "!lib\nlib/**/.*\n");
         assert_lacks!(project.stderr(&render), "FK1076");

@@ -9,7 +9,11 @@ use crate::fs::{self, Dir, Reason, Refusal};
 use crate::guard;
 use crate::words::count;
 use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
+
+/// The extensions of files with encrypted keys, which their content does not show.
+const KEY_STORES: [&str; 5] = ["p12", "pfx", "jks", "keystore", "key"];
 
 /// A folder's `.dockerignore` decides about the paths that it matches, and the repository's
 /// `.gitignore` files about the others. Paths are relative to the folder.
@@ -119,15 +123,10 @@ impl Filter {
     /// no key.
     fn exception(&self, files: &[PathBuf]) -> Option<String> {
         let is_harmless = |path: &&PathBuf| {
-            let mut below = files
-                .iter()
-                .filter(|file| file.starts_with(path))
-                .peekable();
-            !path
-                .iter()
-                .any(|part| part.as_encoded_bytes().starts_with(b"."))
-                && below.peek().is_some()
-                && below.all(|file| self.has_no_key(file))
+            let is_hidden = |part: &OsStr| part.as_encoded_bytes().starts_with(b".");
+            !path.iter().any(is_hidden)
+                && files.iter().any(|file| file.starts_with(path))
+                && self.has_no_key(path)
         };
         let path = self.ignored.iter().find(is_harmless)?;
         let pattern = glob::Pattern::escape(&fs::slashed(path));
@@ -138,8 +137,20 @@ impl Filter {
         })
     }
 
-    fn has_no_key(&self, file: &Path) -> bool {
-        let content = self.dir.read(file);
-        content.is_ok_and(|content| !guard::holds_key(&content.unwrap_or_default()))
+    /// Looks at a file, or at all files in a folder, also at those that git does not track.
+    fn has_no_key(&self, path: &Path) -> bool {
+        let files = match self.dir.is_dir(path) {
+            Ok(true) => self.dir.walk(path),
+            is_dir => is_dir.map(|_| vec![path.to_owned()]),
+        };
+        let is_public = |file: &PathBuf| {
+            let extension = file.extension().unwrap_or_default();
+            let content = self.dir.read(file);
+            !KEY_STORES
+                .iter()
+                .any(|known| extension.eq_ignore_ascii_case(known))
+                && content.is_ok_and(|content| !guard::holds_key(&content.unwrap_or_default()))
+        };
+        files.is_ok_and(|files| files.iter().all(is_public))
     }
 }

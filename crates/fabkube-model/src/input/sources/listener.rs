@@ -66,8 +66,12 @@ shim.server(chaincode, {
         extensions: &["java"],
         clients: &["().start(args)"],
         server: "NettyChaincodeServer(",
-        rewrite: "import org.hyperledger.fabric.shim.*, and replace `chaincode.start(args)` with:
+        rewrite:
+            "import the classes from org.hyperledger.fabric, let `main` throw `Exception`, and \
+                  replace `chaincode.start(args)` with:
 chaincode.processEnvironmentOptions();
+Metrics.initialize(chaincode.getChaincodeConfig());
+Traces.initialize(chaincode.getChaincodeConfig());
 new NettyChaincodeServer(chaincode, chaincode.getChaincodeServerConfig()).start();",
         versions: &[
             ("build.gradle", IN_GRADLE),

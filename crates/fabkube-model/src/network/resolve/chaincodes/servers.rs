@@ -376,7 +376,9 @@ fn build_arguments(cx: &Context<'_>, own: &ChaincodeSettings) -> BTreeMap<String
         let is_name = name.starts_with(|first: char| !first.is_ascii_digit())
             && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
         if !is_name {
-            let message = format!("invalid name `{name}` in `chaincode.buildArgs`");
+            // The rest may be a value with credentials.
+            let shown = name.split('=').next().unwrap_or_default();
+            let message = format!("invalid name `{shown}` in `chaincode.buildArgs`");
             let help = "use only letters, digits and `_`, as in `GOPROXY`";
             cx.report_at(Code::InvalidSetting, &name.place, message, help);
         } else if has_credentials(name, value) {
@@ -394,15 +396,22 @@ fn build_arguments(cx: &Context<'_>, own: &ChaincodeSettings) -> BTreeMap<String
     arguments
 }
 
-/// Whether a build argument is named like a secret, or has a URL with a user.
+/// Whether a build argument is named like a secret, sets a password, or has an address with a user.
 fn has_credentials(name: &str, value: &str) -> bool {
-    let mut authorities = value
-        .split("://")
-        .skip(1)
-        .filter_map(|rest| rest.split('/').next());
-    guard::may_hold_password(name)
-        || name.to_lowercase().ends_with("token")
-        || authorities.any(|authority| authority.contains('@'))
+    let name = name.to_lowercase();
+    let endings = ["token", "_auth", "_key"];
+    let has_user = |word: &str| {
+        let before = word.split_once('@').map_or("", |(before, _)| before);
+        let (user, is_url) = match before.split_once("://") {
+            Some((_, rest)) => (rest, true),
+            None => (before, false),
+        };
+        user.contains(':') && !user.contains('=') || is_url && !user.contains('/')
+    };
+    guard::may_hold_password(&name)
+        || endings.iter().any(|ending| name.ends_with(ending))
+        || value.to_lowercase().contains("password=")
+        || value.split([' ', ',', '|']).any(has_user)
 }
 
 fn replicas(cx: &Context<'_>, setting: &Spanned<i64>) -> u32 {
