@@ -138,6 +138,8 @@ fn newer_block_needs_trust_and_leads_new_peers_to_the_orderers() {
     assert_contains!(refused(&project, "import sent"), "older than your block 5");
     project.ok(&send(&project, &first));
     assert_eq!(overrides(&project), expected);
+    project.ok("crypto generate --new-network");
+    assert_contains!(project.refusal("render"), "get its genesis block");
 }
 
 #[test]
@@ -195,6 +197,10 @@ fn damaged_and_huge_files_are_refused() {
     let block = genesis("trade", FIRST);
     for (bytes, reason) in [
         (&block[..block.len() / 2], "not a config block"),
+        (
+            &with_orderer(&block, 0, "x\n--isInit\n--orderer=x:7050"),
+            "no valid orderer",
+        ),
         (br#"{"values": {"MSP""#, "invalid JSON"),
         (br#"{"values": {}}"#, "no MSP"),
         (&vec![b'\n'; 17 << 20], "more than 16 MiB"),

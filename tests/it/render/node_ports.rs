@@ -166,7 +166,12 @@ fn read_only_runs_do_not_allocate_ports() {
 fn channel_genesis_records_its_ports_in_the_lock() {
     let project = project("{peer: {expose: {type: nodePort, host: node.example.net}}}");
     project.ok("crypto generate -f own.yaml");
-    for command in ["org Org1", "anchors --channel mychannel --org Org1"] {
+    // Before Fabric 3, this output has no anchor peers, and so no port.
+    project.ok("channel org Org1 -f own.yaml");
+    for command in [
+        "org Org1 --fabric-version 3.1.5",
+        "anchors --channel mychannel --org Org1",
+    ] {
         let ran = project
             .fabkube(&format!("channel {command} -f own.yaml"))
             .wrong();

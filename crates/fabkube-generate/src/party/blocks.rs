@@ -2,7 +2,7 @@
 //! signature leads from a genesis block to a newer one, so a person has to confirm what that adds.
 
 use super::import::{LocalState, PartyFile, WHAT_TO_SEND};
-use super::trust;
+use super::{first_blocks, trust};
 use crate::channel::{self, BlockContent, OrdererHistory, ReceivedBlock};
 use crate::crypto::MspFolder;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
@@ -11,6 +11,9 @@ use fabkube_model::lock::{ImportedChannel, Lock};
 use fabkube_model::network::CreatedBy;
 use fabkube_model::store::Store;
 use std::collections::{BTreeMap, BTreeSet};
+
+/// File names have at most 255 bytes, and those of blocks have a suffix.
+const LONGEST_NAME: usize = 200;
 
 /// A config block in one of the files.
 pub(super) struct SentBlock {
@@ -27,6 +30,9 @@ impl SentBlock {
         let place = Place::file(&given.file);
         let bytes = channel::as_created(given.bytes.clone());
         let reason = match channel::config_block(&bytes) {
+            Ok(content) if !has_plain_names(&content) => {
+                "the channel's name is too long, or an MSP ID has odd characters".to_owned()
+            }
             Ok(content) if content.is_for_peers() => {
                 let fingerprint = channel::sha256(&given.bytes);
                 return Ok(Self {
@@ -36,7 +42,7 @@ impl SentBlock {
                     place,
                 });
             }
-            Ok(_) => "it describes a system channel, or names no orderer".to_owned(),
+            Ok(_) => "it describes a system channel, or names no valid orderer".to_owned(),
             Err(reason) => reason,
         };
         let message = format!("this file is not a config block of a channel for peers: {reason}");
@@ -84,6 +90,12 @@ impl SentBlock {
         let problem = Problem::new(Code::ImportConflict, message).at(&self.place);
         Ok(Some(problem.at(&known.place).help(help)))
     }
+}
+
+/// Whether its names are safe in the names of files and in lines of output.
+fn has_plain_names(block: &BlockContent) -> bool {
+    let is_plain = |id: &String| id.chars().all(|c| c.is_ascii_graphic() || c == ' ');
+    block.channel.len() <= LONGEST_NAME && block.summary().members.iter().all(is_plain)
 }
 
 /// The CAs, administrators and orderers that a block has beyond an earlier one.
@@ -159,6 +171,7 @@ impl Channels {
                 problems.report_at(Code::NotAGenesisBlock, &block.place, message, help);
                 continue;
             };
+            problems.extend(block.check_own_orgs(local)?);
             problems.extend(block.check_trust(&blocks.newest.content, local));
             blocks.newest = block.received();
             changed.insert(name.clone(), blocks);
@@ -241,6 +254,20 @@ impl SentBlock {
             bytes: self.bytes.clone(),
             content: self.content.clone(),
         }
+    }
+
+    /// Reports a later block that gives one of our orgs other CAs. The others may have replaced theirs.
+    fn check_own_orgs(&self, local: LocalState<'_>) -> Result<Vec<Problem>, Stop> {
+        let own = &local.network.orgs;
+        let mut content = self.content.clone();
+        content
+            .orgs
+            .retain(|org| own.iter().any(|own| own.msp_id == org.msp_id));
+        let found = first_blocks::check_roots(&content, local, &[])?;
+        Ok(found
+            .into_iter()
+            .map(|problem| problem.at(&self.place))
+            .collect())
     }
 
     /// Asks for consent to what a later block adds to the `known` one.

@@ -63,6 +63,11 @@ pub(super) fn check_roots(
     local: LocalState<'_>,
     imported: &[Spanned<Organization>],
 ) -> Result<Vec<Problem>, Stop> {
+    let which = if first.number == 0 {
+        "genesis"
+    } else {
+        "config"
+    };
     let mut found = Vec::new();
     for org in &first.orgs {
         // Anybody can claim a former CA, so [`trust::check_block`] still asks the user.
@@ -73,7 +78,7 @@ pub(super) fn check_roots(
             .flat_map(|known| org.others_than(known, &former))
         {
             let message = format!(
-                "the genesis block of channel `{}` contains another {kind} for `{}` than your \
+                "the {which} block of channel `{}` contains another {kind} for `{}` than your \
                  files",
                 first.channel, org.msp_id
             );

@@ -112,7 +112,10 @@ pub(crate) fn export(
     let mut fingerprints: Vec<_> = organizations.iter().flat_map(trust::describe).collect();
     let mut channels = Vec::new();
     for block in &blocks {
-        if let Readers::Elsewhere(outside) = readers {
+        let channel = network.channel(&block.channel);
+        if let Readers::Elsewhere(outside) = readers
+            && channel.is_none_or(|channel| channel.followed.is_none())
+        {
             check_addresses(network, block, outside, problems)?;
         }
         fingerprints.push(trust::describe_block(&block.channel, &block.sha256));

@@ -37,9 +37,6 @@ pub struct NewBlock {
 pub fn new_block(options: Options<'_>, problems: &mut Problems) -> Result<NewBlock, Stop> {
     let mut network = load::network_for(options.project, Stage::Channels, problems)?;
     let channel = one_channel_with_block(&network, problems)?.clone();
-    if channel.followed.is_some() {
-        return Err(channel::belongs_to_others(&channel).into());
-    }
     // If all orgs have their MSPs, the block only needs these and the consenters. Otherwise,
     // generates the keys of peers and users too.
     let store = Store::open(&options.project.crypto_store())?;
@@ -86,6 +83,9 @@ pub(super) fn one<'a>(
     problems: &mut Problems,
 ) -> Result<&'a Channel, Stop> {
     match (channels, network.channels.as_slice()) {
+        (&[channel], _) | ([], [channel]) if channel.followed.is_some() => {
+            problems.push(channel::belongs_to_others(channel));
+        }
         ([channel], _) => return Ok(channel),
         ([], [channel]) => {
             let message = format!(

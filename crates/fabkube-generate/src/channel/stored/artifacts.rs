@@ -3,7 +3,7 @@
 use super::genesis::{ReceivedBlock, as_created, sha256};
 use super::history::History;
 use super::overrides::{OrdererHistory, endpoints};
-use super::{drift, imported};
+use super::{drift, followed, imported};
 use crate::channel::config::block;
 use crate::channel::encode::groups;
 use crate::channel::encode::input::{AddressForm, Encoding};
@@ -88,8 +88,10 @@ pub(crate) fn encode(
         let later = history.orderers.get(&channel.name);
         let later = later.cloned().unwrap_or_default();
         if channel.followed.is_some() {
-            // `history` has reported a missing block.
-            let Some(stored) = stored else { continue };
+            let Some(stored) = stored else {
+                problems.push(followed::belongs_to_others(channel));
+                continue;
+            };
             drift::check(&stored, channel, encoding, problems);
             if let Some(newest) = &stored.newest {
                 let first = endpoints(&stored.group);

@@ -111,12 +111,14 @@ pub(super) fn newest(
 /// The problem of a command that would create the genesis block of a followed channel.
 pub(crate) fn belongs_to_others(channel: &Channel) -> Problem {
     let message = format!(
-        "`{}` belongs to other companies, so fabkube cannot create its genesis block",
+        "`{}` belongs to other companies, so fabkube creates no block or transaction for it",
         channel.name
     );
     let help = advice!(
-        "ask a member for the block, and run {}",
-        command::fabkube("import FILE")
+        "get its genesis block from a member, and run {}; then {} joins your peers, and sets their \
+         anchor peers",
+        command::fabkube("import FILE"),
+        command::apply()
     );
     Problem::new(Code::MissingSharedBlock, message)
         .at(&channel.place)

@@ -97,9 +97,8 @@ pub(crate) fn history(
         if bytes.is_none() {
             match known {
                 Some(_) => problems.push(lost(channel, &path)),
-                None if channel.followed.is_some() => {
-                    problems.push(followed::belongs_to_others(channel));
-                }
+                // Nothing may create it, so only a command that needs it reports it.
+                None if channel.followed.is_some() => {}
                 None => history.absent.push(channel.name.clone()),
             }
         }

@@ -5,7 +5,7 @@ use crate::channel::config::addresses::listed;
 use crate::channel::config::orgs::{msp_of, orgs_in};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::lock::{Lock, OrdererStates};
-use fabkube_model::network::Network;
+use fabkube_model::network::{HostPort, Network, addresses};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::pem;
 use sha2::{Digest, Sha256};
@@ -59,6 +59,11 @@ pub(super) fn endpoints(group: &ConfigGroup) -> Endpoints {
             found.insert(address.to_string(), TlsRoots::of(orgs_in(group, "Orderer")));
         }
     }
+    // Other companies can write any text, and these addresses become arguments of the Job's commands.
+    found.retain(|address, _| {
+        let parsed = address.parse::<HostPort>();
+        parsed.is_ok_and(|address| addresses::check_host(&address.host).is_ok())
+    });
     found
 }
 
