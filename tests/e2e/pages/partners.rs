@@ -28,7 +28,7 @@ impl Drop for Harbor {
 #[ignore = "needs a cluster"]
 fn follow_a_channel_and_admit_a_company() {
     let mut project = Project::empty("partners");
-    let _harbor = found_harbor(&mut project);
+    let harbor = found_harbor(&mut project);
     join(&mut project);
     follow_changes(&mut project);
     admit(&mut project);
@@ -40,6 +40,8 @@ fn follow_a_channel_and_admit_a_company() {
         project.try_sh("(fabkube status || true) | grep 'refuse to send it blocks'")
     });
     assert!(project.try_sh("fabkube plan --check").is_err());
+    // It needs the files that the next line deletes.
+    drop(harbor);
     project.reader.clean_up();
 }
 
