@@ -70,7 +70,7 @@ pub(crate) fn images<'a>(
         if let Some(name) = files.ignored_lock_file {
             let file = files.dir.path(name.as_ref());
             report::error(format!(
-                "warning: `{}` is ignored, so the build must choose the versions of dependencies \
+                "note: `{}` is ignored, so the build must choose the versions of dependencies \
                  without it\n  help: to get the same versions everywhere, remove `{name}` from \
                  your ignore files, and commit it",
                 file.display()

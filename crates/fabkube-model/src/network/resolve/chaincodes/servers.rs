@@ -101,6 +101,10 @@ impl ChaincodeReader<'_> {
             sources::Error::Unreadable(_) => {
                 "make the file readable, or list it in a `.dockerignore`"
             }
+            sources::Error::NoRecipe => {
+                "set `path` to the folder with the chaincode's sources, relative to network.yaml; \
+                 if Go code has no module yet, run `go mod init NAME` and `go mod tidy` there"
+            }
             _ => "set `path` to the folder with the chaincode's sources, relative to network.yaml",
         };
         let problem = match error {
@@ -381,6 +385,9 @@ fn build_arguments(cx: &Context<'_>, own: &ChaincodeSettings) -> BTreeMap<String
             let message = format!("invalid name `{shown}` in `chaincode.buildArgs`");
             let help = "use only letters, digits and `_`, as in `GOPROXY`";
             cx.report_at(Code::InvalidSetting, &name.place, message, help);
+        } else if value.contains('\0') {
+            let message = format!("the build argument `{name}` contains a null character");
+            cx.report_at(Code::InvalidSetting, &name.place, message, "remove it");
         } else if has_credentials(name, value) {
             let message = format!(
                 "the build argument `{name}` seems to have credentials, but build arguments are \
