@@ -23,7 +23,8 @@ struct Library {
     upgrade: &'static str,
 }
 
-const IN_GRADLE: &str = r#"fabric-chaincode-shim(?::|['"],\s*version\s*[:=]\s*['"])([\d.]+)"#;
+// The patterns use only ASCII classes, because `regex` is built without the tables of Unicode.
+const IN_GRADLE: &str = r#"fabric-chaincode-shim(?::|['"],[[:space:]]*version[[:space:]]*[:=][[:space:]]*['"])([0-9.]+)"#;
 
 const LIBRARIES: [Library; 3] = [
     Library {
@@ -38,7 +39,7 @@ const LIBRARIES: [Library; 3] = [
     TLSProps: shim.TLSProperties{Disabled: true},
 }).Start()
 if your library lacks these types, run `go get github.com/hyperledger/fabric-chaincode-go@v0.0.0-20220920210243-7bc6fa0dd58b`, and import its `shim`"#,
-        versions: &[("go.mod", r"hyperledger/fabric-contract-api-go v([\d.]+)")],
+        versions: &[("go.mod", r"hyperledger/fabric-contract-api-go v([0-9.]+)")],
         since: [1, 2, 0],
         upgrade: "in the chaincode's folder, run `go get \
                   github.com/hyperledger/fabric-contract-api-go@v1.2.2` and `go mod tidy`",
@@ -53,8 +54,8 @@ shim.server(chaincode, {
     address: process.env.CHAINCODE_SERVER_ADDRESS,
 }).start()",
         versions: &[
-            ("package.json", r#""fabric-shim":\s*"~?([\d.]+)"#),
-            ("package.json", r#""fabric-shim":\s*"\^(\d+)"#),
+            ("package.json", r#""fabric-shim":[[:space:]]*"~?([0-9.]+)"#),
+            ("package.json", r#""fabric-shim":[[:space:]]*"\^([0-9]+)"#),
             ("package-lock.json", IN_NPM_LOCK),
             ("npm-shrinkwrap.json", IN_NPM_LOCK),
         ],
@@ -78,7 +79,7 @@ new NettyChaincodeServer(chaincode, chaincode.getChaincodeServerConfig()).start(
             ("build.gradle.kts", IN_GRADLE),
             (
                 "pom.xml",
-                r"(?:fabric-chaincode-shim</artifactId>\s*<version>|<fabric-chaincode-java\.version>)([\d.]+)",
+                r"(?:fabric-chaincode-shim</artifactId>[[:space:]]*<version>|<fabric-chaincode-java\.version>)([0-9.]+)",
             ),
         ],
         since: [2, 4, 1],
@@ -86,7 +87,8 @@ new NettyChaincodeServer(chaincode, chaincode.getChaincodeServerConfig()).start(
     },
 ];
 
-const IN_NPM_LOCK: &str = r#"fabric-shim":\s*\{\s*"version":\s*"([\d.]+)"#;
+const IN_NPM_LOCK: &str =
+    r#"fabric-shim":[[:space:]]*\{[[:space:]]*"version":[[:space:]]*"([0-9.]+)"#;
 
 /// How a chaincode's own code starts it.
 enum Start {
