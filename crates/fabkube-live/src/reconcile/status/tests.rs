@@ -1,5 +1,7 @@
 //! Each test breaks a healthy network, and expects only the cause to be reported.
 
+mod pods;
+
 use super::*;
 use crate::reconcile::observed::{self, Definition, JobState, Ledger, Pod, PodState, Runnable};
 use crate::simulation::files::{Files, key};
@@ -464,20 +466,6 @@ fn the_remedy_for_unbound_claims_names_all_of_them() {
 }
 
 #[test]
-fn an_image_for_another_cpu_leads_to_the_platform_setting() {
-    let mut case = healthy();
-    case.pod("a").state = PodState::Crashing {
-        container: "chaincode".into(),
-        exit_code: 255,
-    };
-    case.pod("a").details = vec!["exec /chaincode: exec format error".into()];
-    let help = case.expect("Unhealthy; Crashing a").problems[0]
-        .help
-        .without_options();
-    assert!(help.contains("platform: linux/amd64"), "{help}");
-}
-
-#[test]
 fn waiting_lasts_until_the_network_has_the_files() {
     let awaited = |case: &Case| {
         let mut status = case.expect("Healthy");
@@ -573,43 +561,4 @@ fn an_unfinished_change_ends_the_wait_and_needs_apply() {
         status.problems[0].help.without_options(),
         "run `fabkube apply`"
     );
-}
-
-#[test]
-fn a_full_volume_needs_more_space_and_no_repair() {
-    let mut case = healthy();
-    case.observed.nodes.remove(&key("a"));
-    let pod = case.pod("a");
-    pod.state = PodState::Crashing {
-        container: "peer".into(),
-        exit_code: 2,
-    };
-    pod.details = vec!["panic: write 000001.log: no space left on device".into()];
-    let status = Status::new(&case.desired, &case.observed, NOW);
-    let help = status.problems[0].help.without_options();
-    assert!(help.contains("storage.size") && !help.contains("repair"));
-}
-
-#[test]
-fn an_image_that_was_not_built_ends_the_wait_with_the_command() {
-    let mut case = healthy();
-    let image = "localhost/assets:1".to_owned();
-    case.desired.local.built_images.insert(image.clone());
-    case.pod("server").state = PodState::NoImage { image };
-    case.pod("server").details = vec!["connection refused".into()];
-    let status = case.expect("Unhealthy; NoImage server");
-    let help = status.problems[0].help.without_options();
-    assert!(status.is_stuck() && help == "run `fabkube chaincode build`");
-}
-
-#[test]
-fn a_chaincode_that_looks_for_a_peer_is_recognized() {
-    let mut case = healthy();
-    case.pod("server").state = PodState::Crashing {
-        container: "chaincode".into(),
-        exit_code: 1,
-    };
-    case.pod("server").details = vec!["flag 'peer.address' must be set".into()];
-    let status = case.expect("Unhealthy; Crashing server");
-    assert!(status.problems[0].help.without_options().contains("FK0833"));
 }

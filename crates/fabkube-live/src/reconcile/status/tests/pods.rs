@@ -1,0 +1,56 @@
+//! What `status` says of a pod that does not run.
+
+use super::*;
+
+#[test]
+fn an_image_for_another_cpu_leads_to_the_platform_setting() {
+    let mut case = healthy();
+    case.pod("a").state = PodState::Crashing {
+        container: "chaincode".into(),
+        exit_code: 255,
+    };
+    case.pod("a").details = vec!["exec /chaincode: exec format error".into()];
+    let help = case.expect("Unhealthy; Crashing a").problems[0]
+        .help
+        .without_options();
+    assert!(help.contains("platform: linux/amd64"), "{help}");
+}
+
+#[test]
+fn a_full_volume_needs_more_space_and_no_repair() {
+    let mut case = healthy();
+    case.observed.nodes.remove(&key("a"));
+    let pod = case.pod("a");
+    pod.state = PodState::Crashing {
+        container: "peer".into(),
+        exit_code: 2,
+    };
+    pod.details = vec!["panic: write 000001.log: no space left on device".into()];
+    let status = Status::new(&case.desired, &case.observed, NOW);
+    let help = status.problems[0].help.without_options();
+    assert!(help.contains("storage.size") && !help.contains("repair"));
+}
+
+#[test]
+fn an_image_that_was_not_built_ends_the_wait_with_the_command() {
+    let mut case = healthy();
+    let image = "localhost/assets:1".to_owned();
+    case.desired.local.built_images.insert(image.clone());
+    case.pod("server").state = PodState::NoImage { image };
+    case.pod("server").details = vec!["connection refused".into()];
+    let status = case.expect("Unhealthy; NoImage server");
+    let help = status.problems[0].help.without_options();
+    assert!(status.is_stuck() && help == "run `fabkube chaincode build`");
+}
+
+#[test]
+fn a_chaincode_that_looks_for_a_peer_is_recognized() {
+    let mut case = healthy();
+    case.pod("server").state = PodState::Crashing {
+        container: "chaincode".into(),
+        exit_code: 1,
+    };
+    case.pod("server").details = vec!["flag 'peer.address' must be set".into()];
+    let status = case.expect("Unhealthy; Crashing server");
+    assert!(status.problems[0].help.without_options().contains("FK0833"));
+}
