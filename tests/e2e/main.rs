@@ -16,6 +16,7 @@
 
 mod files;
 mod images;
+mod needs;
 mod network;
 mod nodes;
 #[path = "../it/docs/page.rs"]

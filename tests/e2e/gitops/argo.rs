@@ -3,6 +3,7 @@
 use super::controller::{self, APPLICATION, ArgoCd};
 use super::recipe;
 use crate::files::Files;
+use crate::needs;
 use crate::network::Network;
 use crate::scenarios::{edit_settings, settings};
 use serde_json::json;
@@ -22,6 +23,7 @@ fn long_tracking_by_annotation() {
 }
 
 fn all_steps(tracking: &str) {
+    needs::path("FABKUBE_ARGO_CD_BIN");
     let files = Files {
         // With fewer, no orderer can get a new key.
         orderers: vec![0, 1, 2],

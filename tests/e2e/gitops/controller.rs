@@ -1,6 +1,7 @@
 //! Argo CD's controllers as processes of this machine, with the guide's Application.
 
 use super::recipe;
+use crate::needs;
 use crate::network::{Network, within};
 use serde_json::{Value, json};
 use std::fs::File;
@@ -64,8 +65,8 @@ impl ArgoCd {
     }
 
     fn spawn(&mut self, network: &Network, name: &str, command: &str) {
-        let programs =
-            std::env::var("FABKUBE_ARGO_CD_BIN").expect("FABKUBE_ARGO_CD_BIN is not set");
+        let programs = needs::path("FABKUBE_ARGO_CD_BIN");
+        let programs = programs.display();
         let log = File::create(network.folder.join(format!("{name}.log"))).unwrap();
         let process = Command::new("bash")
             .args(["-c", &format!("exec {command} 2>&1")])

@@ -2,11 +2,13 @@
 
 use super::recipe;
 use crate::files::Files;
+use crate::needs;
 use crate::network::Network;
 
 #[test]
 #[ignore = "needs a cluster and Helm"]
 fn long_typo_and_rollback() {
+    needs::program("helm");
     let mut files = Files {
         orgs: [(1, 1)].into(),
         ..Files::default()
