@@ -96,19 +96,38 @@ pub fn is_shut_out(log: &[String], channel: &str) -> bool {
     last.is_some_and(|line| line.contains("FORBIDDEN"))
 }
 
-/// The channels whose ledgers a peer has failed to load at its start, each with the line of its log
-/// (fabric `core/peer/peer.go`, Initialize). Later lines can quote what clients have sent.
-pub fn unloaded_channels(log: &[String]) -> impl Iterator<Item = (&str, &String)> {
-    let start = log
-        .iter()
-        .take_while(|line| !line.contains("Started peer with ID"));
+/// The messages that a peer has logged at its start, each with its line. Later lines can quote what
+/// clients have sent.
+fn messages_at_start(log: &[String]) -> impl Iterator<Item = (&str, &String)> {
+    let start = log.iter().take_while(|line| !line.contains(STARTED));
     start.filter_map(|line| {
         let (_, message) = line.split_once(" -> ").or(line.split_once(r#""msg":""#))?;
+        Some((message, line))
+    })
+}
+
+const STARTED: &str = "Started peer with ID";
+
+/// The channels whose ledgers a peer has failed to load at its start, each with the line of its log
+/// (fabric `core/peer/peer.go`, Initialize).
+pub fn unloaded_channels(log: &[String]) -> impl Iterator<Item = (&str, &String)> {
+    messages_at_start(log).filter_map(|(message, line)| {
         let (channel, _) = message
             .strip_prefix("Failed to load ledger ")?
             .split_once('(')?;
         Some((channel, line))
     })
+}
+
+/// Whether the beginning of a peer's log proves that it has started without a channel (fabric
+/// `core/peer/peer.go`, Initialize). A rotated log or a higher log level proves nothing.
+pub fn has_started_without(log: &[String], channel: &str) -> bool {
+    let mut loaded = messages_at_start(log).filter_map(|(message, _)| {
+        let rest = message.strip_prefix("Loading chain ")?;
+        rest.split('"').next()
+    });
+    let has = |text| log.iter().any(|line| line.contains(text));
+    has("Starting peer:") && has(STARTED) && !loaded.any(|name| name == channel)
 }
 
 #[cfg(test)]
@@ -123,6 +142,21 @@ mod tests {
             Some(Symptom::Database)
         );
         assert_eq!(opening("write LOG: no space left on device"), None);
+    }
+
+    #[test]
+    fn only_a_whole_start_shows_which_channels_were_joined_later() {
+        let log = [
+            "INFO [nodeCmd] serve -> Starting peer:",
+            "INFO [peer] Initialize -> Loading chain trade2",
+            r#"{"level":"info","msg":"Loading chain dock"}"#,
+            "INFO [nodeCmd] serve -> Started peer with ID=[peer0]",
+        ]
+        .map(String::from);
+        assert!(has_started_without(&log, "trade"));
+        assert!(!has_started_without(&log, "trade2"));
+        assert!(!has_started_without(&log, "dock"));
+        assert!(!has_started_without(&log[2..], "trade"));
     }
 
     #[test]

@@ -109,9 +109,10 @@ fn follow_changes(project: &mut Project) {
     project.sh("harbor change_batch_size; fabkube plan --check
         harbor replace_orderer; export ORDERER=$HOST:28011");
     put(project, "second");
-    // This only restarts the peer, for its gateway.
-    project.sh("fabkube status; fabkube apply");
-    project.wait();
+    project.sh("fabkube status; fabkube plan --check");
+    within(120, || {
+        project.try_sh("fabkube chaincode invoke store put bus Ada")
+    });
 
     project.sh(r#"harbor fetch config "$PWD/trade_config.block""#);
     let [import] = Page::only("parties", HEADINGS[1]).steps(HEADINGS[1]);

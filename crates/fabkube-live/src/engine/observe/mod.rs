@@ -68,7 +68,7 @@ pub(super) async fn ask_nodes(
     concurrently(probes.iter_mut().map(|probe| async move {
         probe.catch_up(heights, until).await;
         probe.ask_unloaded().await;
-        probe.ask_shut_out().await;
+        probe.ask_about_other_orderers().await;
         probe.ask_genesis().await;
         probe.ask_chaincodes().await;
     }))

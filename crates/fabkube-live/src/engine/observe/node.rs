@@ -15,7 +15,7 @@ use fabric_client::operations::{Metrics, Operations};
 use fabric_client::orderer::Orderer;
 use fabric_client::participation::{Participation, Relation, State};
 use fabric_client::peer::Peer;
-use fabric_client::symptom::{is_shut_out, unloaded_channels};
+use fabric_client::symptom::{has_started_without, is_shut_out, unloaded_channels};
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 use std::time::Duration;
@@ -243,8 +243,8 @@ impl<'a> Probe<'a> {
             .collect();
     }
 
-    /// Only a peer's log shows that the orderers of other companies refuse it.
-    pub(super) async fn ask_shut_out(&mut self) {
+    /// Only a peer's log shows how it copes with the orderers of other companies.
+    pub(super) async fn ask_about_other_orderers(&mut self) {
         let (Ok(Client::Peer(_)), Ok(ledgers)) = (&self.client, &mut self.found.ledgers) else {
             return;
         };
@@ -255,14 +255,15 @@ impl<'a> Probe<'a> {
         if shared.peek().is_none() {
             return;
         }
-        let lines = self
-            .live
-            .cluster
-            .recent_lines(&self.node.pod(), "peer")
-            .await;
+        let (cluster, pod) = (&self.live.cluster, self.node.pod());
+        let (first, recent) = tokio::join!(
+            cluster.first_lines(&pod, "peer"),
+            cluster.recent_lines(&pod, "peer")
+        );
         for channel in shared {
             if let Some(Ok(ledger)) = ledgers.get_mut(&channel.name) {
-                ledger.is_shut_out = is_shut_out(&lines, &channel.name);
+                ledger.is_shut_out = is_shut_out(&recent, &channel.name);
+                ledger.is_newer_than_process = has_started_without(&first, &channel.name);
             }
         }
     }

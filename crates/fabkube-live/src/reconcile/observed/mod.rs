@@ -438,6 +438,9 @@ pub struct Ledger {
     /// Whether the orderers of other companies refuse this peer. They do not deliver the block that
     /// removes its org, so its ledger does not show that.
     pub is_shut_out: bool,
+    /// Whether a peer is known to have joined since its start, so that its gateway follows the
+    /// orderers. Only asked if other companies can remove orderers.
+    pub is_newer_than_process: bool,
     /// The desired chaincodes that this peer should run, by name.
     pub chaincodes: BTreeMap<String, Fact<Runnable>>,
 }

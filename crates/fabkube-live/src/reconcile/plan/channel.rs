@@ -161,21 +161,24 @@ impl<'a> Planner<'a> {
         // Other orderers fetch blocks only now and then.
         for node in self.managed(&quorum.own).chain(self.managed(&view.peers)) {
             let found = self.observed.nodes.get(&node.key);
-            let reason = match found.and_then(|found| found.ledgers.as_ref().ok()?.get(name)) {
+            let ledger = found.and_then(|found| found.ledgers.as_ref().ok()?.get(name));
+            let exclusion = match ledger {
                 Some(Err(Error::Denied(_))) if !companies.is_empty() => {
-                    let mut step =
-                        Step::waiting(&node.key, format!("is not a member of `{name}` yet"));
-                    step.others = companies.iter().cloned().collect();
-                    out.plan.add_for(node, step);
-                    continue;
+                    Some(format!("is not a member of `{name}` yet"))
                 }
-                Some(Ok(ledger)) if ledger.is_shut_out => {
-                    let reason = format!("is refused by the orderers of `{name}`, as if removed");
-                    let mut step = Step::waiting(&node.key, reason);
-                    step.others = companies.iter().cloned().collect();
-                    out.plan.add_for(node, step);
-                    continue;
-                }
+                Some(Ok(ledger)) if ledger.is_shut_out => Some(format!(
+                    "is refused by the orderers of `{name}`, as if removed"
+                )),
+                _ => None,
+            };
+            if let Some(reason) = exclusion {
+                let mut step = Step::waiting(&node.key, reason);
+                step.others = companies.iter().cloned().collect();
+                out.plan.add_for(node, step);
+                continue;
+            }
+
+            let reason = match ledger {
                 Some(Err(error)) => format!("cannot read `{name}`: {error}"),
                 Some(Ok(Ledger {
                     refusal: Some(error),

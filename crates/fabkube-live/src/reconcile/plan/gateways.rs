@@ -46,7 +46,9 @@ impl<'a> Planner<'a> {
         out.record.endpoints = running;
 
         for &peer in &view.peers {
-            if self.lacks_ledger(peer, view.name()) {
+            let ledger = self.observed.ledger(peer, view.name());
+            let is_following = ledger.is_some_and(|ledger| ledger.is_newer_than_process);
+            if is_following || self.lacks_ledger(peer, view.name()) {
                 continue;
             }
             let Some(pod) = self.pod(peer) else {

@@ -207,17 +207,16 @@ impl Diagnosis<'_> {
     /// One anchor peer is enough for all orgs to find each other.
     fn anchor_peers(&mut self, channel: &Channel, config: &Membership) {
         let orgs = &config.anchor_peers;
-        let without: Vec<_> = orgs
+        let mut without: Vec<_> = orgs
             .iter()
             .filter(|(_, anchors)| **anchors == 0)
             .map(|(org, _)| org)
             .collect();
-        if orgs.len() < 2 || without.is_empty() {
-            return;
-        }
-
         // Other companies set their own anchor peers.
         if without.len() < orgs.len() && !channel.others.is_empty() {
+            without.retain(|name| self.desired.orgs.iter().any(|own| own.msp_id == **name));
+        }
+        if orgs.len() < 2 || without.is_empty() {
             return;
         }
 
