@@ -26,7 +26,11 @@ pub(super) struct Args {
 
 impl Args {
     pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        let Imported { import, generated } = project.reported(|problems| {
+        let Imported {
+            import,
+            generated,
+            is_exposed,
+        } = project.reported(|problems| {
             let files = self.given(project, problems)?;
             pipeline::import(
                 &project.project(None),
@@ -40,6 +44,12 @@ impl Args {
         report::made(Path::new(""), &generated);
         let entries = import.for_configtx();
         let mut next = Vec::new();
+        if !is_exposed && import.unlisted_channels().next().is_some() {
+            next.push(advice!(
+                "if companies outside your cluster need your endorsements, expose your peers in \
+                 values.yaml (`fabkube explain exposure`)"
+            ));
+        }
         for name in import.unlisted_channels() {
             next.push(advice!(
                 "to follow `{name}` with your peers, write `network: {{channels: [{name}]}}` in \

@@ -118,6 +118,22 @@ fn listed(text: &str) -> Vec<String> {
     names
 }
 
+/// What a newcomer does before a channel of other companies can add it.
+fn steps_to_join(choices: &Choices) -> Vec<Advice> {
+    let mut steps = vec![
+        advice!("expose your peers in values.yaml (`fabkube explain exposure`)"),
+        advice!("run {}", command::fabkube("crypto generate")),
+    ];
+    for org in &choices.orgs {
+        steps.push(advice!(
+            "send the output of {} to a member of the channel, who adds you and sends its genesis \
+             block (`fabkube explain parties`)",
+            command::fabkube(format!("channel org {org}"))
+        ));
+    }
+    steps
+}
+
 fn steps_to_deploy(choices: &Choices) -> Vec<Advice> {
     let mut steps = Vec::new();
     if let Some(chaincode) = &choices.chaincode
@@ -172,15 +188,7 @@ impl Args {
         // The other options are saved in the new files.
         let reporter = Reporter::new(select_dir(&dir));
         if self.join {
-            reporter.next(&[
-                advice!("expose your peers in values.yaml (`fabkube explain exposure`)"),
-                advice!(
-                    "run {}, and send the output of {} to a member of the channel, who adds you \
-                     and sends its genesis block (`fabkube explain parties`)",
-                    command::fabkube("crypto generate"),
-                    command::fabkube(format!("channel org {}", choices.orgs.join("|")))
-                ),
-            ]);
+            reporter.next(&steps_to_join(&choices));
         } else {
             reporter.next(&steps_to_deploy(&choices));
         }

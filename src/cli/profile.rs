@@ -47,15 +47,16 @@ impl Args {
         let network = pipeline::network(project, problems)?;
         let material = pipeline::deployed_material(project, &network, problems)?;
         let org = self.org(&network, problems)?;
-        if self.outside {
-            return Profile::outside(&network, org, material.public(), problems);
-        }
-        let new = if self.local {
-            Profile::local
+        let public = material.public();
+        let profile = if self.outside {
+            Profile::outside(&network, org, public, problems)?
+        } else if self.local {
+            Profile::local(&network, org, public)
         } else {
-            Profile::new
+            Profile::new(&network, org, public)
         };
-        Ok(new(&network, org, material.public()))
+        let imported = pipeline::imported_orderers(project, &network, problems)?;
+        Ok(profile.with_orderers(&network, &imported))
     }
 
     fn org<'a>(&self, network: &'a Network, problems: &mut Problems) -> Result<&'a Org, Stop> {

@@ -6,6 +6,7 @@
 //! SDKs parse it: fabric-network needs `peers` in every organization, fabric-sdk-java a map of
 //! peers and a list of orderers in every channel.
 
+use crate::channel::ImportedOrderer;
 use crate::crypto::PublicMaterial;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::slashed;
@@ -106,6 +107,23 @@ impl Profile {
         Self { value }
     }
 
+    /// Adds the orderers of other companies to those of its channels that the org follows.
+    pub fn with_orderers(mut self, network: &Network, imported: &[ImportedOrderer]) -> Self {
+        for orderer in imported {
+            let address = &orderer.address;
+            let channel = self.value["channels"].get_mut(&orderer.channel);
+            let Some(listed) = channel.and_then(|channel| channel["orderers"].as_array_mut())
+            else {
+                continue;
+            };
+            // With the channel in the name, another channel cannot replace the orderer's CAs.
+            let name = format!("{}/{address}", orderer.channel);
+            listed.push(name.as_str().into());
+            self.value["orderers"][name] = entry(network.tls, address, &orderer.roots.pem);
+        }
+        self
+    }
+
     /// As YAML.
     pub fn yaml(&self) -> String {
         yaml::value_of(&self.value).map_or_else(|_| self.json(), |value| yaml::to_text(&value))
@@ -128,11 +146,23 @@ pub(crate) fn gateway_address(
     gateway.or_else(|| view.address(org.nodes.first()?))
 }
 
+/// The certificate contains the address, so no `ssl-target-name-override` is needed.
+fn entry(tls: Tls, address: &str, roots: &[u8]) -> Value {
+    match tls {
+        Tls::Off => json!({ "url": format!("grpc://{address}") }),
+        Tls::On => json!({
+            "url": format!("grpcs://{address}"),
+            "tlsCACerts": { "pem": String::from_utf8_lossy(roots) },
+        }),
+    }
+}
+
 /// Whether a node is an orderer of a channel. A channel created by a transaction has the orderers
 /// of the system channel.
 fn orders(channel: &Channel, node: &Node) -> bool {
     let config = &channel.config;
     node.role == Role::Orderer
+        && channel.followed.is_none()
         && (config.orderer_orgs().is_empty() || config.is_ordered_by(node.id.org()))
 }
 
@@ -265,12 +295,16 @@ impl<'a> View<'a> {
         }
         Some((
             service.name.clone(),
-            self.entry(&address.to_string(), &roots.concat()),
+            entry(self.network.tls, &address.to_string(), &roots.concat()),
         ))
     }
 
     fn endpoint(&self, node: &Node) -> Option<(String, Value)> {
-        let mut entry = self.entry(&self.address(node)?, &self.public.node(node.id).tls.ca);
+        let mut entry = entry(
+            self.network.tls,
+            &self.address(node)?,
+            &self.public.node(node.id).tls.ca,
+        );
         if let Reached::Locally(_) = self.reached {
             // By this name, `connect` selects the node.
             entry["grpcOptions"] =
@@ -306,17 +340,6 @@ impl<'a> View<'a> {
             Reached::Within | Reached::Outside => &ca.name,
         };
         Some((name.clone(), entry))
-    }
-
-    /// The certificate contains the address, so no `ssl-target-name-override` is needed.
-    fn entry(&self, address: &str, roots: &[u8]) -> Value {
-        match self.network.tls {
-            Tls::Off => json!({ "url": format!("grpc://{address}") }),
-            Tls::On => json!({
-                "url": format!("grpcs://{address}"),
-                "tlsCACerts": { "pem": String::from_utf8_lossy(roots) },
-            }),
-        }
     }
 
     /// Every peer has every role. The gateway's Service is not a peer.

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 /// Codes that no case file can trigger, with the reason.
 const ELSEWHERE: &[(Code, &str)] = &[
+    (Code::UnknownFollowedMember, "needs an imported block"),
     (Code::DisputedOrderer, "needs the blocks of two channels"),
     (
         Code::KeysInReplaced,

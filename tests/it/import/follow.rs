@@ -4,6 +4,7 @@ use crate::support::Project;
 use fabric_proto::common::{Block, Envelope, Payload};
 use fabric_proto::configtx::{ConfigEnvelope, ConfigGroup};
 use fabric_proto::configuration::OrdererAddresses;
+use fabric_proto::msp::{FabricMspConfig, MspConfig};
 use prost::Message;
 use sha2::{Digest, Sha256};
 
@@ -35,6 +36,19 @@ fn with_orderer(bytes: &[u8], number: u64, orderer: &str) -> Vec<u8> {
         };
         for org in root.at_mut(&["Orderer"]).unwrap().groups.values_mut() {
             org.replace_value("Endpoints", &addresses);
+        }
+    })
+}
+
+/// The same block with other text in the place of the orderers' TLS CA.
+fn with_tls_root(bytes: &[u8], change: impl Fn(&[u8]) -> Vec<u8>) -> Vec<u8> {
+    edited(bytes, 0, |root| {
+        for org in root.at_mut(&["Orderer"]).unwrap().groups.values_mut() {
+            let mut msp: MspConfig = org.value("MSP").unwrap();
+            let mut config = FabricMspConfig::decode(&*msp.config).unwrap();
+            config.tls_root_certs = vec![change(&config.tls_root_certs[0])];
+            msp.config = config.encode_to_vec();
+            org.replace_value("MSP", &msp);
         }
     })
 }
@@ -201,6 +215,10 @@ fn damaged_and_huge_files_are_refused() {
             &with_orderer(&block, 0, "x\n--isInit\n--orderer=x:7050"),
             "no valid orderer",
         ),
+        (
+            &with_tls_root(&block, |_| b"junk".to_vec()),
+            "not a certificate",
+        ),
         (br#"{"values": {"MSP""#, "invalid JSON"),
         (br#"{"values": {}}"#, "no MSP"),
         (&vec![b'\n'; 17 << 20], "more than 16 MiB"),
@@ -210,6 +228,49 @@ fn damaged_and_huge_files_are_refused() {
     }
     project.write("msp/config.yaml", "");
     assert_contains!(refused(&project, "import msp"), "MSPDir");
+}
+
+#[test]
+fn text_around_a_certificate_does_not_reach_the_manifests() {
+    let project = mill();
+    let comment = "approved \u{202e}\n".as_bytes();
+    let block = with_tls_root(&genesis("trade", FIRST), |pem| [comment, pem].concat());
+    project.ok(&send(&project, &block));
+    project.write("network.yaml", "network: {channels: [trade]}");
+    let stream = project.stdout("render --secrets redact");
+    assert!(!stream.contains("approved \u{202e}") && !stream.contains("\\u202"));
+}
+
+#[test]
+fn clients_get_the_orderers_of_a_followed_channel() {
+    let project = following();
+    let stream = project.stdout("render --set cli.enabled=true,connectionProfile.enabled=true");
+    assert_contains!(stream, "imported_orderer.pem: LS0t");
+    let url = format!("grpcs://{SECOND}");
+    assert_contains!(stream, &url);
+    assert_contains!(project.stdout("profile"), &url);
+}
+
+#[test]
+fn policy_with_an_unknown_member_gets_a_note() {
+    let project = following();
+    let listed = "network:
+  channels: [trade]
+  chaincodes:
+  - {name: store, version: '1', image: 'store:1', channels: [{name: trade, policy: \"OR('HarborMSP.peer', 'MillMSP.peer')\"}]}";
+    project.write("network.yaml", listed);
+    assert!(!project.stdout("check").contains("FK0938"));
+    project.replace("network.yaml", "Harbor", "Harbour");
+    assert_contains!(project.stdout("check"), "FK0938");
+}
+
+#[test]
+fn newcomer_describes_itself_before_its_peers_have_ports() {
+    let project = Project::empty();
+    project.ok("init --join --org Mill --fabric-version 3.1.5");
+    let exposed = "--set peer.expose.type=nodePort,peer.expose.host=10.0.0.1";
+    project.ok(&format!("crypto generate {exposed}"));
+    project.ok(&format!("channel org Mill {exposed}"));
 }
 
 #[test]
@@ -230,7 +291,9 @@ fn printed_organization_gets_into_the_channel_as_it_was_sent() {
         refused(&project, "import mill.json --domain ../a"),
         "invalid name"
     );
-    let entry = project.stdout("import mill.json --domain mill.test");
+    let entry = project.stdout("import mill.json --domain Mill.test");
+    assert_contains!(entry, "/mill.test/msp");
+    assert!(!project.stdout("check").contains("FK0343"));
     project.write("configtx.yaml", entry.trim_start_matches("# "));
     project.write("network.yaml", "");
     assert_eq!(project.stdout("channel org MillMSP"), json);

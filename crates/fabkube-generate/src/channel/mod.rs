@@ -37,7 +37,10 @@ pub(crate) use encode::preflight::preflight;
 pub use inspect::inspection::Inspection;
 pub(crate) use inspect::summary::policy as policy_in_json;
 pub(crate) use stored::artifacts::{Artifacts, ChannelBlock, blocks, encode};
-pub(crate) use stored::followed::{belongs_to_others, newest_file, stored_newest};
+pub use stored::followed::ImportedOrderer;
+pub(crate) use stored::followed::{
+    belongs_to_others, imported_orderers, newest_file, stored_newest,
+};
 pub(crate) use stored::founding::{check_founder, check_founders, shared_with};
 pub use stored::genesis::first_block;
 pub(crate) use stored::genesis::{BlockContent, ReceivedBlock, as_created, config_block, sha256};

@@ -17,8 +17,7 @@ const LONGEST_NAME: usize = 200;
 
 /// A config block in one of the files.
 pub(super) struct SentBlock {
-    pub bytes: Vec<u8>,
-    pub content: BlockContent,
+    pub received: ReceivedBlock,
     /// What the sender can print for it. A peer adds bytes of its own, which are not stored.
     pub fingerprint: String,
     pub place: Place,
@@ -33,11 +32,13 @@ impl SentBlock {
             Ok(content) if !has_plain_names(&content) => {
                 "the channel's name is too long, or an MSP ID has odd characters".to_owned()
             }
+            Ok(content) if !content.has_valid_tls_roots() => {
+                "one of its TLS CAs is not a certificate".to_owned()
+            }
             Ok(content) if content.is_for_peers() => {
                 let fingerprint = channel::sha256(&given.bytes);
                 return Ok(Self {
-                    bytes,
-                    content,
+                    received: ReceivedBlock { bytes, content },
                     fingerprint,
                     place,
                 });
@@ -54,30 +55,30 @@ impl SentBlock {
     pub(super) fn describe(&self) -> Vec<String> {
         let BlockContent {
             channel, number, ..
-        } = &self.content;
+        } = &self.received.content;
         let mut lines = vec![format!(
             "block {number} of `{channel}` ({}):",
             self.fingerprint
         )];
-        let trusted = additions(&self.content, None);
+        let trusted = additions(&self.received.content, None);
         lines.extend(trusted.iter().map(|line| format!("  {line}")));
         lines
     }
 
     /// Refuses a block for a channel that only this project defines, unless it is the stored one.
     pub(super) fn refusal(&self, local: LocalState<'_>) -> Result<Option<Problem>, Stop> {
-        let name = &self.content.channel;
+        let name = &self.received.content.channel;
         let known = local.network.channel(name);
         let Some(known) = known.filter(|known| known.followed.is_none()) else {
             return Ok(None);
         };
-        let (message, help) = if self.content.number > 0 {
+        let (message, help) = if self.received.content.number > 0 {
             (
                 format!("`{name}` needs no newer block, because its profile describes it"),
                 "edit the profile in configtx.yaml instead",
             )
         } else if known.created_by == CreatedBy::Block && channel::shared_with(known).is_some()
-            || local.blocks.read(known.file().as_ref())?.as_ref() == Some(&self.bytes)
+            || local.blocks.read(known.file().as_ref())?.as_ref() == Some(&self.received.bytes)
         {
             return Ok(None);
         } else {
@@ -89,6 +90,47 @@ impl SentBlock {
         };
         let problem = Problem::new(Code::ImportConflict, message).at(&self.place);
         Ok(Some(problem.at(&known.place).help(help)))
+    }
+
+    /// Reports a later block that gives one of our orgs other CAs. The others may have replaced theirs.
+    fn check_own_orgs(&self, local: LocalState<'_>) -> Result<Vec<Problem>, Stop> {
+        let own = &local.network.orgs;
+        let mut content = self.received.content.clone();
+        content
+            .orgs
+            .retain(|org| own.iter().any(|own| own.msp_id == org.msp_id));
+        let found = first_blocks::check_roots(&content, local, &[])?;
+        Ok(found
+            .into_iter()
+            .map(|problem| problem.at(&self.place))
+            .collect())
+    }
+
+    /// Asks for consent to what a later block adds to the `known` one.
+    fn check_trust(&self, known: &BlockContent, local: LocalState<'_>) -> Option<Problem> {
+        let mut lines = additions(&self.received.content, Some(known));
+        let orderers = self.received.content.orderers();
+        for address in known
+            .orderers()
+            .keys()
+            .filter(|old| !orderers.contains_key(*old))
+        {
+            lines.insert(format!("no orderer at {} any more", address.escape_debug()));
+        }
+        if self.received.content.number < known.number {
+            lines.insert(format!("it is older than your block {}", known.number));
+        }
+        if lines.is_empty() || local.trusts(&self.fingerprint) {
+            return None;
+        }
+        let message = format!(
+            "this block changes whom your peers trust in `{}`",
+            known.channel
+        );
+        let lines: Vec<_> = lines.into_iter().collect();
+        let help = trust::ask_for_checksum(&self.fingerprint);
+        let problem = Problem::new(Code::NewTrust, message).at(&self.place);
+        Some(problem.help(format!("{help}:\n{}", lines.join("\n"))))
     }
 }
 
@@ -145,11 +187,11 @@ impl Channels {
         let mut changed = BTreeMap::new();
         let mut places = BTreeMap::new();
         for block in first {
-            let name = &block.content.channel;
-            let received = block.received();
+            let name = &block.received.content.channel;
+            let received = block.received.clone();
             let known = stored
                 .get(name)
-                .filter(|known| known.first.bytes == block.bytes);
+                .filter(|known| known.first.bytes == block.received.bytes);
             let blocks = Blocks {
                 newest: known.map_or(&received, |known| &known.newest).clone(),
                 first: received,
@@ -158,13 +200,13 @@ impl Channels {
             places.insert(name.clone(), block.place.clone());
         }
 
-        later.sort_by_key(|block| block.content.number);
+        later.sort_by_key(|block| block.received.content.number);
         for block in later {
-            let name = &block.content.channel;
+            let name = &block.received.content.channel;
             let Some(mut blocks) = changed.get(name).or(stored.get(name)).cloned() else {
                 let message = format!(
                     "this is block {} of `{name}`, but peers join with its genesis block",
-                    block.content.number
+                    block.received.content.number
                 );
                 let help = "ask the sender also for the block from `peer channel fetch 0`, and \
                             import both files";
@@ -173,7 +215,7 @@ impl Channels {
             };
             problems.extend(block.check_own_orgs(local)?);
             problems.extend(block.check_trust(&blocks.newest.content, local));
-            blocks.newest = block.received();
+            blocks.newest = block.received.clone();
             changed.insert(name.clone(), blocks);
             places.insert(name.clone(), block.place);
         }
@@ -248,56 +290,6 @@ impl Channels {
     }
 }
 
-impl SentBlock {
-    fn received(&self) -> ReceivedBlock {
-        ReceivedBlock {
-            bytes: self.bytes.clone(),
-            content: self.content.clone(),
-        }
-    }
-
-    /// Reports a later block that gives one of our orgs other CAs. The others may have replaced theirs.
-    fn check_own_orgs(&self, local: LocalState<'_>) -> Result<Vec<Problem>, Stop> {
-        let own = &local.network.orgs;
-        let mut content = self.content.clone();
-        content
-            .orgs
-            .retain(|org| own.iter().any(|own| own.msp_id == org.msp_id));
-        let found = first_blocks::check_roots(&content, local, &[])?;
-        Ok(found
-            .into_iter()
-            .map(|problem| problem.at(&self.place))
-            .collect())
-    }
-
-    /// Asks for consent to what a later block adds to the `known` one.
-    fn check_trust(&self, known: &BlockContent, local: LocalState<'_>) -> Option<Problem> {
-        let mut lines = additions(&self.content, Some(known));
-        let orderers = self.content.orderers();
-        for address in known
-            .orderers()
-            .keys()
-            .filter(|old| !orderers.contains_key(*old))
-        {
-            lines.insert(format!("no orderer at {} any more", address.escape_debug()));
-        }
-        if self.content.number < known.number {
-            lines.insert(format!("it is older than your block {}", known.number));
-        }
-        if lines.is_empty() || local.trusts(&self.fingerprint) {
-            return None;
-        }
-        let message = format!(
-            "this block changes whom your peers trust in `{}`",
-            known.channel
-        );
-        let lines: Vec<_> = lines.into_iter().collect();
-        let help = trust::ask_for_checksum(&self.fingerprint);
-        let problem = Problem::new(Code::NewTrust, message).at(&self.place);
-        Some(problem.help(format!("{help}:\n{}", lines.join("\n"))))
-    }
-}
-
 /// The blocks of the channels that were imported before. A lost newer block does not count, so that
 /// an import can replace it.
 fn stored(local: LocalState<'_>) -> Result<BTreeMap<String, Blocks>, Stop> {
@@ -319,7 +311,7 @@ fn stored(local: LocalState<'_>) -> Result<BTreeMap<String, Blocks>, Stop> {
     Ok(all)
 }
 
-/// The orderers of those channels that are followed, or that will be once network.yaml lists them.
+/// The orderers of these channels, except those that have a profile.
 fn history(channels: &BTreeMap<String, Blocks>, local: LocalState<'_>) -> OrdererHistory {
     let mut history = OrdererHistory::new(local.network);
     for (name, Blocks { first, newest }) in channels {

@@ -213,7 +213,7 @@ pub fn read(
                 import.messages.extend(block.describe());
                 if let Some(problem) = block.refusal(local)? {
                     problems.push(problem);
-                } else if block.content.number > 0 {
+                } else if block.received.content.number > 0 {
                     later.push(block);
                 } else {
                     import.add_first_block(&block, local, problems)?;
@@ -242,11 +242,11 @@ pub fn read(
             if let Some(content) = first_blocks::check(&channel, &bytes, problems) {
                 let block = SentBlock {
                     fingerprint: channel::sha256(&bytes),
-                    bytes,
-                    content,
+                    received: channel::ReceivedBlock { bytes, content },
                     place: channel.place,
                 };
-                let line = trust::describe_block(&block.content.channel, &block.fingerprint);
+                let line =
+                    trust::describe_block(&block.received.content.channel, &block.fingerprint);
                 import.messages.push(line);
                 import.add_first_block(&block, local, problems)?;
                 begun.push(block);
@@ -263,7 +263,7 @@ pub fn read(
         known_ids.push(&organization.msp_id);
     }
     for block in &begun {
-        let (first, place) = (&block.content, &block.place);
+        let (first, place) = (&block.received.content, &block.place);
         let ids = first.orgs.iter().map(|org| org.msp_id.as_str());
         let mut found = alike_msp_ids(ids, known_ids.iter().copied());
         found.extend(first_blocks::check_members(first, local));
@@ -278,7 +278,7 @@ pub fn read(
 impl Import {
     /// Compares the CAs and administrators in a new block with those that this party knows.
     fn check_trust(&self, block: &SentBlock, local: LocalState<'_>) -> Result<Vec<Problem>, Stop> {
-        let first = &block.content;
+        let first = &block.received.content;
         let organizations = &self.organizations;
         // Members may have replaced their CAs since this party has accepted the block.
         let known = local.lock.channels.get(&first.channel);
@@ -356,8 +356,8 @@ impl Import {
         local: LocalState<'_>,
         problems: &mut Problems,
     ) -> Result<(), Stop> {
-        let SentBlock { bytes, place, .. } = sent;
-        let first = &sent.content;
+        let (bytes, place) = (&sent.received.bytes, &sent.place);
+        let first = &sent.received.content;
         let name = &first.channel;
         let known = local.network.channel(name);
         let file = known.map_or_else(|| format!("{name}.block"), Channel::file);
@@ -436,7 +436,9 @@ fn read_printed_org(given: &PartyFile) -> Result<Spanned<Organization>, Box<Prob
     let place = Place::file(&given.file);
     let refusal = |message: String| Problem::new(Code::InvalidImport, message).at(&place);
     let domain = given.domain.as_deref();
-    let organization = printed_org::read(&given.bytes, domain.unwrap_or_default());
+    // It names a folder, and some file systems ignore case.
+    let lower_case = domain.unwrap_or_default().to_ascii_lowercase();
+    let organization = printed_org::read(&given.bytes, &lower_case);
     let organization = organization.map_err(|reason| {
         refusal(format!("this file is not an organization: {reason}")).help(WHAT_TO_SEND)
     })?;

@@ -7,6 +7,7 @@ use crate::crypto::{self, Material, TlsChains};
 use fabkube_model::diag::{Code, Problem, Problems, Silent, Stop};
 use fabkube_model::network::{Network, Stage};
 use fabkube_model::project::Project;
+use fabkube_model::store::Store;
 
 /// A network with its keys, blocks and package IDs.
 pub struct Generated {
@@ -171,6 +172,16 @@ pub fn deployed_material(
     let options = Options::new(project, Mode::Frozen);
     let (material, _) = keys(options, network, Stage::Deployment, problems)?;
     Ok(material)
+}
+
+/// The orderers in the stored blocks of the channels that a network follows.
+pub fn imported_orderers(
+    project: &Project,
+    network: &Network,
+    problems: &mut Problems,
+) -> Result<Vec<channel::ImportedOrderer>, Stop> {
+    let store = Store::open(&project.artifacts_store())?;
+    channel::imported_orderers(network, &store, problems)
 }
 
 /// The existing keys of a network, whatever its blocks and addresses are.

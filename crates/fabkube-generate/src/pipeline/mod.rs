@@ -37,7 +37,7 @@ pub use connect::{LocalUser, WantedUser};
 pub use environments::RenderedObjects;
 pub use first_blocks::{NewBlock, generate_blocks, new_block, replace_block};
 pub use flow::flow;
-pub use generate::{Generated, deployed_material, generate};
+pub use generate::{Generated, deployed_material, generate, imported_orderers};
 pub use ignored::warn_of_ignored;
 pub use load::network;
 pub use lock_file::{locked_blocks, locked_namespaces, save_stages};

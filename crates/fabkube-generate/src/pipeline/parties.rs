@@ -36,6 +36,8 @@ pub fn export(
 pub struct Imported {
     pub import: Import,
     pub generated: Vec<String>,
+    /// Whether companies outside the cluster can reach any of our nodes.
+    pub is_exposed: bool,
 }
 
 /// Imports the files of other members. Imports nothing if there is an error. See
@@ -93,5 +95,10 @@ pub fn import(
     if known != former {
         known.save(&project.lock_file())?;
     }
-    Ok(Imported { import, generated })
+    let is_exposed = before.nodes().any(|node| node.exposure.is_some());
+    Ok(Imported {
+        import,
+        generated,
+        is_exposed,
+    })
 }

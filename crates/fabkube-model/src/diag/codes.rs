@@ -92,7 +92,7 @@ codes! {
     FK0241 Error MissingPolicies
     FK0242 Warning NoEndorsementPolicy
     FK0243 Warning PolicyNamesOutsider
-    FK0244 Warning NoAnchorPeer
+    FK0244 Error NoAnchorPeer
     FK0245 Warning MissingSubPolicies
     FK0247 Error InvalidBrokers
     FK0248 Note AmbiguousBrokers
@@ -338,6 +338,7 @@ codes! {
     FK0933 Error ClockSkew
     FK0934 Error HelmRelease
     FK0937 Warning DisputedOrderer
+    FK0938 Note UnknownFollowedMember
 
     // Any subject. A new code takes the next number.
     FK1006 Error RestoreWithoutNamespace

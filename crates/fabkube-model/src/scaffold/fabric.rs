@@ -144,7 +144,15 @@ pub(super) fn separate_ids(members: &mut [Member]) {
 pub(super) fn configtx(choices: &Choices, members: &[Member]) -> String {
     let (orderers, peers): (Vec<_>, Vec<_>) =
         members.iter().partition(|org| org.kind == OrgKind::Orderer);
-    let organizations: Vec<_> = members.iter().map(organization).collect();
+    let mut organizations = Vec::new();
+    for org in members {
+        // A newcomer sends its definition before its peers have ports, and `apply` adds them later.
+        let has_addresses = org.kind == OrgKind::Orderer || !choices.channels.is_empty();
+        organizations.push(organization(
+            org,
+            if has_addresses { &org.hosts } else { &[] },
+        ));
+    }
     let organizations = organizations.join("\n");
     if choices.channels.is_empty() {
         return format!(
@@ -233,12 +241,11 @@ fn aliases(members: &[&Member]) -> String {
 }
 
 /// An entry of `Organizations`.
-fn organization(org: &Member) -> String {
+fn organization(org: &Member, hosts: &[String]) -> String {
     let Member {
         anchor,
         msp_id,
         dir,
-        hosts,
         ..
     } = org;
     let policy = |name: &str, roles: &[&str]| {

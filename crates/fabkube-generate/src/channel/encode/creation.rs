@@ -198,8 +198,7 @@ fn check_has_anchor_peers(member: &MemberOrg, network: &Network, problems: &mut 
         problems.report_at(Code::InvalidSkipAsForeign, foreign, message, help);
     } else if member.anchor_peers.is_empty() {
         let message = format!("`{}` has no anchor peers in configtx.yaml", member.name);
-        let mut problem = Problem::new(Code::NoAnchorPeer, message).at(&member.place);
-        problem.severity = Severity::Error;
+        let problem = Problem::new(Code::NoAnchorPeer, message).at(&member.place);
         let first = member.org().and_then(|id| network.org(id).nodes.first());
         let host = first.map_or("HOST", |peer| &peer.common_name);
         problems.push(problem.help(format!(

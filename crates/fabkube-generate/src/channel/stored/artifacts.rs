@@ -34,6 +34,14 @@ impl Artifacts {
         block.newest.as_ref()
     }
 
+    /// The orderers of all followed channels.
+    pub fn imported_orderers(&self) -> Vec<followed::ImportedOrderer> {
+        let newest = self.blocks.iter().filter_map(|block| block.newest.as_ref());
+        newest
+            .flat_map(|block| block.content.imported_orderers())
+            .collect()
+    }
+
     /// Adds the blocks to the lock file.
     pub fn remember(&self, lock: &mut Lock) {
         for known in &self.blocks {

@@ -2,9 +2,10 @@
 //! configuration that they have sent.
 
 use super::genesis::{BlockContent, ReceivedBlock, config_block, sha256};
-use super::overrides::{Endpoints, endpoints};
+use super::overrides::{Endpoints, TlsRoots, endpoints};
 use crate::channel::config::consensus::is_bft;
-use crate::channel::config::orgs::{all_orgs, msp_id_of};
+use crate::channel::config::orgs::{all_orgs, msp_id_of, msp_of};
+use crate::crypto::Certificate;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::lock::ImportedChannel;
 use fabkube_model::network::{Channel, Network};
@@ -19,7 +20,26 @@ pub(crate) fn newest_file(channel: &str) -> PathBuf {
     format!("{channel}_config.block").into()
 }
 
+/// An orderer in the newest block of a followed channel.
+#[derive(Clone, Debug)]
+pub struct ImportedOrderer {
+    pub channel: String,
+    /// `HOST:PORT`.
+    pub address: String,
+    pub roots: TlsRoots,
+}
+
 impl BlockContent {
+    pub(super) fn imported_orderers(&self) -> impl Iterator<Item = ImportedOrderer> {
+        self.orderers()
+            .into_iter()
+            .map(|(address, roots)| ImportedOrderer {
+                channel: self.channel.clone(),
+                address,
+                roots,
+            })
+    }
+
     /// The orderers that peers and clients dial.
     pub(crate) fn orderers(&self) -> Endpoints {
         endpoints(&self.group)
@@ -29,6 +49,14 @@ impl BlockContent {
     pub(crate) fn is_for_peers(&self) -> bool {
         let has = |section| self.group.groups.contains_key(section);
         has("Application") && !has("Consortiums") && !self.orderers().is_empty()
+    }
+
+    /// Whether each TLS CA in it is a certificate that Fabric can read.
+    pub(crate) fn has_valid_tls_roots(&self) -> bool {
+        let msps = all_orgs(&self.group).filter_map(msp_of);
+        let mut files =
+            msps.flat_map(|msp| [msp.tls_root_certs, msp.tls_intermediate_certs].concat());
+        files.all(|file| Certificate::parse(&file).is_ok())
     }
 
     /// The entry for the lock file, without the digests of blocks.
@@ -106,6 +134,27 @@ pub(super) fn newest(
         problems.report_at(Code::UnsupportedCapability, &channel.place, message, help);
     }
     Ok(Some(newest))
+}
+
+/// The orderers of all followed channels, for a command that reads no other block.
+pub(crate) fn imported_orderers(
+    network: &Network,
+    store: &Store,
+    problems: &mut Problems,
+) -> Result<Vec<ImportedOrderer>, Stop> {
+    let mut all = Vec::new();
+    for channel in network
+        .channels
+        .iter()
+        .filter(|channel| channel.followed.is_some())
+    {
+        let first = store.read(channel.file().as_ref())?.unwrap_or_default();
+        if let Some(block) = newest(channel, &first, network, store, problems)? {
+            all.extend(block.content.imported_orderers());
+        }
+    }
+    problems.stop_on_errors()?;
+    Ok(all)
 }
 
 /// The problem of a command that would create the genesis block of a followed channel.

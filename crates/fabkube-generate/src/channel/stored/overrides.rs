@@ -30,15 +30,20 @@ impl TlsRoots {
             certificates.extend(msp.tls_root_certs);
             certificates.extend(msp.tls_intermediate_certs);
         }
-        let sorted: BTreeSet<Vec<u8>> = certificates
+        // Other companies can put any text around a certificate, and manifests show these files.
+        let blocks: Vec<_> = certificates
             .iter()
             .flat_map(|file| pem::read(file).unwrap_or_default())
-            .map(|block| block.der.to_vec())
             .collect();
+        let text: String = blocks
+            .iter()
+            .map(|block| pem::write(block.label, &block.der))
+            .collect();
+        let sorted: BTreeSet<Vec<u8>> = blocks.iter().map(|block| block.der.to_vec()).collect();
         let bytes: Vec<u8> = sorted.into_iter().flatten().collect();
         Self {
             id: format!("ca-{:.16}", hex::encode(Sha256::digest(bytes))),
-            pem: pem::join(certificates.iter().map(Vec::as_slice)),
+            pem: text.into_bytes(),
         }
     }
 }

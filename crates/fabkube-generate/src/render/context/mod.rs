@@ -159,14 +159,14 @@ impl<'a> ScopeBuilder<'a> {
             }));
         }
         for org in &network.orgs {
-            scopes.push(Box::new(move |builder| builder.org(org)));
+            scopes.push(Box::new(move |builder| builder.org(org, artifacts)));
         }
         for scope in network.orgs.iter().filter_map(|org| self.ca(org)) {
             scopes.push(Box::new(|_| scope));
         }
         for org in &network.orgs {
             if let Some(cli) = &org.cli {
-                scopes.push(Box::new(move |builder| builder.cli(org, cli)));
+                scopes.push(Box::new(move |builder| builder.cli(org, cli, artifacts)));
             }
         }
         for org in &network.orgs {
@@ -253,7 +253,7 @@ impl<'a> ScopeBuilder<'a> {
         self.orgs[org.id.index()].clone()
     }
 
-    fn org(&self, org: &Org) -> Scope {
+    fn org(&self, org: &Org, artifacts: &Artifacts) -> Scope {
         let public = self.material.public().org(org.id);
         let nodes: Vec<Value> = org
             .nodes
@@ -279,7 +279,8 @@ impl<'a> ScopeBuilder<'a> {
             let (json, yaml) = match self.masking {
                 Masking::TypeNames => ("<json>".to_owned(), "<yaml>".to_owned()),
                 Masking::Digests => {
-                    let profile = Profile::new(self.network, org, self.material.public());
+                    let profile = Profile::new(self.network, org, self.material.public())
+                        .with_orderers(self.network, &artifacts.imported_orderers());
                     (profile.json(), profile.yaml())
                 }
             };

@@ -5,7 +5,7 @@ use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::{self, Usage};
 use crate::render::scope::{Scope, ScopeKind, Variable, variable};
-use fabkube_model::network::{Cli, Namespace, Org};
+use fabkube_model::network::{Cli, EnvVar, Namespace, Org};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -37,14 +37,31 @@ impl ScopeBuilder<'_> {
     }
 
     /// The administrator's files, and the root certificates of all nodes that the pod connects to.
-    pub(super) fn cli(&self, org: &Org, cli: &Cli) -> Scope {
+    pub(super) fn cli(&self, org: &Org, cli: &Cli, artifacts: &Artifacts) -> Scope {
+        let mut cli = cli.clone();
+        let mut roots = BTreeMap::new();
+        for root in &cli.roots {
+            let pem = self.material.public().org(root.org).tls_roots();
+            roots.insert(root.file.clone(), pem);
+        }
+        // A project without orderers uses one of the first channel that it follows.
+        let has_orderer = cli.env.iter().any(|known| known.name == "ORDERER_ADDRESS");
+        if !has_orderer && let Some(orderer) = artifacts.imported_orderers().into_iter().next() {
+            let file = "imported_orderer.pem";
+            cli.env.extend([
+                EnvVar::plain("ORDERER_ADDRESS", orderer.address),
+                EnvVar::plain("ORDERER_CA", format!("{}/{file}", cli.paths.roots)),
+            ]);
+            roots.insert(file.to_owned(), orderer.roots.pem);
+        }
+
         let own = vec![
             ("org", self.org_variable(org)),
-            ("cli", variable(cli)),
+            ("cli", variable(&cli)),
             ("admin", variable(self.administrator(org))),
-            ("roots", self.roots(cli)),
+            ("roots", self.roots(&cli, &roots)),
         ];
-        self.workload_scope(ScopeKind::Cli, cli, own)
+        self.workload_scope(ScopeKind::Cli, &cli, own)
     }
 
     /// How a pod mounts the MSP of an org's administrator.
@@ -60,13 +77,11 @@ impl ScopeBuilder<'_> {
     }
 
     /// The TLS root certificates of orgs and the addresses of nodes, as `data` of a Secret.
-    fn roots(&self, cli: &Cli) -> Variable {
+    fn roots(&self, cli: &Cli, files: &BTreeMap<String, Vec<u8>>) -> Variable {
         let mut data = json!({});
-        for root in &cli.roots {
-            let pem = self.material.public().org(root.org).tls_roots();
-            data[&root.file] = self.public_file(&pem).into();
+        for (file, pem) in files {
+            data[file] = self.public_file(pem).into();
         }
-        data.sort_all_objects();
         data["endpoints.sh"] = self.public_file(cli.endpoints.as_bytes()).into();
         variable(json!({ "data": data }))
     }

@@ -166,7 +166,10 @@ impl Context {
     }
 
     fn has(&self, file: impl AsRef<Path>) -> bool {
-        self.files.iter().any(|known| known == file.as_ref())
+        let found = self
+            .files
+            .binary_search_by(|known| known.as_path().cmp(file.as_ref()));
+        found.is_ok()
     }
 
     /// The text of a file; empty if the build does not get it.

@@ -100,7 +100,7 @@ fn try_beside(network: &str, configtx: &str, values: &str) -> (Result<Network, S
 
 /// The reported codes, except for those about small networks.
 fn reported(problems: &Problems) -> Vec<Code> {
-    let of_hosts = |code: &Code| ![Code::NoAnchorPeer, Code::NeedlessConsenters].contains(code);
+    let of_hosts = |code: &Code| *code != Code::NeedlessConsenters;
     problems
         .iter()
         .map(|problem| problem.code)

@@ -17,7 +17,14 @@ pub(crate) fn note_orphans(
     store: &Store,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let strays = folders(network, store)?;
+    let mut strays = Vec::new();
+    for dir in folders(network, store)? {
+        // An imported org has no users, and waits for its entry in configtx.yaml.
+        let is_org = dir.components().count() == 2;
+        if !is_org || store.dir().is_dir(&dir.join("users"))? {
+            strays.push(dir);
+        }
+    }
     if strays.is_empty() {
         return Ok(());
     }

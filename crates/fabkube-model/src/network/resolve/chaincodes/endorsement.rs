@@ -24,7 +24,36 @@ pub(super) fn endorsement(
         let orgs = channel.config.application_orgs();
         members.extend(orgs.iter().map(|org| org.msp_id.as_str()));
     }
-    signature(cx, text, &members).map(Endorsement::Signature)
+    let policy = signature(cx, text, &members)?;
+    if !is_known {
+        note_unknown_members(cx, text, &policy, channel);
+    }
+    Some(Endorsement::Signature(policy))
+}
+
+/// Fabric accepts any MSP ID in a definition. A followed channel may also have newer members than
+/// its imported block, so this is not an error.
+fn note_unknown_members(
+    cx: &Context<'_>,
+    text: &Spanned<String>,
+    policy: &Policy,
+    channel: &Channel,
+) {
+    let mut members = channel.others();
+    members.extend(channel.config.orgs().map(|(_, org)| org.msp_id.clone()));
+    let ids = policy.msp_ids();
+    let Some(unknown) = ids.into_iter().find(|id| !members.contains(*id)) else {
+        return;
+    };
+    let message = format!(
+        "the imported block of `{}` has no member `{unknown}`",
+        channel.name
+    );
+    let help = format!(
+        "its MSP IDs are `{}`; if `{unknown}` has joined since, import the channel's newest config block",
+        Vec::from_iter(members).join("`, `")
+    );
+    cx.report_at(Code::UnknownFollowedMember, &text.place, message, help);
 }
 
 /// Reads a signature rule and reports principals whose MSP is not one of `members`.

@@ -28,34 +28,9 @@ impl Reader<'_> {
         }
         warn_of_missing_sub_policies(self.cx, config, profile);
 
-        self.warn_of_missing_anchor_peers(config);
-
         if let (Some(orderer), Some(section)) = (&config.orderer, &profile.orderer) {
             note_counts(self.cx, orderer, &section.place);
             self.check_consenters_msps(orderer);
-        }
-    }
-
-    fn warn_of_missing_anchor_peers(&self, config: &ChannelConfig) {
-        let members = config.application_orgs();
-        // Anchor peers are only needed between several orgs.
-        if members.len() < 2 {
-            return;
-        }
-        for org in members {
-            // fabkube adds anchor peers for the project's orgs.
-            if org.org().is_some() || !org.anchor_peers.is_empty() || org.foreign.is_some() {
-                continue;
-            }
-            let message = "orgs without an anchor peer, whose peers other orgs cannot find";
-            let problem = Problem::new(Code::NoAnchorPeer, message)
-                .at(&org.place)
-                .help(format!(
-                    "add one to each, for example `AnchorPeers: [{{Host: HOST, Port: 7051}}]` \
-                     under `{}`",
-                    org.name
-                ));
-            self.cx.report_listed(problem, &format!("`{}`", org.name));
         }
     }
 

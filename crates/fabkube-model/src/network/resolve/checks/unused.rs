@@ -22,9 +22,10 @@ fn note_no_channel(cx: &Context<'_>) {
     let (cause, help) = if cx.inputs.configtx.is_some() {
         (
             "no profile in configtx.yaml has both an `Orderer` and an `Application` section",
-            "to join a running channel, add the organization and its keys to the files of that \
-             network (`fabkube explain changes`), or exchange files if another company runs it \
-             (`fabkube explain parties`); for a new channel, add a profile with both sections",
+            "for a channel of another company, import its genesis block, and list it in \
+             network.yaml (`fabkube explain parties`); for one of your own, add the organization \
+             and its keys to the files of that network (`fabkube explain changes`); for a new \
+             channel, add a profile with both sections",
         )
     } else if cx.problems.borrow().has(Code::UnreadFile) {
         return;
