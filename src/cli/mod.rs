@@ -88,7 +88,6 @@ enum Command {
     /// equals the files, and with 3 if it waits for other companies.
     #[command(after_help = "Examples:\n  \
                             fabkube apply\n  \
-                            fabkube apply --watch\n  \
                             fabkube apply --yes --timeout 20m")]
     Apply(live::Apply),
     /// Show what `apply` would change and why, without writing anything
@@ -141,15 +140,14 @@ enum Command {
     /// Print the log of a node, a chaincode, an organization or the operator
     #[command(after_help = "Examples:\n  fabkube logs org1-peer0\n  fabkube logs assets -f")]
     Logs(live::Logs),
-    /// Reach the network from your machine, or debug a chaincode there
+    /// Reach the network from your machine
     ///
     /// Forwards the gateways (7051, 9051, …), the orderers (7050, 8050, …) and the CAs (7054, 8054,
     /// …) to localhost, also after pods restart. Prints the variables for Fabric's `peer` and
     /// for gateway applications.
     #[command(after_help = "Examples:\n  \
                       fabkube connect\n  \
-                      fabkube connect --org Org2 -- npm start\n  \
-                      fabkube connect --debug assets -- dlv debug")]
+                      fabkube connect --org Org2 -- npm start")]
     Connect(live::Connect),
     /// Explain a problem code, such as FK0101, or print a guide
     Explain(explain::Args),

@@ -26,7 +26,6 @@ pub(super) struct Terminal<'a> {
     pub args: &'a ProjectArgs,
     pub yes: bool,
     pub allow_destructive: bool,
-    pub watch: bool,
     pub timeout: Duration,
 }
 
@@ -65,7 +64,6 @@ impl<'a> Terminal<'a> {
             args,
             yes: false,
             allow_destructive: false,
-            watch: false,
             timeout: Duration::from_secs(600),
         }
     }
@@ -97,18 +95,13 @@ impl<'a> Terminal<'a> {
 
     fn refusal(&self, wording: &Wording, hazards: usize) -> Problem {
         let yes = if self.yes { "" } else { " --yes" };
-        let once = if self.watch {
-            " to one run without `--watch`"
-        } else {
-            ""
-        };
         let message = format!(
             "the {} has {}",
             wording.object,
             count(hazards, wording.hazard)
         );
         Problem::new(Code::NoConsent, message).help(format!(
-            "{}; or, to accept what is marked above, add `--allow-destructive{yes}`{once}",
+            "{}; or, to accept what is marked above, add `--allow-destructive{yes}`",
             wording.alternative
         ))
     }

@@ -41,7 +41,6 @@ const LITERAL: &[(&str, &str)] = &[
     ("party/external_access.rs", "kubectl get services"),
     ("reach/external_nodes.rs", "fabkube import` prints"),
     ("status/chaincodes.rs", "kubectl apply --prune`"),
-    ("status/workloads.rs", "fabkube connect --debug`"),
     ("ui/server.rs", "fabkube ui`"),
 ];
 

@@ -2,7 +2,6 @@
 
 use super::caller::wrong_option;
 use super::generate::stored_material;
-use crate::chaincode::{self, PackageIds};
 use crate::crypto;
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::network::{LOCALHOST, Network, OrgId, Role};
@@ -19,7 +18,6 @@ pub struct WantedUser<'a> {
 /// A user of a peer org, and what programs need to connect as that user.
 pub struct LocalUser {
     pub network: Network,
-    pub package_ids: PackageIds,
     pub org: OrgId,
     /// The user's folder, with `msp` and `tls`.
     pub dir: PathBuf,
@@ -36,7 +34,6 @@ impl WantedUser<'_> {
         let network = super::network(project, problems)?;
         let material = stored_material(project, &network, problems)?;
         let public = material.public();
-        let package_ids = chaincode::ids(&network, &public.tls_chains(&network), problems)?;
 
         let orgs = || network.orgs.iter().filter(|org| org.has_peers());
         let Some(org) = orgs().find(|org| self.org.is_none_or(|name| org.is_selected_by(name)))
@@ -76,7 +73,6 @@ impl WantedUser<'_> {
         let orderer = network.nodes().find(|node| node.role == Role::Orderer);
         let store = project.crypto_store().to_path_buf();
         Ok(LocalUser {
-            package_ids,
             org: org.id,
             dir: store.join(crypto::user_dir(org, user)),
             host,

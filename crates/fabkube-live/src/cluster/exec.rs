@@ -198,7 +198,7 @@ impl Cluster {
         sender.finish().await
     }
 
-    pub(super) async fn start(
+    async fn start(
         &self,
         script: Script<'_>,
         options: AttachParams,

@@ -1,4 +1,4 @@
-//! Notices changes to a project's files, for `apply --watch`.
+//! Notices changes to a project's files, for commands that run for a while.
 
 use super::sources::{Context, Folder};
 use super::{find, load};

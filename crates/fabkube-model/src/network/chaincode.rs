@@ -188,15 +188,9 @@ pub struct ChaincodeServer {
     /// `None` if the user provides its image.
     #[serde(skip)]
     pub build: Option<Build>,
-    /// The image that takes its place while the chaincode is debugged.
-    #[serde(skip)]
-    pub relay_image: String,
 }
 
 impl ChaincodeServer {
-    /// For `fabkube connect --debug`, which needs `nc`. Without its registry.
-    pub const RELAY_IMAGE: &str = "library/busybox:1.37.0";
-
     /// The variables with the package ID, as Fabric's Go samples and its libraries for Java and
     /// Node call them.
     pub const ID_VARIABLES: [&str; 3] = [

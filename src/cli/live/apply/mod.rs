@@ -6,7 +6,6 @@ pub(super) mod progress;
 pub(super) mod proposals;
 pub(super) mod repair;
 pub(super) mod text;
-mod watch;
 
 use super::live_args::{self, interrupted};
 use super::user::Terminal;
@@ -56,9 +55,6 @@ pub(crate) struct Args {
     /// Allow the steps that the plan marks as destructive
     #[arg(long)]
     allow_destructive: bool,
-    /// Apply again whenever a file or a chaincode's source changes, without asking
-    #[arg(short, long, conflicts_with_all = ["allow_destructive", "proposal"])]
-    watch: bool,
     /// Give up after this time, unless a node is still catching up; the next run continues
     #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::timeout)]
     timeout: Duration,
@@ -100,12 +96,10 @@ impl PlanArgs {
 impl Args {
     pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let project = &args.project(None);
-        if self.watch {
-            return watch::run(self, project, args);
-        }
-        let mut watch = self.new_watch(project);
+        let named = self.plan_args.templates.templates.as_deref();
+        let mut watch = Watch::with_templates(project.named(named.unwrap_or(&project.templates())));
         watch.restart(project);
-        live_args::block_on(self.apply(project, args, interrupted()))?;
+        live_args::block_on(self.apply(project, args))?;
         if let Some(file) = watch.change() {
             report::error(format!(
                 "warning: `{}` has changed since it was read\n  help: apply again to include that",
@@ -115,25 +109,14 @@ impl Args {
         Ok(())
     }
 
-    fn new_watch(&self, project: &Project) -> Watch {
-        let named = self.plan_args.templates.templates.as_deref();
-        Watch::with_templates(project.named(named.unwrap_or(&project.templates())))
-    }
-
-    /// Reads the files, and applies them until `stop` ends.
-    async fn apply(
-        &self,
-        project: &Project,
-        args: &ProjectArgs,
-        stop: impl Future,
-    ) -> anyhow::Result<()> {
+    async fn apply(&self, project: &Project, args: &ProjectArgs) -> anyhow::Result<()> {
+        let stop = interrupted();
         let prepared = args.reported(|problems| self.plan_args.prepare(project, problems))?;
         let given = proposals::read(&self.plan_args.proposal, args)?;
         let user = Terminal {
             args,
-            yes: self.yes || self.watch,
+            yes: self.yes,
             allow_destructive: self.allow_destructive,
-            watch: self.watch,
             timeout: self.timeout,
         };
         let access = self.plan_args.cluster.access(&prepared.generated.network);

@@ -1,6 +1,5 @@
 //! `fabkube connect`: the network on localhost.
 
-mod debug;
 mod variables;
 
 use super::live_args::{self, interrupted};
@@ -10,7 +9,6 @@ use crate::cli::report::{self, Reporter};
 use crate::cli::terminal::one_line;
 use crate::cli::{Exit, print};
 use anyhow::{Context, bail};
-use debug::{Debugged, Wanted};
 use fabkube_generate::pipeline::WantedUser;
 use fabkube_live::cluster::{Cluster, Tunnel};
 use fabkube_model::network::{Forward, LOCALHOST, Network};
@@ -38,10 +36,6 @@ pub(crate) struct Args {
     /// first user)
     #[arg(long, value_name = "NAME")]
     user: Option<String>,
-    /// Send the calls of the organization's peers to this chaincode on your machine (default port:
-    /// 9999)
-    #[arg(long, value_name = "CHAINCODE[=PORT]", value_parser = debug::parse)]
-    debug: Option<Wanted>,
     /// Run this program with the variables, and end when it ends
     #[arg(last = true, value_name = "PROGRAM")]
     command: Vec<String>,
@@ -58,27 +52,14 @@ impl Args {
         };
         let local = args.quietly(|problems| wanted.select(project, problems))?;
         let network = &local.network;
-        let debugged = match &self.debug {
-            Some(wanted) => {
-                Some(args.reported(|problems| Debugged::new(&local, wanted, problems))?)
-            }
-            None => None,
-        };
 
         self.cluster.access(network).run(args, async |cluster| {
             let found = cluster.workloads(&network.org(local.org).namespace).await?;
-            let mut servers = debugged.iter().flat_map(Debugged::servers);
             let is_deployed = found
                 .values()
                 .any(|workload| workload.network == network.name);
-            let missing = if is_deployed {
-                servers
-                    .find(|server| !found.contains_key(server))
-                    .map(|server| &server.name)
-            } else {
-                Some(&network.name)
-            };
-            if let Some(name) = missing {
+            if !is_deployed {
+                let name = &network.name;
                 let deploy = command::apply();
                 args.reporter.error(advice!(
                     "error: `{name}` does not run in the cluster `{}`\n  \
@@ -90,26 +71,17 @@ impl Args {
             }
             let mut forwards = network.forwards();
             let listeners = listen(&mut forwards).await?;
-            let mut variables = Variables::new(&local, &forwards);
-            if let Some(debugged) = &debugged {
-                variables = debugged.variables();
-            }
+            let variables = Variables::new(&local, &forwards);
 
             let messages = Messages {
                 reporter: args.reporter.clone(),
                 printed: RefCell::default(),
             };
-            let session = async {
-                tokio::select! {
-                    biased;
-                    () = interrupted(), if self.command.is_empty() => Ok(()),
-                    ended = self.use_variables(&variables, network, &forwards) => ended,
-                    () = serve(&cluster, listeners, &forwards, &messages) => Ok(()),
-                }
-            };
-            match &debugged {
-                Some(debugged) => debugged.around(&cluster, &messages, session).await,
-                None => session.await,
+            tokio::select! {
+                biased;
+                () = interrupted(), if self.command.is_empty() => Ok(()),
+                ended = self.use_variables(&variables, network, &forwards) => ended,
+                () = serve(&cluster, listeners, &forwards, &messages) => Ok(()),
             }
         })
     }
@@ -137,7 +109,7 @@ impl Args {
         let child = command.args(arguments).envs(variables.all()).spawn();
         let mut child = child.with_context(|| format!("cannot run `{program}`"))?;
         let status = loop {
-            // The terminal also sends Ctrl-C to the program, and a debugger goes on after it.
+            // The terminal also sends Ctrl-C to the program, which may go on after it.
             tokio::select! {
                 _ = tokio::signal::ctrl_c() => {}
                 // Unlike `Child::kill`, this lets the program end its own children.

@@ -71,7 +71,7 @@ impl Variables {
     }
 
     /// Starts a group.
-    pub(super) fn begin(&mut self, readers: &'static str) {
+    fn begin(&mut self, readers: &'static str) {
         self.0.push(Group {
             readers,
             variables: Vec::new(),
@@ -79,7 +79,7 @@ impl Variables {
     }
 
     /// Adds a variable to the last group.
-    pub(super) fn set(&mut self, name: &str, value: &str) {
+    fn set(&mut self, name: &str, value: &str) {
         if let Some(group) = self.0.last_mut() {
             group.variables.push((name.to_owned(), value.to_owned()));
         }

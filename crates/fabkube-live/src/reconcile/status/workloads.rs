@@ -5,7 +5,6 @@ use crate::reconcile::observed::{PodState, Workload};
 use crate::reconcile::owner::{Owner, remedy};
 use fabkube_generate::desired;
 use fabkube_model::advice::Advice;
-use fabkube_model::network::ChaincodeServer;
 use fabkube_model::{advice, command};
 use fabric_client::Error;
 use std::slice;
@@ -217,14 +216,7 @@ impl Diagnosis<'_> {
             .filter(|pod| pod.state != PodState::Stopping || !found.is_ready())
             .filter_map(|pod| self.pod(key, pod))
             .collect();
-        if found.package.is_some() && found.image.ends_with(ChaincodeServer::RELAY_IMAGE) {
-            let message = "`fabkube connect --debug` sends its calls to a developer's machine";
-            let help = advice!(
-                "to let the pod answer again, stop that command or {}",
-                deploy()
-            );
-            findings.push(Cause::Outdated.finding(message, help));
-        } else if !desired.image.is_empty() && !is_same_image(&found.image, &desired.image) {
+        if !desired.image.is_empty() && !is_same_image(&found.image, &desired.image) {
             let message = format!(
                 "deployed with the image `{}`, but your files say `{}`",
                 found.image, desired.image

@@ -221,7 +221,6 @@ impl Servers<'_> {
             tls,
             env,
             build,
-            relay_image: settings::with_registry(self.cx, ChaincodeServer::RELAY_IMAGE),
             replicas: replicas(
                 self.cx,
                 self.entry.replicas.as_ref().unwrap_or(&own.replicas),
