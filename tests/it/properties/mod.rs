@@ -4,6 +4,7 @@
 mod case;
 mod dialled;
 mod objects;
+mod probes;
 mod references;
 pub mod restricted;
 mod secrets;
@@ -44,6 +45,7 @@ fn assert_invariants(case: &case::Case) {
     selectors::policies_and_monitors_select_their_targets(case);
     objects::names_are_unique_and_within_limits(case);
     objects::namespaces_and_orderer_budgets_are_consistent(case);
+    probes::do_not_flood_logs(case);
     restricted::pods_are_restricted_unless_they_use_docker(case);
     secrets::stay_in_secrets(case);
     secrets::private_keys_are_in_one_secret(case);

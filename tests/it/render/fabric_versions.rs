@@ -103,11 +103,8 @@ fn runtime_none_only_removes_docker_from_peers() {
         - mountPath: /var/lib/docker
         - - name: CORE_VM_ENDPOINT
         - value: unix:///var/run/dind/docker.sock
-        - httpGet:
         - path: /healthz
-        - port: operations
-        + tcpSocket:
-        + port: grpc
+        + path: /version
         - - name: dind
         - mountPath: /var/run/dind
         - emptyDir: {}

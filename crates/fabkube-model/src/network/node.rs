@@ -199,12 +199,11 @@ pub struct Probes {
     pub liveness: Probe,
 }
 
-/// A kind of probe.
+/// A kind of probe. None opens the gRPC port, because Fabric logs an error for each connection that
+/// ends before its TLS handshake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Probe {
-    /// Whether its gRPC port accepts connections.
-    Grpc,
     /// `/healthz` of the operations port, which also checks what the node depends on.
     Health,
     /// `/version` of the operations port.

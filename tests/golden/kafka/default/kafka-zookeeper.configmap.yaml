@@ -17,12 +17,14 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-41b87380715ed5e0359d
+    checksum/manifest: sha256-cd0038b340dac15f486a
 data:
   log4j.properties: |
     log4j.rootLogger=INFO, stdout
     # Otherwise, brokers log each request of Fabric's older Kafka client.
     log4j.logger.kafka.request.logger=WARN
+    # Otherwise, ZooKeeper logs each probe.
+    log4j.logger.org.apache.zookeeper.server.NIOServerCnxn=WARN
     log4j.appender.stdout=org.apache.log4j.ConsoleAppender
     log4j.appender.stdout.layout=org.apache.log4j.PatternLayout
     log4j.appender.stdout.layout.ConversionPattern=[%d] %p %m (%c)%n

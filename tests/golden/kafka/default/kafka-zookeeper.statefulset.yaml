@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a76769c3c984b98c21dc
+    checksum/manifest: sha256-fdb50e87fd788814aa4b
 spec:
   replicas: 3
   serviceName: kafka-zookeeper-headless
@@ -38,7 +38,7 @@ spec:
         app.kubernetes.io/name: zookeeper
         app.kubernetes.io/part-of: ordered-by-kafka
       annotations:
-        checksum/config: "4bd8c30564ca2d7ccb6b1cf9da0cd7ffc4660ed3238604c818fbd6165defe8b4"
+        checksum/config: "f201eca9e9b504fc72d36bb0a49d0a8ddd238e9f2e9abb36ead8ab5ba04bf141"
     spec:
       serviceAccountName: kafka-zookeeper
       automountServiceAccountToken: false

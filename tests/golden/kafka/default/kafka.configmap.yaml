@@ -17,12 +17,14 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-0720ed7548a83cfbf35a
+    checksum/manifest: sha256-4f9216e4375f963fc0f6
 data:
   log4j.properties: |
     log4j.rootLogger=INFO, stdout
     # Otherwise, brokers log each request of Fabric's older Kafka client.
     log4j.logger.kafka.request.logger=WARN
+    # Otherwise, ZooKeeper logs each probe.
+    log4j.logger.org.apache.zookeeper.server.NIOServerCnxn=WARN
     log4j.appender.stdout=org.apache.log4j.ConsoleAppender
     log4j.appender.stdout.layout=org.apache.log4j.PatternLayout
     log4j.appender.stdout.layout.ConversionPattern=[%d] %p %m (%c)%n

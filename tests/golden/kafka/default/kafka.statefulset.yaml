@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-8bd9bb1297c833760cb9
+    checksum/manifest: sha256-b4075731b56958dbc96a
 spec:
   replicas: 3
   serviceName: kafka-headless
@@ -38,7 +38,7 @@ spec:
         app.kubernetes.io/name: kafka
         app.kubernetes.io/part-of: ordered-by-kafka
       annotations:
-        checksum/config: "c1b3b73ef10562ce8e647c1048e1182ff6db3dddd9cf0050302bff894350f09e"
+        checksum/config: "370504ce24f8feaf1e15cfe2112d20bf50d6d3e83c00d5758273119403ec5b38"
     spec:
       serviceAccountName: kafka
       automountServiceAccountToken: false

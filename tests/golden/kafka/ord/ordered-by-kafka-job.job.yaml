@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-2215c047ad
+  name: ordered-by-kafka-job-3a7f25d14f
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "6d0a97751c1c769904badb8b7cb909969af0d902d49c50d380d63678a41a6b4f"
+              value: "18ecdd85e04fb909f839a1497b612da426d5517cdffb1ac173b7794f1b649e58"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-60bde7c0d1a495a82373
+    checksum/manifest: sha256-c5732f74d41e6675fec5
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -230,8 +230,9 @@ spec:
             periodSeconds: 2
             failureThreshold: 150
           readinessProbe:
-            tcpSocket:
-              port: grpc
+            httpGet:
+              path: /version
+              port: operations
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 2

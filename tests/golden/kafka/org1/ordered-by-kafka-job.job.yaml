@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-e9b148b572
+  name: ordered-by-kafka-job-62dfa47043
   namespace: org1
   labels:
     app.kubernetes.io/component: flow

@@ -75,7 +75,7 @@ impl Ordering {
     /// (`HealthCheck` in orderer/consensus/kafka/chain.go has no producer then).
     pub(crate) fn readiness(&self) -> Probe {
         if self.by_kafka {
-            Probe::Grpc
+            Probe::Version
         } else {
             Probe::Health
         }

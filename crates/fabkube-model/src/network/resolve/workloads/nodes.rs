@@ -258,7 +258,7 @@ impl NodeBuilder<'_> {
             Role::Peer
                 if asks_docker && runtime.is_none_or(|runtime| runtime.docker().is_none()) =>
             {
-                Probe::Grpc
+                Probe::Version
             }
             Role::Peer => Probe::Health,
         };
