@@ -32,6 +32,7 @@ mod everyday;
 mod faults;
 mod gitops;
 mod guides;
+mod k8s_builder;
 mod leak;
 mod obedient;
 mod operations;

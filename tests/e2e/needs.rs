@@ -13,6 +13,11 @@ pub fn path(variable: &str) -> PathBuf {
     }
 }
 
+/// The text of an environment variable.
+pub fn variable(name: &str) -> String {
+    std::env::var(name).unwrap_or_else(|_| not_run(name))
+}
+
 /// A program in `PATH`.
 pub fn program(name: &str) {
     if run(Command::new("sh").args(["-c", &format!("command -v {name}")])).is_err() {

@@ -10,6 +10,7 @@ mod backup;
 mod chaincode;
 mod damage;
 mod exposure;
+mod follower;
 mod gitops;
 mod keys;
 mod leak;
