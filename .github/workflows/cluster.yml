@@ -32,12 +32,12 @@ jobs:
         run: |
           .github/download-fabric 3.1.5 "$RUNNER_TEMP/fabric"
           echo "FABKUBE_FABRIC_BIN=$RUNNER_TEMP/fabric/bin" >>"$GITHUB_ENV"
-      - name: Install Argo CD and Helm
+      - name: Install Argo CD, Helm and rclone
         if: contains(inputs.command, 'long')
         run: |
           "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/gitops" --override-channels --channel conda-forge \
-            argocd-cli=3.4.3 kubernetes-helm=4 kustomize redis-server
-          sudo ln -sf "$RUNNER_TEMP/gitops/bin/helm" /usr/local/bin/helm
+            argocd-cli=3.4.3 kubernetes-helm=4 kustomize rclone redis-server
+          sudo ln -sf "$RUNNER_TEMP/gitops/bin/"{helm,rclone} /usr/local/bin/
           echo "FABKUBE_ARGO_CD_BIN=$RUNNER_TEMP/gitops/bin" >>"$GITHUB_ENV"
       - name: Test
         env:
