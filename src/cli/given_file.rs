@@ -19,6 +19,8 @@ pub(super) fn read(
     if file.as_os_str() == "-" {
         let mut bytes = Vec::new();
         std::io::stdin()
+            // One more byte shows that it is too large.
+            .take(fabkube_generate::party::LARGEST_FILE as u64 + 1)
             .read_to_end(&mut bytes)
             .map_err(|error| Stop::Internal(format!("cannot read stdin: {error}")))?;
         return Ok(GivenFile {

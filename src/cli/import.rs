@@ -29,6 +29,7 @@ impl Args {
         let Imported {
             import,
             generated,
+            entries,
             is_exposed,
         } = project.reported(|problems| {
             let files = self.given(project, problems)?;
@@ -42,7 +43,6 @@ impl Args {
         })?;
         import.messages.iter().for_each(report::line);
         report::made(Path::new(""), &generated);
-        let entries = import.for_configtx();
         let mut next = Vec::new();
         if !is_exposed && import.unlisted_channels().next().is_some() {
             next.push(advice!(

@@ -25,7 +25,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
         if let Ok(mut import) = fabkube_generate::party::read(&[file], local, &mut Problems::new())
         {
             import.remember(&mut Lock::default());
-            import.for_configtx();
+            import.for_configtx("");
         }
     });
 });

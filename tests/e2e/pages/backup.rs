@@ -68,7 +68,7 @@ fn long_couchdb_in_s3_and_an_interrupted_restore() {
     project.going_back(|project| {
         kill_a_restore(project);
         let refusal = project.try_sh("fabkube apply").unwrap_err();
-        assert!(refusal.contains("backup restore friday"), "{refusal}");
+        assert!(refusal.contains("`fabkube backup restore"), "{refusal}");
         project.sh("fabkube backup restore friday; fabkube apply");
     });
     project.finish();

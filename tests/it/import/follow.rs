@@ -1,6 +1,7 @@
 //! The files of companies without fabkube, and channels that a member only follows.
 
 use crate::support::Project;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabric_proto::common::{Block, Envelope, Payload};
 use fabric_proto::configtx::{ConfigEnvelope, ConfigGroup};
 use fabric_proto::configuration::OrdererAddresses;
@@ -166,6 +167,13 @@ fn block_cannot_redirect_the_orderers_of_another_followed_channel() {
         "a former orderer of `trade`"
     );
 
+    // Its help, for an orderer that does serve both.
+    project.write("network.yaml", "");
+    project.ok(&claims_former);
+    project.write("network.yaml", "network: {channels: [evil, trade]}");
+    assert_eq!(overrides(&project), [""; 0]);
+
+    let project = following();
     let claims_current = genesis("evil", SECOND);
     project.ok(&send(&project, &claims_current));
     project.ok(&send(
@@ -228,6 +236,46 @@ fn damaged_and_huge_files_are_refused() {
     }
     project.write("msp/config.yaml", "");
     assert_contains!(refused(&project, "import msp"), "MSPDir");
+}
+
+#[test]
+fn block_in_an_export_gets_the_same_checks() {
+    let project = mill();
+    let block = with_tls_root(&genesis("trade", FIRST), |_| b"junk".to_vec());
+    let channel = format!("{{name: trade, block: {}}}", BASE64_STANDARD.encode(block));
+    let export =
+        format!("apiVersion: fabkube/v1\nkind: Party\norganizations: []\nchannels: [{channel}]");
+    project.write("sent", &export);
+    assert_contains!(refused(&project, "import sent"), "not a certificate");
+}
+
+#[test]
+fn block_cannot_take_the_file_of_our_system_channel() {
+    let project = Project::other_sample("solo");
+    let import = send(&project, &genesis("genesis", FIRST));
+    assert_contains!(refused(&project, &import), "would take the file");
+}
+
+#[test]
+fn printed_entry_never_repeats_an_anchor() {
+    let sender = mill();
+    sender.ok("crypto generate");
+    let json = sender
+        .stdout("channel org Mill")
+        .replace("MillMSP", "Harbor");
+    let project = Project::empty();
+    project.ok("init --org Harbor --peers 1 --orderers 1");
+    project.write("sent", &format!("\u{feff}{json}"));
+    let import = "import sent --domain mill.test";
+    let entry = project.stdout(import);
+    assert_contains!(entry, "&Harbor-imported\n");
+
+    project.replace(
+        "configtx.yaml",
+        "\nOrganizations:\n",
+        &format!("\nOrganizations:\n{entry}"),
+    );
+    assert_eq!(project.stdout(import), entry);
 }
 
 #[test]

@@ -12,9 +12,6 @@ use fabkube_model::network::CreatedBy;
 use fabkube_model::store::Store;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// File names have at most 255 bytes, and those of blocks have a suffix.
-const LONGEST_NAME: usize = 200;
-
 /// A config block in one of the files.
 pub(super) struct SentBlock {
     pub received: ReceivedBlock,
@@ -28,22 +25,19 @@ impl SentBlock {
     pub(super) fn read(given: &PartyFile) -> Result<Self, Box<Problem>> {
         let place = Place::file(&given.file);
         let bytes = channel::as_created(given.bytes.clone());
-        let reason = match channel::config_block(&bytes) {
-            Ok(content) if !has_plain_names(&content) => {
-                "the channel's name is too long, or an MSP ID has odd characters".to_owned()
-            }
-            Ok(content) if !content.has_valid_tls_roots() => {
-                "one of its TLS CAs is not a certificate".to_owned()
-            }
-            Ok(content) if content.is_for_peers() => {
-                let fingerprint = channel::sha256(&given.bytes);
+        let content = channel::config_block(&bytes).and_then(|content| match content.defect() {
+            Some(defect) => Err(defect.to_owned()),
+            None if content.is_for_peers() => Ok(content),
+            None => Err("it describes a system channel, or names no valid orderer".to_owned()),
+        });
+        let reason = match content {
+            Ok(content) => {
                 return Ok(Self {
                     received: ReceivedBlock { bytes, content },
-                    fingerprint,
+                    fingerprint: channel::sha256(&given.bytes),
                     place,
                 });
             }
-            Ok(_) => "it describes a system channel, or names no valid orderer".to_owned(),
             Err(reason) => reason,
         };
         let message = format!("this file is not a config block of a channel for peers: {reason}");
@@ -62,6 +56,21 @@ impl SentBlock {
         )];
         let trusted = additions(&self.received.content, None);
         lines.extend(trusted.iter().map(|line| format!("  {line}")));
+        lines
+    }
+
+    /// The same for a block in an export. If our files define its channel, they show whom it trusts.
+    pub(super) fn describe_in_export(&self, local: LocalState<'_>) -> Vec<String> {
+        let content = &self.received.content;
+        let mut lines = vec![trust::describe_block(&content.channel, &self.fingerprint)];
+        let known = local.network.channel(&content.channel);
+        if known.is_none_or(|known| known.followed.is_some()) {
+            lines.extend(
+                additions(content, None)
+                    .iter()
+                    .map(|line| format!("  {line}")),
+            );
+        }
         lines
     }
 
@@ -115,7 +124,10 @@ impl SentBlock {
             .keys()
             .filter(|old| !orderers.contains_key(*old))
         {
-            lines.insert(format!("no orderer at {} any more", address.escape_debug()));
+            lines.insert(format!("no orderer at {} any more, so your peers redirect that address in all their channels", address.escape_debug()));
+        }
+        if self.received.content.summary().bft != known.summary().bft {
+            lines.insert("another type of consensus".to_owned());
         }
         if self.received.content.number < known.number {
             lines.insert(format!("it is older than your block {}", known.number));
@@ -132,12 +144,6 @@ impl SentBlock {
         let problem = Problem::new(Code::NewTrust, message).at(&self.place);
         Some(problem.help(format!("{help}:\n{}", lines.join("\n"))))
     }
-}
-
-/// Whether its names are safe in the names of files and in lines of output.
-fn has_plain_names(block: &BlockContent) -> bool {
-    let is_plain = |id: &String| id.chars().all(|c| c.is_ascii_graphic() || c == ' ');
-    block.channel.len() <= LONGEST_NAME && block.summary().members.iter().all(is_plain)
 }
 
 /// The CAs, administrators and orderers that a block has beyond an earlier one.
@@ -229,11 +235,13 @@ impl Channels {
         for (name, place) in &places {
             if let Some((other, address)) = before.lost_override(&orderers, name) {
                 let message = format!(
-                    "`{name}` names {address}, a former orderer of `{other}`, but has no orderer in \
-                     common with it; new peers could then not catch up with `{other}`"
+                    "`{name}` uses {address}, which your peers redirect as a former orderer of `{other}`"
                 );
-                let help = "if both channels have the same orderers, import the newest config block \
-                            of each in one command; otherwise, one of them names an orderer that is not its own: do not follow that one";
+                let help = format!(
+                    "if both channels have the same orderers, import the newest config block of each \
+                     in one command; otherwise ask who runs that orderer: if it really serves `{name}`, \
+                     remove `{other}` from network.yaml, repeat this command, and list `{other}` again"
+                );
                 problems.report_at(Code::ImportConflict, place, message, help);
                 break;
             }

@@ -5,14 +5,36 @@ use super::organization::{Organization, PartyNode};
 use fabkube_model::network::{OrgKind, Policy};
 use serde_json::json;
 
-/// An entry of `Organizations`, and for an ordering organization also its consenters.
-pub(super) fn entry(organization: &Organization) -> String {
+/// An anchor for an organization that means nothing else in `configtx`, the text of the user's file.
+/// A repeated anchor would take the place of the first one in all profiles.
+fn anchor(msp_id: &str, configtx: &str) -> String {
+    // YAML 1.1, which configtxgen reads, allows fewer characters in anchors than MSP IDs can
+    // contain.
+    let is_in_anchor = |c: char| c.is_ascii_alphanumeric() || c == '_' || c == '-';
+    let mut anchor = msp_id.replace(|c| !is_in_anchor(c), "-");
+    let is_own_entry = |rest: &str| {
+        let id = rest
+            .split_once("ID:")
+            .and_then(|(_, value)| value.split_whitespace().next());
+        id.is_some_and(|id| id.trim_matches(['"', '\'', ',']) == msp_id)
+    };
+    while configtx
+        .split(&format!("&{anchor}"))
+        .skip(1)
+        .any(|rest| !rest.starts_with(is_in_anchor) && !is_own_entry(rest))
+    {
+        anchor.push_str("-imported");
+    }
+    anchor
+}
+
+/// An entry of `Organizations` for the text `configtx`, and for an ordering organization also its
+/// consenters.
+pub(super) fn entry(organization: &Organization, configtx: &str) -> String {
     let Organization { msp_id, nodes, .. } = organization;
     let is_orderer = organization.kind() == Some(OrgKind::Orderer);
     let dir = format!("crypto-config/{}", organization.dir().display());
-    // YAML 1.1, which configtxgen reads, allows fewer characters in anchors than MSP IDs can
-    // contain.
-    let anchor = msp_id.replace(|c: char| !c.is_ascii_alphanumeric() && c != '_', "-");
+    let anchor = anchor(msp_id, configtx);
     let mut text = format!(
         "# Organizations:\n  - &{anchor}\n    Name: {msp_id}\n    ID: {msp_id}\n    \
          MSPDir: {dir}/msp\n    Policies:\n{}",

@@ -30,7 +30,13 @@ pub(super) fn check(
             Code::NotAGenesisBlock,
             format!("the genesis block of `{name}` contains no organization"),
         ),
-        Ok(first) => return Some(first),
+        Ok(first) => match first.defect() {
+            None => return Some(first),
+            Some(defect) => (
+                Code::NotAGenesisBlock,
+                format!("invalid genesis block of `{name}`: {defect}"),
+            ),
+        },
         Err(reason) => (
             Code::NotAGenesisBlock,
             format!("the file does not contain a genesis block for channel `{name}`: {reason}"),

@@ -60,12 +60,13 @@ pub struct Import {
 }
 
 impl Import {
-    /// Entries for configtx.yaml, as YAML to copy.
-    pub fn for_configtx(&self) -> String {
-        self.organizations
-            .iter()
-            .map(|organization| configtx::entry(organization))
-            .collect()
+    /// Entries to copy into configtx.yaml, whose text is `configtx`.
+    pub fn for_configtx(&self, configtx: &str) -> String {
+        let mut entries = String::new();
+        for organization in &self.organizations {
+            entries += &configtx::entry(organization, &format!("{configtx}{entries}"));
+        }
+        entries
     }
 
     /// The channels of its blocks that the files do not list yet.
@@ -245,9 +246,7 @@ pub fn read(
                     received: channel::ReceivedBlock { bytes, content },
                     place: channel.place,
                 };
-                let line =
-                    trust::describe_block(&block.received.content.channel, &block.fingerprint);
-                import.messages.push(line);
+                import.messages.extend(block.describe_in_export(local));
                 import.add_first_block(&block, local, problems)?;
                 begun.push(block);
             }
@@ -361,6 +360,16 @@ impl Import {
         let name = &first.channel;
         let known = local.network.channel(name);
         let file = known.map_or_else(|| format!("{name}.block"), Channel::file);
+        let mut own = local.network.channels_with_block();
+        if let Some(other) = own.find(|own| own.name != *name && own.file() == file) {
+            let message = format!(
+                "the block of `{name}` would take the file of your `{}`",
+                other.name
+            );
+            let help = "fabkube cannot keep both; follow that channel in another project";
+            problems.report_at(Code::ImportConflict, place, message, help);
+            return Ok(());
+        }
         // The genesis block of a channel never changes, not even for renewed certificates.
         let received = Received {
             dir: Path::new(""),
@@ -424,7 +433,12 @@ fn read_file(given: &PartyFile, problems: &mut Problems) -> Option<Content> {
     let read =
         if str::from_utf8(bytes).is_err() || text.starts_with('\n') && text.contains(is_binary) {
             SentBlock::read(given).map(Content::Block)
-        } else if text.trim_start().starts_with('{') && !text.contains("apiVersion") {
+        } else if text
+            .trim_start_matches('\u{feff}')
+            .trim_start()
+            .starts_with('{')
+            && !text.contains("apiVersion")
+        {
             read_printed_org(given).map(Content::Organization)
         } else {
             return read_export(file, &text, problems).map(Content::Export);

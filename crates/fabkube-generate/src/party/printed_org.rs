@@ -9,6 +9,7 @@ use fabkube_model::network::{HostPort, OrgKind, Policy};
 use fabric_proto::policies::{POLICY_IMPLICIT_META, POLICY_SIGNATURE};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+use std::net::Ipv6Addr;
 
 /// The lists of an MSP, each with its folder (fabric `msp/configbuilder.go`).
 const FOLDERS: [(&str, &str); 6] = [
@@ -33,8 +34,10 @@ const MOST_FILES: usize = 1000;
 
 /// The organization, or why the bytes are not one.
 pub(super) fn read(bytes: &[u8], domain: &str) -> Result<Organization, String> {
+    // PowerShell writes a byte order mark.
+    let json = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
     let group: Value =
-        serde_json::from_slice(bytes).map_err(|error| format!("invalid JSON: {error}"))?;
+        serde_json::from_slice(json).map_err(|error| format!("invalid JSON: {error}"))?;
     let values = &group["values"];
     let msp = &values["MSP"]["value"]["config"];
     let Some(msp_id) = msp["name"]
@@ -51,6 +54,8 @@ pub(super) fn read(bytes: &[u8], domain: &str) -> Result<Organization, String> {
     let endpoints = list(&values["Endpoints"]["value"]["addresses"]);
     let (kind, addresses): (_, Vec<String>) = if endpoints.is_empty() {
         let anchors = list(&values["AnchorPeers"]["value"]["anchor_peers"]).iter();
+        // The printed entry has no notation for IPv6, and the company sets its own anchor peers.
+        let anchors = anchors.filter(|peer| text(&peer["host"]).parse::<Ipv6Addr>().is_err());
         let address = |peer: &Value| format!("{}:{}", text(&peer["host"]), peer["port"]);
         (OrgKind::Peer, anchors.map(address).collect())
     } else {

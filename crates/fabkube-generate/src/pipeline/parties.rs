@@ -36,6 +36,8 @@ pub fn export(
 pub struct Imported {
     pub import: Import,
     pub generated: Vec<String>,
+    /// YAML to copy into configtx.yaml.
+    pub entries: String,
     /// Whether companies outside the cluster can reach any of our nodes.
     pub is_exposed: bool,
 }
@@ -91,6 +93,11 @@ pub fn import(
     super::environments::check_isolation(project, &resolved?, &known, LockPolicy::Use, problems)?;
     problems.stop_on_errors()?;
     fs::named::check_writable(&project.lock_file())?;
+    let configtx = match &inputs.configtx {
+        Some(configtx) => fs::named::read(&project.named(&configtx.file))?.unwrap_or_default(),
+        None => Vec::new(),
+    };
+    let entries = import.for_configtx(&String::from_utf8_lossy(&configtx));
     let generated = import.store(&keys, &blocks)?;
     if known != former {
         known.save(&project.lock_file())?;
@@ -99,6 +106,7 @@ pub fn import(
     Ok(Imported {
         import,
         generated,
+        entries,
         is_exposed,
     })
 }

@@ -58,6 +58,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
         Some(ConfigTxFile {
             content,
             dir: project.base_of(&file),
+            file,
             project: project.clone(),
         })
     });

@@ -55,6 +55,7 @@ pub struct Inputs {
 #[derive(Clone, Debug)]
 pub struct ConfigTxFile {
     pub content: ConfigTx,
+    pub file: PathBuf,
     dir: PathBuf,
     project: Project,
 }

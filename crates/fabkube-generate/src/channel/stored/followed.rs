@@ -14,6 +14,14 @@ use fabkube_model::{advice, command};
 use fabric_proto::configuration::Capabilities;
 use std::path::PathBuf;
 
+/// File names have at most 255 bytes, and those of blocks have a suffix.
+const LONGEST_NAME: usize = 200;
+
+/// A connection profile repeats the TLS CAs for each orderer, beside an entry of about this many
+/// bytes. Real channels stay far below the limit.
+const ENTRY_SIZE: usize = 1 << 10;
+const LARGEST_ORDERERS: usize = 4 << 20;
+
 /// The file of the newest config block, as `peer channel fetch config` names it. No genesis block
 /// has such a name, because the names of channels have no underscore.
 pub(crate) fn newest_file(channel: &str) -> PathBuf {
@@ -51,12 +59,26 @@ impl BlockContent {
         has("Application") && !has("Consortiums") && !self.orderers().is_empty()
     }
 
-    /// Whether each TLS CA in it is a certificate that Fabric can read.
-    pub(crate) fn has_valid_tls_roots(&self) -> bool {
-        let msps = all_orgs(&self.group).filter_map(msp_of);
-        let mut files =
-            msps.flat_map(|msp| [msp.tls_root_certs, msp.tls_intermediate_certs].concat());
-        files.all(|file| Certificate::parse(&file).is_ok())
+    /// Why a block from another company is unfit for files, output or nodes.
+    pub(crate) fn defect(&self) -> Option<&'static str> {
+        let is_plain = |id: &String| id.chars().all(|c| c.is_ascii_graphic() || c == ' ');
+        if self.channel.len() > LONGEST_NAME || !self.summary().members.iter().all(is_plain) {
+            return Some("the channel's name is too long, or an MSP ID has odd characters");
+        }
+        for msp in all_orgs(&self.group).filter_map(msp_of) {
+            if msp.root_certs.is_empty() {
+                return Some("one of its members has no CA");
+            }
+            let mut files = msp.tls_root_certs.iter().chain(&msp.tls_intermediate_certs);
+            if files.any(|file| Certificate::parse(file).is_err()) {
+                return Some("one of its TLS CAs is not a certificate");
+            }
+        }
+        let sizes = self
+            .orderers()
+            .into_values()
+            .map(|roots| roots.pem.len() + ENTRY_SIZE);
+        (sizes.sum::<usize>() > LARGEST_ORDERERS).then_some("it has too many orderers or TLS CAs")
     }
 
     /// The entry for the lock file, without the digests of blocks.

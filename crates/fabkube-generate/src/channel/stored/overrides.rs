@@ -10,6 +10,7 @@ use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::pem;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// The state of an address that has left a channel. All other states are [`TlsRoots::id`]s.
 const REMOVED: &str = "removed";
@@ -20,7 +21,7 @@ pub struct TlsRoots {
     /// A digest of their certificates. A renewal changes it too, because those in old blocks
     /// expire.
     pub id: String,
-    pub pem: Vec<u8>,
+    pub pem: Arc<[u8]>,
 }
 
 impl TlsRoots {
@@ -43,7 +44,7 @@ impl TlsRoots {
         let bytes: Vec<u8> = sorted.into_iter().flatten().collect();
         Self {
             id: format!("ca-{:.16}", hex::encode(Sha256::digest(bytes))),
-            pem: text.into_bytes(),
+            pem: text.into_bytes().into(),
         }
     }
 }
@@ -55,13 +56,15 @@ pub(crate) type Endpoints = BTreeMap<String, TlsRoots>;
 pub(super) fn endpoints(group: &ConfigGroup) -> Endpoints {
     let mut found = Endpoints::new();
     for org in orgs_in(group, "Orderer") {
+        let roots = TlsRoots::of([org]);
         for address in listed(org, "Endpoints") {
-            found.insert(address.to_string(), TlsRoots::of([org]));
+            found.insert(address.to_string(), roots.clone());
         }
     }
     if found.is_empty() {
+        let roots = TlsRoots::of(orgs_in(group, "Orderer"));
         for address in listed(group, "OrdererAddresses") {
-            found.insert(address.to_string(), TlsRoots::of(orgs_in(group, "Orderer")));
+            found.insert(address.to_string(), roots.clone());
         }
     }
     // Other companies can write any text, and these addresses become arguments of the Job's commands.

@@ -165,7 +165,7 @@ impl<'a> PreparedChannel<'a> {
         let mut imported_orderers = Vec::new();
         for (address, roots) in newest.iter().flat_map(|newest| newest.content.orderers()) {
             let root = format!("{name}.{}.pem", roots.id);
-            files.insert(root.clone(), roots.pem);
+            files.insert(root.clone(), roots.pem.to_vec());
             imported_orderers.push(Endpoint { address, root });
         }
 

@@ -431,7 +431,7 @@ impl<'a> ScopeBuilder<'a> {
             if known.from == known.to && !self.is_own_address(known.to) {
                 continue;
             }
-            let pem = known.roots.pem.as_slice();
+            let pem = &*known.roots.pem;
             let mut entry = json!({ "from": known.from, "to": known.to });
             if !pem.is_empty() {
                 let file = format!("orderer-{}.crt", known.roots.id);

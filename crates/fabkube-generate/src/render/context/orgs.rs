@@ -52,7 +52,7 @@ impl ScopeBuilder<'_> {
                 EnvVar::plain("ORDERER_ADDRESS", orderer.address),
                 EnvVar::plain("ORDERER_CA", format!("{}/{file}", cli.paths.roots)),
             ]);
-            roots.insert(file.to_owned(), orderer.roots.pem);
+            roots.insert(file.to_owned(), orderer.roots.pem.to_vec());
         }
 
         let own = vec![
