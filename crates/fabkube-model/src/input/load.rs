@@ -205,6 +205,7 @@ fn load_network(
             Err(problem) => problems.push(problem.at(&value.place)),
         }
     }
+    pivt::take_out(&mut tree, problems);
     let dir = project.named(project.base_of(&file));
     if let Some(network) = tree.get_mut("network") {
         expand_channels(network);
@@ -341,6 +342,7 @@ fn load_values(project: &Project, problems: &mut Problems) -> Result<LoadedValue
             }
         }
     }
+    pivt::take_out(&mut own, problems);
     values::take_back(&mut own).map_err(Stop::Internal)?;
     values::check(&own, problems);
     tree.overlay(own);

@@ -1,5 +1,5 @@
-//! Keys of PIVT's Helm charts in network.yaml and values.yaml. Those of PIVT's network.yaml work in
-//! both files. Each other key is removed with a warning that names the replacement.
+//! Keys of PIVT's Helm charts in network.yaml, values.yaml and `--set`. Those of PIVT's network.yaml
+//! work everywhere. Each other key is removed with a warning that names the replacement.
 
 use crate::diag::{Code, Problems};
 use crate::yaml::{Content, Node, Step};
@@ -125,7 +125,8 @@ const KEYS: &[(&str, &str)] = &[
     ("couchdb.restore", OF_BACKUPS),
     (
         "orderer.replicas",
-        "remove it: crypto-config.yaml lists all orderers",
+        "remove it: each orderer has one pod; add more orderers to crypto-config.yaml, and to \
+         `Addresses` in configtx.yaml",
     ),
     ("orderer.logLevel", "use `orderer.logSpec`"),
     ("orderer.launchPods", "remove it: nodes always start"),
