@@ -325,9 +325,20 @@ impl Network {
     /// Whether a host of a node in this network cannot be resolved by a Service, by a hosts file,
     /// or outside the cluster.
     pub fn is_lost(&self, host: &str) -> bool {
-        self.nodes()
-            .any(|node| node.sans.iter().any(|name| name == host))
-            && !self.nodes().any(|node| self.makes_resolvable(node, host))
+        let is_of_node = self.is_written_for_node(host)
+            || self
+                .nodes()
+                .any(|node| node.sans.iter().any(|name| name == host));
+        is_of_node && !self.nodes().any(|node| self.makes_resolvable(node, host))
+    }
+
+    /// Whether configtx.yaml has this host for one of the nodes. configtxgen copies it into blocks,
+    /// even if it is in no certificate, like the names of PIVT's Services.
+    pub fn is_written_for_node(&self, host: &str) -> bool {
+        let channels = self.channels.iter();
+        channels
+            .flat_map(|channel| channel.config.addresses())
+            .any(|address| address.node.is_some() && address.written.host == host)
     }
 
     /// Whether a host is an address of the node, or is in the hosts file of its pod.

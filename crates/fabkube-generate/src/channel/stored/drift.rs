@@ -46,6 +46,11 @@ fn check_hosts(stored: &Stored, channel: &Channel, network: &Network, problems: 
         .all(|host| host.contains('.') && !is_loopback(host))
     {
         "make these hosts resolve: set `addressing: domain` in values.yaml"
+    } else if lost
+        .iter()
+        .all(|host| network.is_written_for_node(host) && !is_loopback(host))
+    {
+        "make these hosts resolve: set `defaults.hostAliases` in values.yaml"
     } else {
         "restore the settings with which these hosts resolved"
     };
