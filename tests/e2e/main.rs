@@ -39,5 +39,6 @@ mod operations;
 mod pages;
 mod partner;
 mod scenarios;
+mod seeds;
 mod sequences;
 mod upgrade;

@@ -1,0 +1,3 @@
+//! The systems that fabkube was started for.
+
+mod docker;
