@@ -39,6 +39,15 @@ jobs:
             argocd-cli=3.4.3 kubernetes-helm=4 kustomize rclone redis-server
           sudo ln -sf "$RUNNER_TEMP/gitops/bin/"{helm,rclone} /usr/local/bin/
           echo "FABKUBE_ARGO_CD_BIN=$RUNNER_TEMP/gitops/bin" >>"$GITHUB_ENV"
+      - name: Install Argo Workflows, Fabric 1.4 and PIVT
+        if: contains(inputs.command, 'long')
+        run: |
+          kubectl create namespace argo
+          kubectl -n argo apply --server-side -f https://github.com/argoproj/argo-workflows/releases/download/v4.0.5/install.yaml
+          .github/download-fabric 1.4.12 "$RUNNER_TEMP/fabric-1"
+          echo "FABKUBE_FABRIC_1_BIN=$RUNNER_TEMP/fabric-1/bin" >>"$GITHUB_ENV"
+          git clone --depth 1 https://github.com/hyfen-nl/PIVT "$RUNNER_TEMP/pivt"
+          echo "FABKUBE_PIVT=$RUNNER_TEMP/pivt" >>"$GITHUB_ENV"
       - name: Test
         env:
           COMMAND: ${{ inputs.command }}

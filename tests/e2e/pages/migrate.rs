@@ -9,9 +9,10 @@ use serde_json::json;
 #[ignore = "needs a cluster"]
 fn long_move_a_running_network() {
     let mut page = Page::open("migrate");
-    for heading in ["Move from test-network", "Move from PIVT's Helm charts"] {
-        let reason = "it needs the files of another project";
-        skip(&page.section(heading), reason);
+    let reason = "it needs the files of another project";
+    skip(&page.section("Move from test-network"), reason);
+    for heading in ["Move from PIVT's Helm charts", "Keep using Argo Workflows"] {
+        skip(&page.section(heading), "`seeds::pivt` follows it");
     }
     let [fetch, add] = page.steps("Move a running network into the cluster");
 

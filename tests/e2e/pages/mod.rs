@@ -21,5 +21,5 @@ mod partners;
 mod settings;
 mod upgrade;
 
-use project::Project;
-use sections::Page;
+pub use project::Project;
+pub use sections::Page;

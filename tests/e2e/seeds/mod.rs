@@ -1,3 +1,4 @@
 //! The systems that fabkube was started for.
 
 mod docker;
+mod pivt;

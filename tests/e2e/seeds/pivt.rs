@@ -1,0 +1,103 @@
+//! Projects of PIVT's Helm charts follow docs/migrate.md. They run Fabric 1.4, whose peers build
+//! their chaincodes in Docker.
+
+use crate::needs;
+use crate::network::{REPOSITORY, run, within};
+use crate::pages::{Page, Project};
+use std::path::Path;
+use std::process::Command;
+
+const MOVE: &str = "Move from PIVT's Helm charts";
+const WORKFLOWS: &str = "Keep using Argo Workflows";
+
+#[test]
+#[ignore = "needs a cluster with Argo Workflows, and FABKUBE_FABRIC_1_BIN"]
+fn long_grow_through_workflows_and_restore() {
+    let definition = ["get", "crd", "workflows.argoproj.io"];
+    if run(Command::new("kubectl").args(definition)).is_err() {
+        needs::not_run("Argo Workflows in the cluster");
+    }
+    let samples = Path::new(REPOSITORY).join("tests/fixtures/pivt");
+    let mut project = prepare("pivt", &samples, "small");
+    follow_the_move(&mut project);
+    put(&mut project, "mychannel", "first");
+
+    project.sh("cp extended/* .");
+    project.follow(&Page::only("migrate", WORKFLOWS).section(WORKFLOWS));
+    project.sh(
+        "kubectl -n $NS wait workflows --all --for jsonpath={.status.phase}=Succeeded --timeout 2m",
+    );
+    put(&mut project, "second", "first");
+    let both = format!("{}; {}", get("mychannel", "first"), get("second", "first"));
+    project.expect(&both, "Ada\nAda\n");
+
+    project.follow(&Page::only("backup", "Back up").section("Back up"));
+    put(&mut project, "second", "late");
+    project.follow(&Page::only("backup", "Restore").section("Restore"));
+    project.wait();
+    project.expect(
+        &format!("{both}; {}", get("second", "late")),
+        "Ada\nAda\n\n",
+    );
+    put(&mut project, "second", "last");
+    project.reader.clean_up();
+}
+
+#[test]
+#[ignore = "needs a cluster, FABKUBE_FABRIC_1_BIN and FABKUBE_PIVT"]
+fn long_pivts_own_samples() {
+    let samples = needs::path("FABKUBE_PIVT").join("fabric-kube/samples");
+    for sample in ["simple", "scaled-raft-tls"] {
+        let mut project = prepare(sample, &samples, sample);
+        // The other chaincode needs packages for Node.js 8.
+        project.edit("network.yaml", |file| {
+            let chaincodes = file["network"]["chaincodes"].as_array_mut().unwrap();
+            chaincodes.retain(|chaincode| chaincode["language"] == "golang");
+        });
+        follow_the_move(&mut project);
+        let answer = project.sh("fabkube chaincode invoke even-simpler ping");
+        assert!(answer.contains("pong"), "{answer}");
+        project.reader.clean_up();
+    }
+}
+
+/// Copies a sample with one peer per org, and does what PIVT's `init.sh` does.
+fn prepare(name: &str, samples: &Path, sample: &str) -> Project {
+    let bin = needs::path("FABKUBE_FABRIC_1_BIN");
+    let (bin, samples) = (bin.display(), samples.display());
+    let mut project = Project::empty(name);
+    project.sh(&format!(
+        "cp -r '{samples}'/* .; cd {sample}
+        sed -i 's/Count: 2/Count: 1/' crypto-config.yaml
+        '{bin}/cryptogen' generate --config crypto-config.yaml --output crypto-config
+        mkdir channel-artifacts
+        '{bin}/configtxgen' -configPath . -profile OrdererGenesis -channelID testchainid \
+          -outputBlock channel-artifacts/genesis.block
+        echo \"{{network: {{name: $NS}}, namespaces: {{name: $NS}}}}\" >values.yaml"
+    ));
+    project.set("peer: {stateDatabase: leveldb, terminationGracePeriodSeconds: 2}");
+    project
+}
+
+/// The network must then run with the CAs that cryptogen has generated.
+fn follow_the_move(project: &mut Project) {
+    let authorities = "cat crypto-config/*Organizations/*/*ca/*.pem";
+    let before = project.sh(authorities);
+    project.follow(&Page::only("migrate", MOVE).section(MOVE));
+    project.sh("kubectl -n $NS wait jobs --all --for condition=Complete --timeout 2m");
+    project.wait();
+    assert_eq!(project.sh(authorities), before);
+}
+
+/// Writes a key, and waits until each peer has it.
+#[track_caller]
+fn put(project: &mut Project, channel: &str, key: &str) {
+    let invoke = format!("fabkube chaincode invoke --channel {channel} store put {key} Ada");
+    within(120, || project.try_sh(&invoke));
+    project.expect(&get(channel, key), "Ada\n");
+}
+
+/// The command that reads a key in a peer's container.
+fn get(channel: &str, key: &str) -> String {
+    format!(r#"peer chaincode query -C {channel} -n store -c '{{"Args":["get","{key}"]}}'"#)
+}
