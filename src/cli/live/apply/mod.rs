@@ -99,7 +99,7 @@ impl Args {
         let named = self.plan_args.templates.templates.as_deref();
         let mut watch = Watch::with_templates(project.named(named.unwrap_or(&project.templates())));
         watch.restart(project);
-        live_args::block_on(self.apply(project, args))?;
+        live_args::block_on(Box::pin(self.apply(project, args)))?;
         if let Some(file) = watch.change() {
             report::error(format!(
                 "warning: `{}` has changed since it was read\n  help: apply again to include that",
