@@ -14,6 +14,7 @@
 )]
 #![allow(unreachable_pub, reason = "a test binary exports nothing")]
 
+mod client;
 mod files;
 mod images;
 mod needs;
