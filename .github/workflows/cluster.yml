@@ -24,9 +24,13 @@ jobs:
         with: {persist-credentials: false}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version: "1.26", cache: false}
+      - name: Configure several machines with ipvs
+        if: contains(inputs.command, 'long')
+        run: cargo run --locked --release --package fabkube -- cluster kind --workers 3 >"$RUNNER_TEMP/kind.yaml"
       - uses: helm/kind-action@ef37e7f390d99f746eb8b610417061a60e82a6cc # v1.14.0
         with:
           cluster_name: kind
+          config: ${{ contains(inputs.command, 'long') && format('{0}/kind.yaml', runner.temp) || '' }}
       - run: sudo apt-get update && sudo apt-get install --yes just
       - name: Download Fabric
         run: |

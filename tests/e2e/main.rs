@@ -28,6 +28,7 @@ mod watch;
 mod aging;
 mod chaos;
 mod consortium;
+mod drain;
 mod editing;
 mod everyday;
 mod faults;

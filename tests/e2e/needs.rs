@@ -2,6 +2,8 @@
 //! and `cargo test` as failed, so that it never counts as passed.
 
 use crate::network::run;
+use serde_json::Value;
+use std::fs::File;
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -23,6 +25,36 @@ pub fn program(name: &str) {
     if run(Command::new("sh").args(["-c", &format!("command -v {name}")])).is_err() {
         not_run(&format!("{name} in PATH"));
     }
+}
+
+/// At least this many machines that take any pod. Returns the names of all of them.
+pub fn machines(count: usize) -> Vec<String> {
+    let list = run(Command::new("kubectl").args(["get", "nodes", "-o", "json"])).unwrap();
+    let list: Value = serde_json::from_str(&list).unwrap();
+    // Kubernetes also taints a machine that is cordoned or not ready.
+    let names: Vec<String> = (list["items"].as_array().unwrap().iter())
+        .filter(|node| node["spec"]["taints"].is_null())
+        .map(|node| node["metadata"]["name"].as_str().unwrap().to_owned())
+        .collect();
+    if names.len() < count {
+        not_run(&format!("{count} machines"));
+    }
+    names
+}
+
+thread_local! {
+    /// Each test has its own thread, so its lock on this file ends with it.
+    static KUBECONFIG: File = File::open(path("KUBECONFIG")).unwrap();
+}
+
+/// The cluster, beside other tests.
+pub fn cluster() {
+    KUBECONFIG.with(File::lock_shared).unwrap();
+}
+
+/// The cluster without other tests. This waits for those that run, and holds back new ones.
+pub fn whole_cluster() {
+    KUBECONFIG.with(File::lock).unwrap();
 }
 
 /// Stops the test, which needs this.

@@ -93,6 +93,7 @@ pub fn within<T>(seconds: u64, mut attempt: impl FnMut() -> Result<T, String>) -
 impl Network {
     /// Writes the project, and deletes what an earlier run has left.
     pub fn new(name: &str, files: Files) -> Self {
+        crate::needs::cluster();
         crate::images::assets();
         let name = format!("e2e-{name}");
         let folder = std::env::temp_dir().join("fabkube").join(&name);

@@ -22,6 +22,7 @@ pub struct Reader {
 impl Reader {
     /// The pages choose the namespaces, so one may be somebody else's. Creating it then fails.
     pub fn new(name: &str, namespaces: &str) -> Self {
+        crate::needs::cluster();
         let folder = std::env::temp_dir().join(format!("fabkube/e2e-{name}"));
         fs::remove_dir_all(&folder).ok();
         let label = format!("fabkube-e2e={name}");

@@ -3,3 +3,4 @@
 mod docker;
 mod pivt;
 mod gateway;
+mod kafka;
