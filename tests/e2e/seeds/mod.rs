@@ -2,5 +2,6 @@
 
 mod docker;
 mod pivt;
+mod companies;
 mod gateway;
 mod kafka;
