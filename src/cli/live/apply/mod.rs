@@ -99,7 +99,7 @@ impl Args {
         let named = self.plan_args.templates.templates.as_deref();
         let mut watch = Watch::with_templates(project.named(named.unwrap_or(&project.templates())));
         watch.restart(project);
-        live_args::block_on(Box::pin(self.apply(project, args)))?;
+        live_args::block_on(self.apply(project, args))?;
         if let Some(file) = watch.change() {
             report::error(format!(
                 "warning: `{}` has changed since it was read\n  help: apply again to include that",
@@ -121,8 +121,9 @@ impl Args {
         };
         let access = self.plan_args.cluster.access(&prepared.generated.network);
         let cluster_work = async |cluster| {
-            Ok(deploy::apply(Target::new(prepared, cluster), given, &user, stop).await?)
+            let target = Target::new(prepared, cluster);
+            Ok(Box::pin(deploy::apply(target, given, &user, stop)).await?)
         };
-        access.for_changes(args, cluster_work).await
+        Box::pin(access.for_changes(args, cluster_work)).await
     }
 }
