@@ -77,7 +77,9 @@ fn wait_for_others(plan: &Plan, waiting: &[Waiting], args: &ProjectArgs) -> anyh
             command::apply()
         )]
     } else {
-        vec![advice!("apply again when they have applied their files")]
+        vec![advice!(
+            "apply again when they have applied their files; a new member first needs the channel's genesis block"
+        )]
     };
 
     let mut others: BTreeSet<_> = steps.iter().flat_map(|step| &step.others).collect();

@@ -14,6 +14,7 @@ fn long_bft_with_operator_and_backup() {
     project.write();
     admit_mill(&mut project);
     join(&mut project);
+    revert_an_approval(&mut project);
     put(&mut project, "joined");
 
     project.set("{operator: {enabled: true}, fabkube: {image: {}}}");
@@ -64,6 +65,20 @@ fn join(project: &mut Project) {
     });
     project.sh("fabkube apply");
     project.expect("store get key0", "Ada\n");
+}
+
+/// The other company must not be able to commit what Mill has approved and then reverted.
+fn revert_an_approval(project: &mut Project) {
+    project.sh("cp network.yaml ../before.yaml");
+    project.edit("network.yaml", |file| {
+        file["network"]["chaincodes"][0]["version"] = "1.1".into();
+        file["network"]["chaincodes"][0]["sequence"] = 2.into();
+    });
+    let approved = "peer lifecycle chaincode queryapproved -C mychannel -n store --sequence 2 -O json | jq -j .version";
+    project.sh("fabkube apply || [ $? = 3 ]");
+    assert_eq!(project.reader.as_admin("", approved).unwrap(), "1.1");
+    project.sh("cp ../before.yaml network.yaml; fabkube apply; fabkube plan --check");
+    assert_eq!(project.reader.as_admin("", approved).unwrap(), "1.0");
 }
 
 /// The YAML that a message ends with.

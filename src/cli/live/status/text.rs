@@ -129,6 +129,7 @@ fn lags(ledgers: &[(&str, &LedgerStatus)]) -> String {
 fn quorum(quorum: Quorum) -> String {
     let up = format!("{} of {} up", quorum.up, quorum.consenters);
     match quorum.unknown {
+        all if all == quorum.consenters => format!("{all} not visible, {} needed", quorum.needed),
         0 => format!("{up}, {} needed", quorum.needed),
         unknown => format!("{up}, {unknown} not visible, {} needed", quorum.needed),
     }

@@ -20,7 +20,7 @@ struct QueriedPeers<'a> {
     first: &'a Peer,
     /// Those with all blocks, by MSP ID. Only its own peers can read an org's approval.
     orgs: BTreeMap<&'a str, Vec<&'a Peer>>,
-    /// Whether agents of other namespaces approve too.
+    /// Whether other companies, or agents of other namespaces, approve too.
     has_partners: bool,
     /// Whether they can still show the chaincodes that Fabric 1.4 has instantiated.
     lists_instantiated: bool,
@@ -64,7 +64,8 @@ pub(super) async fn observe(
             channel: name,
             first,
             orgs: BTreeMap::new(),
-            has_partners: probe.live.desired.partners().next().is_some(),
+            has_partners: !desired.others.is_empty()
+                || probe.live.desired.partners().next().is_some(),
             lists_instantiated: probe.live.desired.version.features().lists_instantiated,
         };
         for (probe, peer) in peers.filter(|(probe, _)| probe.height(name) >= Some(height)) {

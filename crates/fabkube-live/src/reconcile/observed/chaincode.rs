@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 pub struct Approved {
     /// For the committed sequence.
     pub current: Option<lifecycle::Definition>,
-    /// For the next one; only known if the files need it.
+    /// For the next one; only known if the files need it, or if others could commit it.
     pub next: Option<lifecycle::Definition>,
     /// Whether none of its peers knows which package it has approved. That is private data, which
     /// they lose with their volumes.

@@ -106,6 +106,9 @@ impl<'a> Planner<'a> {
             Lifecycle::Definition if is_in_effect || awaits_init => self.complete(rollout),
             Lifecycle::Definition => self.define(rollout, out),
         };
+        if is_in_effect && steps.is_empty() && !view.desired.others.is_empty() {
+            steps = self.withdraw(rollout);
+        }
         if is_rollback && let Some(committed) = committed {
             let (from, to) = (&committed.version, &chaincode.definition.version);
             let rollback = format!("a rollback from version {from} to {to}");
@@ -210,6 +213,25 @@ impl<'a> Planner<'a> {
         if orgs.keys().any(|org| self.acts_for(rollout, org)) {
             let commit = self.commit(rollout, sequence).because(reason);
             steps.push(commit.later_if(is_approving));
+        }
+        steps
+    }
+
+    /// Replaces approvals of a next definition that the files no longer have. Other companies could
+    /// still commit it, after its server is gone. Fabric cannot delete an approval.
+    fn withdraw(&self, rollout: &Rollout<'_, 'a>) -> Vec<Step> {
+        let mut steps = Vec::new();
+        for (org, approved) in &rollout.found.approved {
+            let Some(next) = approved.next.clone() else {
+                continue;
+            };
+            let wanted = approval(rollout.chaincode, org, next.sequence);
+            let next = observed::Definition::new(next, BTreeMap::new());
+            if self.acts_for(rollout, org) && !next.has_content_of(rollout.chaincode) {
+                let reason =
+                    "this withdraws its approval of a definition that your files do not have";
+                steps.push(self.approve(rollout, org, wanted).because(reason));
+            }
         }
         steps
     }

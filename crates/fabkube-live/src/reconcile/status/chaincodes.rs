@@ -3,6 +3,7 @@
 use super::{Cause, Diagnosis};
 use crate::reconcile::observed::{self, Definition, Runnable, Workload};
 use fabkube_generate::desired::{Chaincode, Channel};
+use fabkube_model::advice::Advice;
 use fabkube_model::words::first_few;
 use fabkube_model::{advice, command};
 use serde::Serialize;
@@ -21,6 +22,15 @@ pub struct ChaincodeStatus {
     pub servers: BTreeMap<String, bool>,
     /// Of all its servers.
     pub restarts: u32,
+}
+
+/// The help for a shared channel that has committed another definition than the files have.
+fn how_to_agree() -> Advice {
+    advice!(
+        "run {}: it shows what to write in network.yaml to accept the committed definition, or how \
+         to replace it",
+        command::on_cluster("plan")
+    )
 }
 
 impl Diagnosis<'_> {
@@ -116,10 +126,11 @@ impl Diagnosis<'_> {
                     "the definition in `{}` differs from your files in `{key}`",
                     channel.name
                 );
-                finding.help = advice!("if your files are the newer ones, {}", finding.help);
-                if !channel.others.is_empty() {
-                    finding.help += format!("; {}", other.how_to_accept(&channel.name)).as_str();
-                }
+                finding.help = if channel.others.is_empty() {
+                    advice!("if your files are the newer ones, {}", finding.help)
+                } else {
+                    how_to_agree()
+                };
             }
             self.report(&chaincode.name, finding);
         }
@@ -156,11 +167,15 @@ impl Diagnosis<'_> {
                 && !servers.any(|server| server.package.as_ref() == Some(id))
             {
                 let message = format!("{what} has no server in the cluster");
-                let help = advice!(
-                    "run {} to commit the version in your files; old servers are needed until \
-                     then, so do not use `kubectl apply --prune`",
-                    command::apply()
-                );
+                let help = if channel.others.is_empty() {
+                    advice!(
+                        "run {} to commit the version in your files; old servers are needed until \
+                         then, so do not use `kubectl apply --prune`",
+                        command::apply()
+                    )
+                } else {
+                    how_to_agree()
+                };
                 self.report(&node.key, Cause::NoServer.finding(message, help));
             }
         }
@@ -195,7 +210,7 @@ impl Diagnosis<'_> {
             );
             let help = "peers need half a minute to find each other; after that, check that the \
                         anchor peers run, and that each organization in the endorsement policy \
-                        has a peer with the chaincode";
+                        has approved the chaincode, and has a peer with it";
             self.report(&chaincode.name, Cause::NoEndorsers.finding(message, help));
         }
     }
