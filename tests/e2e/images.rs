@@ -50,5 +50,6 @@ pub fn fabkube() -> Value {
         pack(&format!("fabkube:{tag}"), &program());
         tag
     });
-    json!({"repository": "fabkube", "tag": *TAG})
+    // A release's `init` writes its own registry into values.yaml.
+    json!({"registry": "", "repository": "fabkube", "tag": *TAG})
 }
