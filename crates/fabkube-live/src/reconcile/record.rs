@@ -29,8 +29,8 @@ pub struct Record {
     /// The names of all nodes that the network has had. Their volumes outlive them.
     pub nodes: BTreeSet<String>,
     /// For each setting and each chaincode, the digests that are not somebody else's change: one
-    /// after a change, two during it, and none if its origin is unknown. Without an entry, it did
-    /// not exist.
+    /// after a change, two during it (the old one first), and none if its origin is unknown. Without
+    /// an entry, it did not exist.
     pub values: BTreeMap<String, Vec<String>>,
     /// The versions that each chaincode has had, by its name.
     pub versions: BTreeMap<String, BTreeSet<String>>,

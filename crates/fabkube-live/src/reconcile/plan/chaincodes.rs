@@ -6,6 +6,7 @@ use super::planner::Planner;
 use super::view::View;
 use crate::reconcile::action::{Action, Call, Effect, Step, Wait};
 use crate::reconcile::observed::{self, Runnable};
+use fabkube_generate::channel::definition_digest;
 use fabkube_generate::desired::{Chaincode, Node};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{Lifecycle, Rule};
@@ -106,8 +107,11 @@ impl<'a> Planner<'a> {
             Lifecycle::Definition if is_in_effect || awaits_init => self.complete(rollout),
             Lifecycle::Definition => self.define(rollout, out),
         };
-        if is_in_effect && steps.is_empty() && !view.desired.others.is_empty() {
-            steps = self.withdraw(rollout);
+        if is_in_effect && !view.desired.others.is_empty() {
+            let withdrawals = self.withdraw(rollout, out);
+            if steps.is_empty() {
+                steps = withdrawals;
+            }
         }
         if is_rollback && let Some(committed) = committed {
             let (from, to) = (&committed.version, &chaincode.definition.version);
@@ -217,20 +221,38 @@ impl<'a> Planner<'a> {
         steps
     }
 
-    /// Replaces approvals of a next definition that the files no longer have. Other companies could
-    /// still commit it, after its server is gone. Fabric cannot delete an approval.
-    fn withdraw(&self, rollout: &Rollout<'_, 'a>) -> Vec<Step> {
+    /// Replaces approvals of a next definition that the files have had, and no longer have. Other
+    /// companies could still commit it, after its server is gone. Fabric cannot delete an approval.
+    /// One that the record does not know is somebody else's change, and stays.
+    fn withdraw(&self, rollout: &Rollout<'_, 'a>, out: &mut Draft<'a>) -> Vec<Step> {
+        let Rollout {
+            view,
+            chaincode,
+            found,
+            ..
+        } = *rollout;
+        let key = record_key(chaincode);
+        let Some(known) = view.recorded.and_then(|record| record.values.get(&key)) else {
+            return Vec::new();
+        };
+        let wanted = definition_digest(&chaincode.definition);
+        let is_reverted = |next: &&Definition| {
+            let digest = definition_digest(next);
+            digest != wanted && known.contains(&digest)
+        };
+
+        // An approval can be out of sight, so the record remembers it until the next change.
+        if known.first() == Some(&wanted) {
+            out.record.keep(view.recorded, key);
+        }
+
         let mut steps = Vec::new();
-        for (org, approved) in &rollout.found.approved {
-            let Some(next) = approved.next.clone() else {
-                continue;
-            };
-            let wanted = approval(rollout.chaincode, org, next.sequence);
-            let next = observed::Definition::new(next, BTreeMap::new());
-            if self.acts_for(rollout, org) && !next.has_content_of(rollout.chaincode) {
-                let reason =
-                    "this withdraws its approval of a definition that your files do not have";
-                steps.push(self.approve(rollout, org, wanted).because(reason));
+        for (org, approved) in &found.approved {
+            if let Some(next) = approved.next.as_ref().filter(is_reverted)
+                && self.acts_for(rollout, org)
+            {
+                let step = self.approve(rollout, org, approval(chaincode, org, next.sequence));
+                steps.push(step.because("this withdraws its approval of a reverted definition"));
             }
         }
         steps

@@ -334,6 +334,26 @@ fn shared_channels_need_the_next_sequence() {
 }
 
 #[test]
+fn only_a_reverted_approval_is_withdrawn() {
+    let mut case = Case::running();
+    case.desired.channels[0].others.insert("x".into());
+    let first = case.desired.channels[0].chaincodes[0].definition.clone();
+    let mut next = first.clone();
+    (next.version, next.sequence) = ("2".into(), 2);
+    case.chaincode().approved.get_mut("a").unwrap().next = Some(next.clone());
+    assert_eq!(case.ready(), [""; 0], "an administrator has approved it");
+
+    case.desired.channels[0].chaincodes[0].definition = next;
+    case.plan();
+    case.desired.channels[0].chaincodes[0].definition = first;
+    // The record keeps the reverted definition while the org's peers do not answer.
+    let unseen = case.chaincode().approved.get_mut("a").unwrap().next.take();
+    case.plan();
+    case.chaincode().approved.get_mut("a").unwrap().next = unseen;
+    assert_eq!(case.ready(), ["approve `cc` 1 in `one` as sequence 2: a"]);
+}
+
+#[test]
 fn a_lost_approval_leads_to_the_next_sequence() {
     let mut case = Case::running();
     case.chaincode().approved.get_mut("a").unwrap().is_lost = true;
