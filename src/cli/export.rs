@@ -63,7 +63,8 @@ impl Args {
     ) -> Result<ExternalAccess, Stop> {
         let services = match &self.services {
             Some(file) => {
-                let json = given_file::read(&project.named(file), Services::SOURCE, problems)?;
+                let json =
+                    given_file::read(&project.named(file), u64::MAX, Services::SOURCE, problems)?;
                 Some(Services::read(&json.bytes, &json.place, problems).ok_or(Stop::Reported)?)
             }
             None => None,

@@ -10,17 +10,18 @@ pub(super) struct GivenFile {
     pub place: Place,
 }
 
-/// Reads the file. `source` is the command that creates it, for the error.
+/// Reads the file, but at most `limit` bytes of stdin, whose size is not known before. `source` is
+/// the command that creates the file, for the error.
 pub(super) fn read(
     file: &NamedPath,
+    limit: u64,
     source: &str,
     problems: &mut Problems,
 ) -> Result<GivenFile, Stop> {
     if file.as_os_str() == "-" {
         let mut bytes = Vec::new();
         std::io::stdin()
-            // One more byte shows that it is too large.
-            .take(fabkube_generate::party::LARGEST_FILE as u64 + 1)
+            .take(limit)
             .read_to_end(&mut bytes)
             .map_err(|error| Stop::Internal(format!("cannot read stdin: {error}")))?;
         return Ok(GivenFile {

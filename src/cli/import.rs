@@ -86,7 +86,9 @@ impl Args {
                 problems.push(problem);
                 continue;
             }
-            match given_file::read(&path, "`fabkube export`", problems) {
+            // One more byte shows that it is too large.
+            let limit = party::LARGEST_FILE as u64 + 1;
+            match given_file::read(&path, limit, "`fabkube export`", problems) {
                 Ok(file) => given.push(PartyFile {
                     file: file.place.name().into(),
                     bytes: file.bytes,
