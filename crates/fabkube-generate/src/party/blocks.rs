@@ -54,9 +54,13 @@ impl SentBlock {
             "block {number} of `{channel}` ({}):",
             self.fingerprint
         )];
-        let trusted = additions(&self.received.content, None);
-        lines.extend(trusted.iter().map(|line| format!("  {line}")));
+        lines.extend(self.trusted_lines());
         lines
+    }
+
+    fn trusted_lines(&self) -> impl Iterator<Item = String> {
+        let trusted = additions(&self.received.content, None);
+        trusted.into_iter().map(|line| format!("  {line}"))
     }
 
     /// The same for a block in an export. If our files define its channel, they show whom it trusts.
@@ -65,11 +69,7 @@ impl SentBlock {
         let mut lines = vec![trust::describe_block(&content.channel, &self.fingerprint)];
         let known = local.network.channel(&content.channel);
         if known.is_none_or(|known| known.followed.is_some()) {
-            lines.extend(
-                additions(content, None)
-                    .iter()
-                    .map(|line| format!("  {line}")),
-            );
+            lines.extend(self.trusted_lines());
         }
         lines
     }

@@ -19,7 +19,8 @@ pub(crate) fn note_orphans(
 ) -> Result<(), Stop> {
     let mut strays = Vec::new();
     for dir in folders(network, store)? {
-        // An imported org has no users, and waits for its entry in configtx.yaml.
+        // An org without users was imported. This project has no key of it to revoke, whether it has
+        // left or waits for its entry in configtx.yaml.
         let is_org = dir.components().count() == 2;
         if !is_org || store.dir().is_dir(&dir.join("users"))? {
             strays.push(dir);
