@@ -44,23 +44,23 @@ pub fn machines(count: usize) -> Vec<String> {
 
 thread_local! {
     /// Each test has its own thread, so its lock on this file ends with it.
-    static KUBECONFIG: File = File::open(path("KUBECONFIG")).unwrap();
+    static LOCK: File = File::create(std::env::temp_dir().join("fabkube-cluster.lock")).unwrap();
 }
 
 /// The cluster, beside other tests.
 pub fn cluster() {
-    KUBECONFIG.with(File::lock_shared).unwrap();
+    LOCK.with(File::lock_shared).unwrap();
 }
 
 /// The cluster without other tests. This waits for those that run, and holds back new ones.
 pub fn whole_cluster() {
-    KUBECONFIG.with(File::lock).unwrap();
+    LOCK.with(File::lock).unwrap();
 }
 
 /// Stops the test, which needs this.
 pub fn not_run(missing: &str) -> ! {
     let thread = std::thread::current();
-    // `run` looks for this line.
-    println!("not run: {} needs {missing}", thread.name().unwrap());
+    // `run` looks for this line. With one thread, libtest has not ended its own.
+    println!("\nnot run: {} needs {missing}", thread.name().unwrap());
     panic!("this test needs {missing}");
 }
