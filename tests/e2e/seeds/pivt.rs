@@ -19,6 +19,7 @@ fn long_grow_through_workflows_and_restore() {
     }
     let samples = Path::new(REPOSITORY).join("tests/fixtures/pivt");
     let mut project = prepare("pivt", &samples, "small");
+    project.set("peer: {stateDatabase: leveldb, terminationGracePeriodSeconds: 2}");
     follow_the_move(&mut project);
     put(&mut project, "mychannel", "first");
 
@@ -75,7 +76,6 @@ fn prepare(name: &str, samples: &Path, sample: &str) -> Project {
           -outputBlock channel-artifacts/genesis.block
         echo \"{{network: {{name: $NS}}, namespaces: {{name: $NS}}}}\" >values.yaml"
     ));
-    project.set("peer: {stateDatabase: leveldb, terminationGracePeriodSeconds: 2}");
     project
 }
 
