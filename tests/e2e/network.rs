@@ -268,7 +268,8 @@ impl Network {
     /// The same, for queries that print JSON.
     #[track_caller]
     pub fn ask(&self, commands: &str) -> Value {
-        serde_json::from_str(&within(60, || self.try_as_admin(commands))).unwrap()
+        // After a long outage of an orderer, its leader may dial it only every two minutes.
+        serde_json::from_str(&within(150, || self.try_as_admin(commands))).unwrap()
     }
 
     pub fn height(&self) -> u64 {

@@ -37,6 +37,8 @@ impl Reader {
             fi
             kubectl delete namespace -l {label}
             for namespace in {namespaces}; do
+              # A page may have created a test's namespace again, without the label.
+              [[ $namespace != e2e-* ]] || kubectl delete namespace $namespace --ignore-not-found
               kubectl create namespace $namespace
               kubectl label namespace $namespace {label}
             done"
