@@ -16,6 +16,6 @@ orgs:
     chaincode:
       runtime: dind
       dind: {servers: org, storage: {size: 20Gi}}
-  # Peers use the Docker of their machine.
+  # The simplest form has no volume. On machines that run Docker themselves, peers can use that with `runtime: docker-socket`.
   org3.example.com:
-    chaincode: {runtime: docker-socket}
+    chaincode: {runtime: dind}

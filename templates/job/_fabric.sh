@@ -78,5 +78,5 @@ check_origin() {
   local recorded
   recorded=$(with_record 'recorded($record; "value of \($subject)")[]' --arg subject "$1")
   grep --quiet "$(digest "$2")" <<<"$recorded" ||
-    refuse "${1/#chaincode */the definition} is neither as in your files nor as in the record, so somebody else may have changed it"
+    refuse "${1/#chaincode */the definition} differs from your files, and somebody else may have changed it"
 }

@@ -82,9 +82,11 @@ def obstacle($record; $subject):
 def refused_edits($record):
   [ ($record + .digests | keys[] | select(test("^(value of|identity of|version|retired keys) ") | not)) as $subject
     | select(is_changed($record; $subject))
-    | obstacle($record; $subject)
-    | if . == "" then $subject else "\($subject) (\(.))" end ]
-  | (.[:3] | join(", ")) + (if length > 3 then " and \(length - 3) more" else "" end);
+    | {subject: $subject, reason: obstacle($record; $subject)} ]
+  # Neighbors with the same reason name it once.
+  | (.[:3] | [range(length) as $index | .[$index + 1].reason as $next | .[$index]
+    | .subject + (if .reason | IN("", $next) then "" else " (\(.reason))" end)] | join(", "))
+    + (if length > 3 then " and \(length - 3) more" else "" end);
 
 # The collections that the files have dropped from their chaincodes.
 def removed_collections($record):

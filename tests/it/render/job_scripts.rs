@@ -233,7 +233,7 @@ fn a_value_is_replaced_only_if_it_has_the_recorded_digest_with_jq() {
     );
 
     job.0.replace("answers/config.json", "300ms", "5s");
-    job.stops(compare, "BatchTimeout is neither as in your files");
+    job.stops(compare, "BatchTimeout differs from your files");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-c36713b3fa
+  name: contracts-job-3d440a1c78
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "94988781b487e21270e09bcf5b0fed6f7fcb45153a4e91f2ff55f12bfc6b951c"
+            - "7908f16c35a73795994aebf589bcf6d2ef6ef388a5ea2b2b52496f8173d84a33"
           env:
             - name: NAMESPACE
               value: fabric

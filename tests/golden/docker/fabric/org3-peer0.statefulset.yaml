@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c9fdade1eafe74ca2825
+    checksum/manifest: sha256-a8de3327df67fe74ecac
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -53,8 +53,6 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
-        supplementalGroups:
-          - 999
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -65,6 +63,49 @@ spec:
                     app.kubernetes.io/component: peer
                     org: org3
                 topologyKey: kubernetes.io/hostname
+      initContainers:
+        - name: dind
+          restartPolicy: Always
+          image: docker.io/library/docker:28.5.1-dind
+          imagePullPolicy: IfNotPresent
+          args:
+            - dockerd
+            - --host=unix:///var/run/dind/docker.sock
+            - --group=7051
+          securityContext:
+            privileged: true
+            runAsNonRoot: false
+            runAsUser: 0
+            runAsGroup: 0
+          startupProbe:
+            exec:
+              command:
+                - docker
+                - --host
+                - unix:///var/run/dind/docker.sock
+                - version
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 60
+          livenessProbe:
+            exec:
+              command:
+                - docker
+                - --host
+                - unix:///var/run/dind/docker.sock
+                - version
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          resources:
+            requests:
+              cpu: 100m
+              memory: 256Mi
+          volumeMounts:
+            - name: dind
+              mountPath: /var/run/dind
+            - name: dind-data
+              mountPath: /var/lib/docker
       containers:
         - name: peer
           image: docker.io/hyperledger/fabric-peer:2.5.16
@@ -90,10 +131,6 @@ spec:
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
               value: info:comm.grpc.server,endorser,gateway=warning
-            - name: POD_IP
-              valueFrom:
-                fieldRef:
-                  fieldPath: status.podIP
             - name: CORE_PEER_ID
               value: peer0.org3.example.com
             - name: CORE_PEER_NETWORKID
@@ -103,7 +140,7 @@ spec:
             - name: CORE_PEER_LISTENADDRESS
               value: "0.0.0.0:7051"
             - name: CORE_PEER_CHAINCODEADDRESS
-              value: $(POD_IP):7052
+              value: org3-peer0.fabric.svc.cluster.local:7052
             - name: CORE_PEER_CHAINCODELISTENADDRESS
               value: "0.0.0.0:7052"
             - name: CORE_PEER_GOSSIP_BOOTSTRAP
@@ -211,8 +248,8 @@ spec:
               readOnly: true
             - name: tmp
               mountPath: /tmp
-            - name: docker-socket
-              mountPath: /var/run/dind/docker.sock
+            - name: dind
+              mountPath: /var/run/dind
       volumes:
         - name: config
           configMap:
@@ -246,10 +283,12 @@ spec:
             defaultMode: 288
         - name: tmp
           emptyDir: {}
-        - name: docker-socket
-          hostPath:
-            path: /var/run/docker.sock
-            type: Socket
+        - name: dind
+          emptyDir:
+            medium: Memory
+            sizeLimit: 1Mi
+        - name: dind-data
+          emptyDir: {}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

@@ -766,7 +766,7 @@ data:
       local recorded
       recorded=$(with_record 'recorded($record; "value of \($subject)")[]' --arg subject "$1")
       grep --quiet "$(digest "$2")" <<<"$recorded" ||
-        refuse "${1/#chaincode */the definition} is neither as in your files nor as in the record, so somebody else may have changed it"
+        refuse "${1/#chaincode */the definition} differs from your files, and somebody else may have changed it"
     }
   _kubernetes.sh: |
     # Calls Kubernetes, and keeps other writers out.
@@ -1325,9 +1325,11 @@ data:
     def refused_edits($record):
       [ ($record + .digests | keys[] | select(test("^(value of|identity of|version|retired keys) ") | not)) as $subject
         | select(is_changed($record; $subject))
-        | obstacle($record; $subject)
-        | if . == "" then $subject else "\($subject) (\(.))" end ]
-      | (.[:3] | join(", ")) + (if length > 3 then " and \(length - 3) more" else "" end);
+        | {subject: $subject, reason: obstacle($record; $subject)} ]
+      # Neighbors with the same reason name it once.
+      | (.[:3] | [range(length) as $index | .[$index + 1].reason as $next | .[$index]
+        | .subject + (if .reason | IN("", $next) then "" else " (\(.reason))" end)] | join(", "))
+        + (if length > 3 then " and \(length - 3) more" else "" end);
 
     # The collections that the files have dropped from their chaincodes.
     def removed_collections($record):

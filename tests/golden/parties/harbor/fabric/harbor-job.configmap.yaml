@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: harbor
     fabkube/job: harbor
 data:
-  current: harbor-job-e4e96589f2
+  current: harbor-job-3a9a6d6cdf
