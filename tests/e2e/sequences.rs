@@ -142,8 +142,13 @@ fn long_pipe_agrees_with_apply() {
                 piped.files.timeout == "40s" || piped.files.acls.get("peer/Propose").is_some();
             if is_harmful {
                 apply.unwrap_err();
+                let has_new_peers = piped.files.orgs.len() > before.orgs.len();
                 piped.files = before;
                 assert_eq!(piped.pipe(), Ok(()));
+                // kubectl deletes nothing, and only this network would later need consent for that.
+                if has_new_peers {
+                    piped.apply("--allow-destructive").unwrap();
+                }
                 continue;
             }
             // `apply` needs consent after pipes exactly if it needs it after its own runs.
