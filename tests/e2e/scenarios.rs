@@ -3,6 +3,7 @@
 use crate::files::Files;
 use crate::network::{Network, Way, within};
 use serde_json::{Value, json};
+use std::time::Duration;
 
 /// Each continues in the network that the previous one has left.
 type Scenario = fn(&mut Network);
@@ -225,7 +226,19 @@ fn wrong_setting(network: &mut Network) {
     ] {
         let before = network.pods();
         network.files.values[role]["config"] = config;
-        network.deploy().unwrap_err();
+        if role == "peer" && network.files.fabric == "3.1" {
+            // This peer also refuses its probe. It looks like one that starts slowly, so the Job
+            // would wait for ten minutes.
+            network.start_pipe().unwrap();
+            within(300, || match restarted(network, &before) {
+                0 => Err("no peer has restarted".into()),
+                _ => Ok(()),
+            });
+            std::thread::sleep(Duration::from_secs(30));
+            assert_eq!(network.jobs_result(), None);
+        } else {
+            network.deploy().unwrap_err();
+        }
         assert_eq!(restarted(network, &before), 1);
 
         network.files = good.clone();
