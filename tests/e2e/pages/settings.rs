@@ -19,7 +19,7 @@ fn settings(project: &mut Project) {
     let limit = "kubectl -n $NS get pod org1-peer0-0 -o jsonpath={..limits.memory} | grep 4Gi";
     project.sh(limit);
 
-    project.follow(&page.section("Preview a setting"));
+    project.follow(&page.section("Set values on the command line"));
     project.sh("fabkube plan --check");
 
     project.write();
