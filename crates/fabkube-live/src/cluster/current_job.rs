@@ -4,6 +4,7 @@ use super::manifests::collection;
 use super::workloads::read_pod;
 use super::{Cluster, Error, objects};
 use crate::reconcile::observed::{Job, JobState};
+use fabkube_generate::desired::Key;
 use fabkube_model::network::names;
 use kube::api::ListParams;
 
@@ -53,7 +54,19 @@ impl Cluster {
             None if pods.is_empty() => self.creation_event(namespace, &job.metadata).await,
             None => None,
         };
-        Ok(obstacle.map_or(JobState::Running, JobState::Stuck))
+        Ok(match obstacle {
+            Some(reason) => JobState::Stuck(reason),
+            None => JobState::Running(self.last_output(namespace, &pods).await),
+        })
+    }
+
+    /// The newest line in the log of a Job that runs.
+    async fn last_output(&self, namespace: &str, pods: &[objects::Pod]) -> Option<String> {
+        let pod = pods.iter().find(|pod| pod.status.phase == "Running")?;
+        let mut containers = pod.status.containers();
+        let main = containers.find(|one| names::is_main_container(&one.name))?;
+        let key = Key::new(namespace, &pod.metadata.name);
+        self.log(&key, &main.name, Some(1)).await.pop()
     }
 }
 

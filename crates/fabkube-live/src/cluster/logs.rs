@@ -271,7 +271,12 @@ impl Cluster {
         self.log(pod, container, None).await
     }
 
-    async fn log(&self, pod: &Key, container: &str, tail_lines: Option<i64>) -> Vec<String> {
+    pub(super) async fn log(
+        &self,
+        pod: &Key,
+        container: &str,
+        tail_lines: Option<i64>,
+    ) -> Vec<String> {
         let selection = LogParams {
             container: Some(container.to_owned()),
             tail_lines,

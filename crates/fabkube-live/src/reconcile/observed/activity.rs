@@ -35,7 +35,8 @@ pub struct Job {
 /// How far a Job has got.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum JobState {
-    Running,
+    /// With the newest line of its log, which may say what it waits for.
+    Running(Option<String>),
     Complete,
     /// Its pod has not started, for this reason.
     Stuck(String),

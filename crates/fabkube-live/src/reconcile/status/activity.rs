@@ -18,7 +18,7 @@ pub(super) fn awaits_apply(desired: &Desired, observed: &Observed) -> bool {
     digests.any(Digests::is_unfinished)
         && observed.activity.holders.is_empty()
         && desired.operated_namespaces().is_empty()
-        && jobs.all(|job| job.state != JobState::Running)
+        && jobs.all(|job| !matches!(job.state, JobState::Running(_)))
 }
 
 impl<'a> Diagnosis<'a> {
@@ -86,8 +86,9 @@ impl<'a> Diagnosis<'a> {
             |verb: &str| command::kubectl_in(namespace, &format!("{verb} job {}", job.name));
         let finding = match &job.state {
             JobState::Complete => return,
-            JobState::Running => Cause::JobUnfinished
-                .finding("the Job has not finished", advice!("wait, or see {}", logs)),
+            JobState::Running(line) => Cause::JobUnfinished
+                .finding("the Job has not finished", advice!("wait, or see {}", logs))
+                .with_details(line.as_slice()),
             JobState::Stuck(reason) => Cause::JobUnfinished.finding(
                 format!("the Job's pod cannot start: {reason:.400}"),
                 "create what is missing; or correct your files, and apply the manifests again",

@@ -137,7 +137,7 @@ impl Diagnosis<'_> {
             return advice!("wait for the operator ({}), or run {}", logs, deploy);
         }
         let mut jobs = self.observed.activity.jobs.values();
-        if jobs.any(|job| matches!(job.state, JobState::Running | JobState::Stuck(_))) {
+        if jobs.any(|job| matches!(job.state, JobState::Running(_) | JobState::Stuck(_))) {
             return advice!("wait for the Job, or run {}", deploy);
         }
         advice!("run {}", deploy)

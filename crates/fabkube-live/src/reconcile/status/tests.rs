@@ -415,8 +415,9 @@ fn waiting_lasts_until_the_job_has_ended() {
         case.observed.activity.jobs.insert("fabric".into(), job);
         case
     };
-    let running = with_job(JobState::Running).expect("Unhealthy; JobUnfinished job");
-    assert!(running.awaited().is_some());
+    let running =
+        with_job(JobState::Running(Some("no npm".into()))).expect("Unhealthy; JobUnfinished job");
+    assert_eq!(running.awaited().unwrap().details, ["no npm"]);
     let stuck =
         with_job(JobState::Stuck("no Secret".into())).expect("Unhealthy; JobUnfinished job");
     assert!(stuck.awaited().unwrap().message.ends_with("no Secret"));
