@@ -31,7 +31,7 @@ impl Args {
 
 fn report_folder(project: &Project, name: &Path) {
     report::line(format!(
-        "moved the replaced files to `{}`, which git ignores",
+        "kept the earlier files in `{}`, which git ignores",
         project.crypto_store().join(name).display()
     ));
 }
