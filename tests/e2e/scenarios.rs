@@ -166,8 +166,13 @@ fn chaincode(network: &mut Network) {
     network.red();
     network.files.add_collection();
 
+    // An earlier version is an ordinary edit, unless Fabric would call `Init`.
     network.files.chaincode["version"] = "1.0".into();
-    follow_advice(network);
+    if network.files.chaincode["initRequired"] == true {
+        follow_advice(network);
+    } else {
+        network.green();
+    }
     assert_eq!(network.definition()["version"], "1.0");
     network.transact("downgraded");
 }
