@@ -71,16 +71,7 @@ impl Cluster {
     /// Applies a StatefulSet without pods, and the objects that its pods mount. Does nothing if the
     /// manifests lack it.
     pub async fn apply_stopped(&self, manifests: &Manifests, set: &Key) -> Result<(), Error> {
-        let mut own = manifests.all.clone();
-        own.retain(|object, manifest| {
-            object.key.namespace == set.namespace
-                && label(manifest, "app") == set.name
-                && ["ConfigMap", "Secret", "StatefulSet"].contains(&&*object.kind)
-        });
-        for (_, manifest) in own.iter_mut().filter(|(object, _)| object.is_workload()) {
-            manifest["spec"]["replicas"] = 0.into();
-        }
-        let own = Manifests::from(own);
+        let own = stopped(manifests, set);
         for object in own.keys() {
             self.apply(&own, &object).await?;
         }
@@ -298,9 +289,54 @@ fn adopted(live: &Value) -> Option<Vec<Value>> {
     Some(others)
 }
 
+/// A StatefulSet without pods, and the objects that its pods mount.
+fn stopped(manifests: &Manifests, set: &Key) -> Manifests {
+    let key = ObjectKey {
+        kind: "StatefulSet".to_owned(),
+        key: set.clone(),
+    };
+    let Some(mut workload) = manifests.all.get(&key).cloned() else {
+        return Manifests::default();
+    };
+    workload["spec"]["replicas"] = 0.into();
+    // The nodes of an org share their ConfigMaps, which therefore lack the label of a node.
+    let volumes = workload["spec"]["template"]["spec"]["volumes"].as_array();
+    let config_maps: Vec<_> = (volumes.into_iter().flatten())
+        .filter_map(|volume| volume["configMap"]["name"].as_str())
+        .collect();
+
+    let mut own = manifests.all.clone();
+    own.retain(|object, manifest| {
+        object.key.namespace == set.namespace
+            && match &*object.kind {
+                "ConfigMap" => config_maps.contains(&&*object.key.name),
+                "Secret" => label(manifest, "app") == set.name,
+                _ => false,
+            }
+    });
+    own.insert(key, workload);
+    own.into()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_stopped_node_gets_the_config_maps_that_it_shares() {
+        let object = |kind: &str, name| ObjectKey {
+            kind: kind.to_owned(),
+            key: Key::new("fabric", name),
+        };
+        let (set, shared) = (object("StatefulSet", "peer0"), object("ConfigMap", "peers"));
+        let pod = json!({"spec": {"volumes": [{"configMap": {"name": "peers"}}]}});
+        let all = std::collections::BTreeMap::from([
+            (set.clone(), json!({"spec": {"template": pod}})),
+            (shared.clone(), json!({})),
+            (object("ConfigMap", "other"), json!({})),
+        ]);
+        assert_eq!(stopped(&all.into(), &set.key).keys(), [shared, set]);
+    }
 
     #[test]
     fn adoption_takes_only_fields_owned_by_kubectl() {
