@@ -93,7 +93,8 @@ fn follow_the_move(project: &mut Project) {
 #[track_caller]
 fn put(project: &mut Project, channel: &str, key: &str) {
     let invoke = format!("fabkube chaincode invoke --channel {channel} store put {key} Ada");
-    within(120, || project.try_sh(&invoke));
+    // After a restart, each peer first builds the chaincode again.
+    within(300, || project.try_sh(&invoke));
     project.expect(&get(channel, key), "Ada\n");
 }
 
