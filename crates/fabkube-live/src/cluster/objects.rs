@@ -164,28 +164,6 @@ impl Pod {
             && self.status.condition("ContainersReady", "True").is_some()
     }
 
-    /// The kinds and names of the Secrets and ConfigMaps that it must mount.
-    pub(super) fn mounts(&self) -> BTreeSet<(&'static str, String)> {
-        let volumes = &self.spec.volumes;
-        let projected = volumes
-            .iter()
-            .flat_map(|volume| volume.projected.sources.iter().flatten());
-        let mut mounts = BTreeSet::new();
-        for volume in volumes.iter().chain(projected) {
-            for (kind, source) in [
-                ("Secret", &volume.secret),
-                ("ConfigMap", &volume.config_map),
-            ] {
-                if let Some(source) = source
-                    && !source.optional
-                {
-                    mounts.insert((kind, source.name.clone()));
-                }
-            }
-        }
-        mounts
-    }
-
     /// The names of the claims that it mounts.
     pub(super) fn claims(&self) -> impl Iterator<Item = &str> {
         self.spec
@@ -234,6 +212,27 @@ pub(super) struct Volume {
     secret: Option<ObjectSource>,
     config_map: Option<ObjectSource>,
     projected: Projection,
+}
+
+/// The kinds and names of the Secrets and ConfigMaps that these volumes require.
+pub(super) fn mounts(volumes: &[Volume]) -> BTreeSet<(&'static str, String)> {
+    let projected = volumes
+        .iter()
+        .flat_map(|volume| volume.projected.sources.iter().flatten());
+    let mut mounts = BTreeSet::new();
+    for volume in volumes.iter().chain(projected) {
+        for (kind, source) in [
+            ("Secret", &volume.secret),
+            ("ConfigMap", &volume.config_map),
+        ] {
+            if let Some(source) = source
+                && !source.optional
+            {
+                mounts.insert((kind, source.name.clone()));
+            }
+        }
+    }
+    mounts
 }
 
 #[derive(Default, Deserialize)]

@@ -262,7 +262,7 @@ fn read_workload(found: &objects::Workload, pods: Vec<Pod>) -> Workload {
         && (status.replicas != spec.replicas || status.updated_replicas != spec.replicas);
     Workload {
         settings: found.settings(),
-        mounts: spec.template.mounts(),
+        mounts: objects::mounts(&spec.template.spec.volumes),
         package: package.map(|variable| variable.value.clone()),
         is_changing: status.observed_generation < metadata.generation || is_replacing,
         network: network
@@ -394,7 +394,7 @@ mod tests {
         ]}});
         let pod: objects::Pod = serde_json::from_value(pod).unwrap();
         let expected = [("Secret", "a".to_owned()), ("ConfigMap", "c".to_owned())];
-        assert_eq!(pod.mounts(), BTreeSet::from(expected));
+        assert_eq!(objects::mounts(&pod.spec.volumes), BTreeSet::from(expected));
     }
 
     fn state(sidecar: &Value) -> PodState {

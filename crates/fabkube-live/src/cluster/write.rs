@@ -8,9 +8,10 @@ use fabkube_generate::desired::{Key, ObjectKey};
 use fabkube_model::network::names;
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams, Preconditions};
 use kube::core::Request;
+use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// Whether a request has an effect.
@@ -68,10 +69,10 @@ impl Cluster {
         }
     }
 
-    /// Applies a StatefulSet without pods, and the objects that its pods mount. Does nothing if the
-    /// manifests lack it.
-    pub async fn apply_stopped(&self, manifests: &Manifests, set: &Key) -> Result<(), Error> {
-        let own = stopped(manifests, set);
+    /// Applies StatefulSets without pods, with their own Secrets and all that their pods mount.
+    /// Skips those that the manifests lack.
+    pub async fn apply_stopped(&self, manifests: &Manifests, sets: &[&Key]) -> Result<(), Error> {
+        let own = stopped(manifests, sets);
         for object in own.keys() {
             self.apply(&own, &object).await?;
         }
@@ -289,32 +290,31 @@ fn adopted(live: &Value) -> Option<Vec<Value>> {
     Some(others)
 }
 
-/// A StatefulSet without pods, and the objects that its pods mount.
-fn stopped(manifests: &Manifests, set: &Key) -> Manifests {
-    let key = ObjectKey {
-        kind: "StatefulSet".to_owned(),
-        key: set.clone(),
-    };
-    let Some(mut workload) = manifests.all.get(&key).cloned() else {
-        return Manifests::default();
-    };
-    workload["spec"]["replicas"] = 0.into();
-    // The nodes of an org share their ConfigMaps, which therefore lack the label of a node.
-    let volumes = workload["spec"]["template"]["spec"]["volumes"].as_array();
-    let config_maps: Vec<_> = (volumes.into_iter().flatten())
-        .filter_map(|volume| volume["configMap"]["name"].as_str())
-        .collect();
-
-    let mut own = manifests.all.clone();
-    own.retain(|object, manifest| {
-        object.key.namespace == set.namespace
-            && match &*object.kind {
-                "ConfigMap" => config_maps.contains(&&*object.key.name),
-                "Secret" => label(manifest, "app") == set.name,
-                _ => false,
-            }
-    });
-    own.insert(key, workload);
+/// StatefulSets without pods, with their own Secrets and all that their pods mount.
+fn stopped(manifests: &Manifests, sets: &[&Key]) -> Manifests {
+    let mut mounts = BTreeSet::new();
+    let mut own = BTreeMap::new();
+    for (object, manifest) in &manifests.all {
+        if object.kind != "StatefulSet" || !sets.contains(&&object.key) {
+            continue;
+        }
+        let volumes = Vec::deserialize(&manifest["spec"]["template"]["spec"]["volumes"]);
+        for (kind, name) in objects::mounts(&volumes.unwrap_or_default()) {
+            mounts.insert((kind, Key::new(&object.key.namespace, &name)));
+        }
+        let mut set = manifest.clone();
+        set["spec"]["replicas"] = 0.into();
+        own.insert(object.clone(), set);
+    }
+    for (object, manifest) in &manifests.all {
+        // Pods read some Secrets through variables, such as CouchDB's password.
+        let owner = Key::new(&object.key.namespace, label(manifest, "app"));
+        if object.kind == "Secret" && sets.contains(&&owner)
+            || mounts.contains(&(&object.kind, object.key.clone()))
+        {
+            own.insert(object.clone(), manifest.clone());
+        }
+    }
     own.into()
 }
 
@@ -323,19 +323,31 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_stopped_node_gets_the_config_maps_that_it_shares() {
+    fn a_stopped_node_gets_its_secrets_and_what_it_mounts() {
         let object = |kind: &str, name| ObjectKey {
             kind: kind.to_owned(),
             key: Key::new("fabric", name),
         };
-        let (set, shared) = (object("StatefulSet", "peer0"), object("ConfigMap", "peers"));
-        let pod = json!({"spec": {"volumes": [{"configMap": {"name": "peers"}}]}});
-        let all = std::collections::BTreeMap::from([
-            (set.clone(), json!({"spec": {"template": pod}})),
-            (shared.clone(), json!({})),
-            (object("ConfigMap", "other"), json!({})),
+        let volumes = json!([
+            {"configMap": {"name": "peers"}},
+            {"projected": {"sources": [{"configMap": {"name": "hosts"}}]}},
         ]);
-        assert_eq!(stopped(&all.into(), &set.key).keys(), [shared, set]);
+        let set = json!({"spec": {"template": {"spec": {"volumes": volumes}}}});
+        let of = |node| json!({"metadata": {"labels": {"app": node}}});
+        let mut all = BTreeMap::from([
+            (object("ConfigMap", "hosts"), json!({})),
+            (object("ConfigMap", "peers"), json!({})),
+            (object("Secret", "peer0-couchdb"), of("peer0")),
+            (object("StatefulSet", "peer0"), set.clone()),
+        ]);
+        let expected: Vec<_> = all.keys().cloned().collect();
+        all.extend([
+            (object("ConfigMap", "orderers"), json!({})),
+            (object("Secret", "peer1-couchdb"), of("peer1")),
+            (object("StatefulSet", "peer1"), set),
+        ]);
+        let peer = Key::new("fabric", "peer0");
+        assert_eq!(stopped(&all.into(), &[&peer]).keys(), expected);
     }
 
     #[test]

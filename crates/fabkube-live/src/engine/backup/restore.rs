@@ -134,11 +134,8 @@ impl<'a> Run<'a> {
             self.check_untouched(set).await?;
         }
 
-        for set in &workloads {
-            cluster
-                .apply_stopped(restoration.manifests, &set.key)
-                .await?;
-        }
+        let keys: Vec<_> = workloads.iter().map(|set| &set.key).collect();
+        cluster.apply_stopped(restoration.manifests, &keys).await?;
         // Their revisions have changed.
         self.stopped.take();
         self.stop(&workloads).await?;
