@@ -121,9 +121,7 @@ pub(super) fn in_color(problem: &Problem, reporter: &Reporter) -> Text {
     let style = color.on_default().bold();
     text.paint(style, &head);
     text.push(": ").push(one_line(&problem.message));
-    // A Job or an operator does not know the user's files.
-    let places = problem.places.iter();
-    for (index, place) in places.filter(|place| !place.name().is_empty()).enumerate() {
+    for (index, place) in problem.places.iter().enumerate() {
         if index == 0
             && let Some(line) = &problem.excerpt
         {

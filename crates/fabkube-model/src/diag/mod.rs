@@ -80,9 +80,10 @@ impl Problem {
         Self::new(Code::FileNotFound, message)
     }
 
-    /// Adds a place. The first one is where the problem is.
+    /// Adds a place. The first one is where the problem is. Ignores an empty place, which is all
+    /// that a Job or an operator knows of the user's files.
     pub fn at(mut self, place: &Place) -> Self {
-        if !self.places.contains(place) {
+        if !place.name().is_empty() && !self.places.contains(place) {
             self.places.push(place.clone());
         }
         self
@@ -339,4 +340,15 @@ impl Progress for Silent {
     fn step(&self) {}
     fn end(&self) {}
     fn note(&self, _text: &str) {}
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_problem_shows_no_empty_place() {
+        let problem = Problem::new(Code::FileNotFound, "it is gone").at(&Place::default());
+        assert_eq!(problem.to_string(), "error[FK0102]: it is gone");
+    }
 }
