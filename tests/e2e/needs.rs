@@ -44,7 +44,11 @@ pub fn machines(count: usize) -> Vec<String> {
 
 thread_local! {
     /// Each test has its own thread, so its lock on this file ends with it.
-    static LOCK: File = File::create(std::env::temp_dir().join("fabkube-cluster.lock")).unwrap();
+    static LOCK: File = File::options()
+        .append(true)
+        .create(true)
+        .open(std::env::temp_dir().join("fabkube-cluster.lock"))
+        .unwrap();
 }
 
 /// The cluster, beside other tests.
