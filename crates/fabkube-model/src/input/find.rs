@@ -201,11 +201,19 @@ pub fn crypto_config(project: &Project, problems: &mut Problems) -> Result<Vec<P
         return Ok(files);
     };
     // With only some of another project's files, commands would act on another network.
-    let dir = fs::parent(first);
     let has_own = project.network_file().exists() || project.lock_file().exists();
-    let other = Project::in_dir(dir);
-    if !has_own && (other.lock_file().exists() || other.network_file().exists()) {
-        let message = format!("the project is in the folder `{}`", dir.display());
+    let mut others: Vec<&Path> = found.iter().map(|file| fs::parent(file)).collect();
+    others.dedup();
+    others.retain(|dir| {
+        let other = Project::in_dir(dir);
+        other.lock_file().exists() || other.network_file().exists()
+    });
+    if !has_own && let Some(dir) = others.first() {
+        let folders: Vec<String> = others
+            .iter()
+            .map(|dir| format!("`{}`", dir.display()))
+            .collect();
+        let message = format!("the project is in the folder {}", folders.join(" or "));
         let help = format!("run the command there, or use `-C {}`", dir.display());
         problems.push(Problem::new(Code::FileNotFound, message).help(help));
         return Err(Stop::Reported);

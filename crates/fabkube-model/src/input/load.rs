@@ -37,6 +37,8 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
     let version = project.fabric_version.as_deref().or(values
         .as_ref()
         .map(|v| v.settings.fabric.version.value.as_str()));
+    // This comes first, because it stops if the project is in another folder.
+    let crypto_config_files = find::crypto_config(project, problems)?;
     let configtx_tree = load_configtx_tree(project, problems)?;
     let dialect = dialect(
         version.unwrap_or_default(),
@@ -44,7 +46,6 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
     );
 
     find::check_crypto_dir(project, problems);
-    let crypto_config_files = find::crypto_config(project, problems)?;
     unread::warn(project, &crypto_config_files, problems);
     let first_file = crypto_config_files.first();
     let crypto_config_place = first_file.map_or_else(Place::default, |file| Place::file(file));
