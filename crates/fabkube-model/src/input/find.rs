@@ -1,6 +1,7 @@
 //! Finds the project from its subfolders, and Fabric's files in subfolders of the project, as in
 //! Fabric's test-network.
 
+use crate::command::quoted;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{self, Dir, NamedPath};
 use crate::project::{ENVIRONMENTS, Project};
@@ -41,7 +42,10 @@ pub fn configtx(project: &Project, problems: &mut Problems) -> Option<PathBuf> {
                 "found several configtx.yaml files ({names}), so none is used and the network has \
                  no channels"
             );
-            let help = format!("choose one, for example `--configtx {}`", first.display());
+            let help = format!(
+                "choose one, for example `--configtx {}`",
+                quoted(first.display())
+            );
             problems.push(Problem::new(Code::UnreadFile, message).help(help));
             None
         }
@@ -84,7 +88,7 @@ pub fn check_crypto_dir(project: &Project, problems: &mut Problems) {
         );
         let help = format!(
             "to use them, add `--crypto-dir {}`; to generate new keys, create the folder `{}`",
-            tree.display(),
+            quoted(tree.display()),
             project.crypto_store().display()
         );
         problems.report_at(Code::UnsafePath, &Place::file(&tree), message, help);
@@ -201,20 +205,20 @@ pub fn crypto_config(project: &Project, problems: &mut Problems) -> Result<Vec<P
         return Ok(files);
     };
     // With only some of another project's files, commands would act on another network.
+    let dir = fs::parent(first);
     let has_own = project.network_file().exists() || project.lock_file().exists();
-    let mut others: Vec<&Path> = found.iter().map(|file| fs::parent(file)).collect();
-    others.dedup();
-    others.retain(|dir| {
-        let other = Project::in_dir(dir);
-        other.lock_file().exists() || other.network_file().exists()
-    });
-    if !has_own && let Some(dir) = others.first() {
-        let folders: Vec<String> = others
+    let other = Project::in_dir(dir);
+    if !has_own && (other.lock_file().exists() || other.network_file().exists()) {
+        let mut folders: Vec<String> = found
             .iter()
-            .map(|dir| format!("`{}`", dir.display()))
+            .map(|file| format!("`{}`", fs::parent(file).display()))
             .collect();
+        folders.dedup();
         let message = format!("the project is in the folder {}", folders.join(" or "));
-        let help = format!("run the command there, or use `-C {}`", dir.display());
+        let help = format!(
+            "run the command there, or use `-C {}`",
+            quoted(dir.display())
+        );
         problems.push(Problem::new(Code::FileNotFound, message).help(help));
         return Err(Stop::Reported);
     }
@@ -222,7 +226,7 @@ pub fn crypto_config(project: &Project, problems: &mut Problems) -> Result<Vec<P
     if found.iter().any(|file| file.parent() != first.parent()) {
         let options: Vec<String> = found
             .iter()
-            .map(|file| format!("--crypto-config {}", file.display()))
+            .map(|file| format!("--crypto-config {}", quoted(file.display())))
             .collect();
         let message = format!("no crypto-config.yaml in the project folder, but found {names}");
         problems.push(
