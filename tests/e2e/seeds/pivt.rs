@@ -50,14 +50,12 @@ fn long_pivts_own_samples() {
     let samples = needs::path("FABKUBE_PIVT").join("fabric-kube/samples");
     for sample in ["simple", "scaled-raft-tls"] {
         let mut project = prepare(sample, &samples, sample);
-        // The other chaincode needs packages for Node.js 8.
-        project.edit("network.yaml", |file| {
-            let chaincodes = file["network"]["chaincodes"].as_array_mut().unwrap();
-            chaincodes.retain(|chaincode| chaincode["language"] == "golang");
-        });
         follow_the_move(&mut project);
-        let answer = project.sh("fabkube chaincode invoke even-simpler ping");
-        assert!(answer.contains("pong"), "{answer}");
+        // They are written in Go and for Node.js.
+        for chaincode in ["even-simpler", "very-simple"] {
+            let answer = project.sh(&format!("fabkube chaincode invoke {chaincode} ping"));
+            assert!(answer.contains("pong"), "{answer}");
+        }
         project.reader.clean_up();
     }
 }
