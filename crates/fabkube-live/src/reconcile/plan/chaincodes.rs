@@ -108,9 +108,9 @@ impl<'a> Planner<'a> {
             Lifecycle::Definition => self.define(rollout, out),
         };
         if is_in_effect && !view.desired.others.is_empty() {
-            let withdrawals = self.withdraw(rollout, out);
+            remember_approvals(rollout, out);
             if steps.is_empty() {
-                steps = withdrawals;
+                steps = self.withdraw(rollout);
             }
         }
         if is_rollback && let Some(committed) = committed {
@@ -224,7 +224,7 @@ impl<'a> Planner<'a> {
     /// Replaces approvals of a next definition that the files have had, and no longer have. Other
     /// companies could still commit it, after its server is gone. Fabric cannot delete an approval.
     /// One that the record does not know is somebody else's change, and stays.
-    fn withdraw(&self, rollout: &Rollout<'_, 'a>, out: &mut Draft<'a>) -> Vec<Step> {
+    fn withdraw(&self, rollout: &Rollout<'_, 'a>) -> Vec<Step> {
         let Rollout {
             view,
             chaincode,
@@ -240,11 +240,6 @@ impl<'a> Planner<'a> {
             let digest = definition_digest(next);
             digest != wanted && known.contains(&digest)
         };
-
-        // An approval can be out of sight, so the record remembers it until the next change.
-        if known.first() == Some(&wanted) {
-            out.record.keep(view.recorded, key);
-        }
 
         let mut steps = Vec::new();
         for (org, approved) in &found.approved {
@@ -464,6 +459,17 @@ impl<'a> Planner<'a> {
             };
             out.plan.add(step);
         }
+    }
+}
+
+/// Keeps the earlier definitions in the record until the next change, because an approval of one
+/// can be out of sight.
+fn remember_approvals<'a>(rollout: &Rollout<'_, 'a>, out: &mut Draft<'a>) {
+    let recorded = rollout.view.recorded;
+    let key = record_key(rollout.chaincode);
+    let latest = recorded.and_then(|record| record.values.get(&key)?.first());
+    if latest == Some(&definition_digest(&rollout.chaincode.definition)) {
+        out.record.keep(recorded, key);
     }
 }
 
