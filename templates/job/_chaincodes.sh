@@ -1,8 +1,9 @@
 # Installs chaincodes, and approves and commits their definitions. Fabric 1.4 instantiates them.
 
 install_packages() {
-  local address id file
+  local address id file chaincode=''
   get 'org | .peers[] + " " + (.packages[] | "\(.id) \(.file)")' | while read -r address id file; do
+    chaincode=${id%%:*}
     await "the peer at $address did not install $id" install_package "$address" "$id" "$files/$file"
   done
 }

@@ -2,13 +2,17 @@
 
 # Runs Fabric's `peer`, and prints only its error on stderr. Usage: peer_at ADDRESS ARGUMENT...
 peer_at() {
-  local variables log=${peer_log:-$work/log.$BASHPID} program=(peer)
+  local variables output log=${peer_log:-$work/log.$BASHPID} program=(peer)
   # It would wait for a block without any limit.
   [[ $3 != fetch ]] || program=(timeout 60 peer)
   mapfile -t variables < <(get 'org.environment[]')
   env "${variables[@]}" ${1:+CORE_PEER_ADDRESS="$1"} ${peer_root:+CORE_PEER_TLS_ROOTCERT_FILE="$peer_root"} \
     "${program[@]}" "${@:2}" 2>"$log" </dev/null && return
+  # The error of a build quotes Docker's output, with its binary headers.
+  sed --in-place 's/[\x01\x02]\x00\{3\}.\{0,4\}//g; s/\x00//g' "$log"
   grep '^Error' "$log" >&2 || tail -n 1 "$log" >&2
+  output=$(sed -n '/returned from build: /,$ { s/.*returned from build: [0-9]* "//; /^"\?$/!p }' "$log" | tail -n 5)
+  [[ -z $output ]] || echo "$chaincode does not build: ${output//$'\n'/ }" >&2
   return 1
 }
 

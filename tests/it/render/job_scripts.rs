@@ -405,6 +405,23 @@ fn an_error_that_waiting_cannot_cure_ends_the_job_early_with_jq() {
 
 #[test]
 #[ignore = "needs jq"]
+fn a_failed_build_names_its_chaincode_and_its_reason_with_jq() {
+    let job = Job::new();
+    // Fabric 2.5 passes on the headers of Docker's stream.
+    let peer = r#"#!/bin/bash
+        printf 'Error: docker build failed: Error returned from build: 1 "' >&2
+        printf '\2\0\0\0\0\0\0Q%s\n' '# store' 'main.go:9: syntax error' >&2
+        echo '"' >&2
+        exit 1"#;
+    write_program(&job.0.join("bin/peer"), peer);
+    job.stops(
+        "org=org1 chaincode=store; await failed own_peer lifecycle chaincode install",
+        "store does not build: # store main.go:9: syntax error. ",
+    );
+}
+
+#[test]
+#[ignore = "needs jq"]
 fn a_peer_that_joins_by_a_snapshot_is_left_to_apply_with_jq() {
     let job = Job::new();
     job.0

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: compass
     fabkube/job: compass
 data:
-  current: compass-job-fcc74733a2
+  current: compass-job-ee40b9e9b6

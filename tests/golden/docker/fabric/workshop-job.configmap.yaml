@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: workshop
     fabkube/job: workshop
 data:
-  current: workshop-job-1d18b1f474
+  current: workshop-job-ab96a67bd2

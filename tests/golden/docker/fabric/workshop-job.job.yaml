@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: workshop-job-1d18b1f474
+  name: workshop-job-ab96a67bd2
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "7908f16c35a73795994aebf589bcf6d2ef6ef388a5ea2b2b52496f8173d84a33"
+            - "60fa9e129612aef70c4741be3df78ee8be41cc31a3cbd900ccbb0aa20429c639"
           env:
             - name: NAMESPACE
               value: fabric

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: jobs
     fabkube/job: jobs
 data:
-  current: jobs-job-878ff727c0
+  current: jobs-job-db7c25deb3

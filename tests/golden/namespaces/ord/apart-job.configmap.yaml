@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: apart
     fabkube/job: apart
 data:
-  current: apart-job-dec7a9d24c
+  current: apart-job-722a203578

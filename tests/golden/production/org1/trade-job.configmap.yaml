@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: trade
     fabkube/job: trade
 data:
-  current: trade-job-5e262705c3
+  current: trade-job-b566070f2d

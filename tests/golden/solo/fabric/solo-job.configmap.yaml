@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: solo
     fabkube/job: solo
 data:
-  current: solo-job-e2b5b18806
+  current: solo-job-fc8fd87fb1

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: quay
     fabkube/job: quay
 data:
-  current: quay-job-5d81eb2970
+  current: quay-job-91c16db27f

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: harbor
     fabkube/job: harbor
 data:
-  current: harbor-job-3a9a6d6cdf
+  current: harbor-job-7fef1e2c1e
