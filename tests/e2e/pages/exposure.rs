@@ -56,6 +56,8 @@ fn production(project: &mut Project) {
     project.consenting(|project| project.follow(&page.section("One namespace per organization")));
     project.wait();
     project.sh("kubectl -n org1 get pod org1-peer0-0");
+    // The old pod would count as a peer while it stops.
+    project.sh("kubectl -n $NS wait pod/org1-peer0-0 --for delete --timeout 2m");
     // As the page says, the only peer loses its private data.
     for key in std::mem::take(&mut project.keys) {
         project.expect(&format!("store get {key}"), "Ada\n");
