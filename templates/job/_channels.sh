@@ -18,12 +18,12 @@ check_orderers() {
 }
 
 # Writes a line `address height` for each orderer of an org that answers, and fails if one does not.
-# The height is 0 without the channel.
+# The height is 0 without the channel. It must be a number, because bash executes text in arithmetic.
 ask_orderers() {
   local address status=0
   for address in $(get 'own_nodes.admin // empty'); do
     ask_orderer "$address" "/$channel" |
-      jq -r --arg address "$address" '"\($address) \(if . then [.height, 1] | max else 0 end)"' || status=1
+      jq -r --arg address "$address" '"\($address) \(if . then [(.height | numbers), 1] | max else 0 end)"' || status=1
   done >"$work/$channel@$org.heights"
   return "$status"
 }

@@ -19,7 +19,12 @@ channel='' org='' chaincode='' waited=0
 # Functions return values on stdout and reasons on stderr, so the log has its own descriptor.
 exec 3>&1
 say() {
-  printf '%(%T)T %s\n' -1 "$*" >&3
+  printf '%(%T)T %s\n' -1 "$(printable "$*")" >&3
+}
+
+# Reasons quote chaincodes and the nodes of other companies, which must not control a terminal.
+printable() {
+  printf '%s' "$1" | tr '\t\n' ' ' | tr --complement '[:print:]' '?'
 }
 
 # Ends one attempt of `await`, which then tries again. Steps also use it after they have sent a
@@ -31,7 +36,7 @@ fail() {
 
 # Fails the Job, from any of its processes.
 stop() {
-  echo "${channel:+$channel: }${chaincode:+$chaincode: }${1//$'\n'/ }" >>"$work/failed"
+  echo "${channel:+$channel: }${chaincode:+$chaincode: }$(printable "$1")" >>"$work/failed"
   exit 3
 }
 

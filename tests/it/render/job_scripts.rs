@@ -422,6 +422,32 @@ fn a_failed_build_names_its_chaincode_and_its_reason_with_jq() {
 
 #[test]
 #[ignore = "needs jq"]
+fn answers_cannot_control_a_terminal_with_jq() {
+    let job = Job::new();
+    // The last two characters are the 8-bit form of an escape, and a change of the text's direction.
+    job.0.write("answer", "a\tb\x1b[2J\r\u{9b}\u{202e}");
+    let shown = "a b?[2J??????";
+    assert_contains!(job.prints(r#"say "$(<answer)""#), shown);
+    job.stops(
+        r#"TERMINATION_LOG=message; await failed fail "$(<answer)""#,
+        shown,
+    );
+    assert_contains!(job.0.read("message"), shown);
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn an_orderers_answer_is_not_executed_with_jq() {
+    let job = Job::new();
+    job.set_answer("channel", &json!({"height": "work[$(touch executed)0]"}));
+    let heights =
+        job.prints("http() { cat answers/channel.json; }; join_orderers; cat $work/*.heights");
+    assert!(!job.0.join("executed").exists());
+    assert!(heights.ends_with(" 1"), "{heights}");
+}
+
+#[test]
+#[ignore = "needs jq"]
 fn a_peer_that_joins_by_a_snapshot_is_left_to_apply_with_jq() {
     let job = Job::new();
     job.0

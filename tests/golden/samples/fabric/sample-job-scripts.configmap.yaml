@@ -270,12 +270,12 @@ data:
     }
 
     # Writes a line `address height` for each orderer of an org that answers, and fails if one does not.
-    # The height is 0 without the channel.
+    # The height is 0 without the channel. It must be a number, because bash executes text in arithmetic.
     ask_orderers() {
       local address status=0
       for address in $(get 'own_nodes.admin // empty'); do
         ask_orderer "$address" "/$channel" |
-          jq -r --arg address "$address" '"\($address) \(if . then [.height, 1] | max else 0 end)"' || status=1
+          jq -r --arg address "$address" '"\($address) \(if . then [(.height | numbers), 1] | max else 0 end)"' || status=1
       done >"$work/$channel@$org.heights"
       return "$status"
     }
@@ -509,7 +509,12 @@ data:
     # Functions return values on stdout and reasons on stderr, so the log has its own descriptor.
     exec 3>&1
     say() {
-      printf '%(%T)T %s\n' -1 "$*" >&3
+      printf '%(%T)T %s\n' -1 "$(printable "$*")" >&3
+    }
+
+    # Reasons quote chaincodes and the nodes of other companies, which must not control a terminal.
+    printable() {
+      printf '%s' "$1" | tr '\t\n' ' ' | tr --complement '[:print:]' '?'
     }
 
     # Ends one attempt of `await`, which then tries again. Steps also use it after they have sent a
@@ -521,7 +526,7 @@ data:
 
     # Fails the Job, from any of its processes.
     stop() {
-      echo "${channel:+$channel: }${chaincode:+$chaincode: }${1//$'\n'/ }" >>"$work/failed"
+      echo "${channel:+$channel: }${chaincode:+$chaincode: }$(printable "$1")" >>"$work/failed"
       exit 3
     }
 

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: sample
     fabkube/job: sample
 data:
-  current: sample-job-9663d8e0e4
+  current: sample-job-6d3a7d5d1f

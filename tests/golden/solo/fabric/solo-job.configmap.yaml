@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: solo
     fabkube/job: solo
 data:
-  current: solo-job-fc8fd87fb1
+  current: solo-job-72b30adfc7

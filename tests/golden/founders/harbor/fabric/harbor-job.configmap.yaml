@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: harbor
     fabkube/job: harbor
 data:
-  current: harbor-job-bc4c3aea42
+  current: harbor-job-d5d8f8d0fb

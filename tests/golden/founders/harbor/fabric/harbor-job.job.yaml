@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-bc4c3aea42
+  name: harbor-job-d5d8f8d0fb
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "60fa9e129612aef70c4741be3df78ee8be41cc31a3cbd900ccbb0aa20429c639"
+            - "aa92a706adfcd920735725ce6811e397efacbf6e5cad531d668d3be6aa09496b"
           env:
             - name: NAMESPACE
               value: fabric
