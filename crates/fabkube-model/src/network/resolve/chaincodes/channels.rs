@@ -32,7 +32,7 @@ impl ChaincodeReader<'_> {
             return None;
         }
         let Some(channel) = self.channel_of(name) else {
-            if !self.broken_channels().any(|broken| broken == name.value) {
+            if !self.is_declared(name) {
                 self.report_unknown_channel(entry);
             }
             return None;
@@ -71,14 +71,12 @@ impl ChaincodeReader<'_> {
         })
     }
 
-    /// The channels that are missing because of an error in their profile, which has been reported.
-    pub(super) fn broken_channels(&self) -> impl Iterator<Item = &str> {
-        let wanted = self.cx.wanted.list.iter();
-        let followed = self.cx.wanted.followed.iter();
-        wanted
-            .map(|channel| channel.name.as_str())
-            .chain(followed.map(|entry| entry.name.as_str()))
-            .filter(|name| self.channels.iter().all(|channel| channel.name != *name))
+    /// Whether the files have this channel, even if it is missing because of a reported error.
+    fn is_declared(&self, name: &str) -> bool {
+        let network = self.cx.inputs.network.iter();
+        let mut listed = network.flat_map(|network| &network.content.network.channels);
+        let mut wanted = self.cx.wanted.list.iter();
+        listed.any(|entry| entry.name.value == name) || wanted.any(|channel| channel.name == name)
     }
 
     fn report_unknown_channel(&self, entry: &Spanned<ChaincodeChannelEntry>) {

@@ -143,7 +143,8 @@ impl ChaincodeReader<'_> {
             .filter_map(|channel| self.channel(channel, listed.as_deref()))
             .collect();
         let installing = listed.unwrap_or_else(|| self.orgs_of(&channels));
-        if installing.is_empty() && self.broken_channels().next().is_none() {
+        // An earlier error may have removed its channels or their members.
+        if installing.is_empty() && self.cx.errors_since(0).is_empty() {
             let message = format!("no org installs the chaincode `{name}`");
             let help = "add a channel or an org with peers to the chaincode: `channels: \
                         [mychannel]` or `orgs: [Org1]`";
