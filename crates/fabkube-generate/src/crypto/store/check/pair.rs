@@ -109,9 +109,10 @@ impl Check<'_> {
             Problem::new(Code::MissingPrivateKey, message)
                 .at(&place)
                 .help(advice!(
-                    "run {}, or restore the key from the node's Secret (`fabkube explain keys`); \
-                     if the key file exists, check that you have permission to read it; if you \
-                     only need manifests without keys, use `render --secrets omit`\n\
+                    "if the key is sealed, run {}; otherwise, restore it from the node's Secret \
+                     (`fabkube explain keys`); if the key file exists, check that you have \
+                     permission to read it; if you only need manifests without keys, use \
+                     `render --secrets redact`\n\
                      if the keys are lost and the network has never run, start again: {}",
                     command::fabkube("crypto unseal -i KEY"),
                     command::fabkube("render --new-network")
