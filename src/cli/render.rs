@@ -144,7 +144,7 @@ impl Args {
         ));
         let mut next = rendered.next.clone();
         if written.has_changed {
-            let dir = command::quoted(dir.display());
+            let dir = command::quoted_path(dir.display());
             next.push(match self.secrets {
                 SecretsArg::Redact => advice!("commit the folder for reviews"),
                 SecretsArg::Only => command::kubectl(format!("apply -R -f {dir}")).into(),

@@ -108,7 +108,10 @@ impl Eject {
         report::made(Path::new(""), &written);
         let mut check = "check".to_owned();
         if dir != project.templates() {
-            check += &format!(" --templates {}", command::quoted(dir.to_string_lossy()));
+            check += &format!(
+                " --templates {}",
+                command::quoted_path(dir.to_string_lossy())
+            );
         }
         reporter.line(advice!(
             "next: change them, then run {}",

@@ -145,11 +145,25 @@ struct ProjectOption {
 /// Displays it for a shell, after a space.
 impl fmt::Display for ProjectOption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, " {} {}", self.name, quoted(&self.value))
+        // As a word of its own, such a value would be taken for an option.
+        let separator = if self.value.starts_with('-') {
+            '='
+        } else {
+            ' '
+        };
+        write!(f, " {}{separator}{}", self.name, quoted(&self.value))
     }
 }
 
-/// A text as one word of a shell. Paths need it, because a pull request can choose their names.
+/// A path as one word of a shell that no program takes for an option: `-a b` becomes `'./-a b'`.
+/// A pull request can choose such names.
+pub fn quoted_path(path: impl fmt::Display) -> String {
+    let path = path.to_string();
+    let prefix = if path.starts_with('-') { "./" } else { "" };
+    quoted(format!("{prefix}{path}"))
+}
+
+/// A text as one word of a shell.
 pub fn quoted(text: impl fmt::Display) -> String {
     let text = text.to_string();
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=,:@".contains(c);
@@ -163,6 +177,12 @@ pub fn quoted(text: impl fmt::Display) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_value_is_not_taken_for_an_option() {
+        let selection = Selection::default().with("-C", &["-a b"]);
+        assert_eq!(fabkube("check").line(&selection), "fabkube check -C='-a b'");
+    }
 
     #[test]
     fn each_program_gets_the_options_that_it_knows() {

@@ -58,7 +58,7 @@ pub(in crate::cli) fn report_new_network(project: &Project, saved: &Saved, args:
         "note: to go back to the old network, run {}, and undo your edits",
         command::fabkube(format!(
             "crypto restore {}",
-            command::quoted(folder.display())
+            command::quoted_path(folder.display())
         ))
     ));
 }

@@ -145,7 +145,7 @@ impl Templates {
                 "create it with {}",
                 command::fabkube(format!(
                     "templates eject --output-dir {}",
-                    command::quoted(&dir)
+                    command::quoted_path(&dir)
                 ))
             );
             problems.push(Problem::new(Code::UnusedTemplate, message).help(help));

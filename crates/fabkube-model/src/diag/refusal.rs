@@ -1,7 +1,7 @@
 //! The problems of paths that `fs` refuses, and of private keys that `guard` finds.
 
 use super::{Code, Place, Problem, Stop};
-use crate::command::quoted;
+use crate::command::quoted_path;
 use crate::fs::{self, Reason, Refusal};
 
 impl From<fs::Error> for Stop {
@@ -89,7 +89,7 @@ impl Problem {
             }
             Some("pem" | "crt" | "cer" | "pub") => &format!(
                 "keep the side that is deployed: run `git restore -SW --source BRANCH {}` with its branch",
-                quoted(holder.unwrap_or(file).display())
+                quoted_path(holder.unwrap_or(file).display())
             ),
             _ => {
                 "edit the lines from `<<<<<<<` to `>>>>>>>`: keep what you need, and delete the markers"

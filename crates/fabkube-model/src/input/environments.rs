@@ -2,6 +2,7 @@
 //! it, and it needs no quotes in a shell.
 
 use super::find::plain;
+use crate::command::quoted_path;
 use crate::diag::{Code, Place, Problem, Stop};
 use crate::fs::{Dir, NamedPath};
 use crate::project::{ENVIRONMENTS, Project};
@@ -138,12 +139,12 @@ fn options(names: &[String]) -> String {
 /// An environment could otherwise generate new keys for the namespace of the project's network.
 fn check_nothing_is_left(project: &Project) -> Result<(), Stop> {
     let target = project.at(ENVIRONMENTS).join("NAME");
-    let target = target.display();
+    let target = quoted_path(target.display());
     let keys = project.crypto_store();
     let paths = OF_NETWORK.iter().map(|name| project.at(name));
     let paths: Vec<_> = paths
         .filter(|path| path.exists())
-        .map(|path| path.display().to_string())
+        .map(|path| quoted_path(path.display()))
         .collect();
     let (path, help) = if project.lock_file().exists() {
         let help = format!(

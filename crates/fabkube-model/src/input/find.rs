@@ -1,7 +1,7 @@
 //! Finds the project from its subfolders, and Fabric's files in subfolders of the project, as in
 //! Fabric's test-network.
 
-use crate::command::quoted;
+use crate::command::quoted_path;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{self, Dir, NamedPath};
 use crate::project::{ENVIRONMENTS, Project};
@@ -44,7 +44,7 @@ pub fn configtx(project: &Project, problems: &mut Problems) -> Option<PathBuf> {
             );
             let help = format!(
                 "choose one, for example `--configtx {}`",
-                quoted(first.display())
+                quoted_path(first.display())
             );
             problems.push(Problem::new(Code::UnreadFile, message).help(help));
             None
@@ -88,7 +88,7 @@ pub fn check_crypto_dir(project: &Project, problems: &mut Problems) {
         );
         let help = format!(
             "to use them, add `--crypto-dir {}`; to generate new keys, create the folder `{}`",
-            quoted(tree.display()),
+            quoted_path(tree.display()),
             project.crypto_store().display()
         );
         problems.report_at(Code::UnsafePath, &Place::file(&tree), message, help);
@@ -217,7 +217,7 @@ pub fn crypto_config(project: &Project, problems: &mut Problems) -> Result<Vec<P
         let message = format!("the project is in the folder {}", folders.join(" or "));
         let help = format!(
             "run the command there, or use `-C {}`",
-            quoted(dir.display())
+            quoted_path(dir.display())
         );
         problems.push(Problem::new(Code::FileNotFound, message).help(help));
         return Err(Stop::Reported);
@@ -226,7 +226,7 @@ pub fn crypto_config(project: &Project, problems: &mut Problems) -> Result<Vec<P
     if found.iter().any(|file| file.parent() != first.parent()) {
         let options: Vec<String> = found
             .iter()
-            .map(|file| format!("--crypto-config {}", quoted(file.display())))
+            .map(|file| format!("--crypto-config {}", quoted_path(file.display())))
             .collect();
         let message = format!("no crypto-config.yaml in the project folder, but found {names}");
         problems.push(

@@ -202,6 +202,7 @@ impl Merge {
             _ => None,
         };
         let restore = files.map_or_else(String::new, |files| {
+            let files = command::quoted_path(files);
             format!("in the folder of fabkube.lock, run `git restore -SW --source BRANCH {files}` with its branch, ")
         });
         let named: Vec<_> = values.iter().map(|value| self.name(path, value)).collect();

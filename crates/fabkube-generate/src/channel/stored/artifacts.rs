@@ -155,7 +155,7 @@ fn may_run(channel: &Channel, system: &str, store: &Store) -> Problem {
             "fetch the genesis block with {}; if the channel is new, run {}",
             command::on_cluster(format!(
                 "channel fetch 0 --channel {name} -o {}",
-                command::quoted(&file)
+                command::quoted_path(&file)
             )),
             command::fabkube(format!("channel genesis --replace --channel {name}"))
         )))

@@ -145,7 +145,7 @@ fn lost(channel: &Channel, path: &Path) -> Problem {
          another folder, add `--artifacts-dir DIR`",
         command::on_cluster(format!(
             "channel fetch 0 --channel {name} -o {}",
-            command::quoted(&path)
+            command::quoted_path(&path)
         ))
     );
     Problem::new(Code::BlocksElsewhere, message)

@@ -85,7 +85,7 @@ impl Check<'_> {
                         "remove it from all MSPs with {}",
                         command::fabkube(format!(
                             "crypto revoke {}",
-                            command::quoted(path.display())
+                            command::quoted_path(path.display())
                         ))
                     );
                     let place = Place::file(&path);

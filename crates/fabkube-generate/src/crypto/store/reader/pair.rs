@@ -5,6 +5,7 @@ use crate::crypto::msp::folder::PemFile;
 use crate::crypto::store::layout;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::key::{self, Fit, PrivateKey};
+use fabkube_model::command::quoted_path;
 use fabkube_model::fs::SecretBytes;
 use std::path::{Path, PathBuf};
 
@@ -171,8 +172,8 @@ pub(crate) fn decryption_help(path: &Path) -> String {
     if plain == path {
         plain.set_file_name("plain.key");
     }
-    let path = path.display();
-    let plain = plain.display();
+    let path = quoted_path(path.display());
+    let plain = quoted_path(plain.display());
     format!(
         "decrypt it with `openssl pkey -in {path} -out {plain}`, and move the encrypted file out \
          of the `crypto-config` folder"
