@@ -1,10 +1,12 @@
 //! Leads from the commands and options of Helm to ours. They are not aliases, because Helm's take
 //! the name of a release, and ours do not.
 
+use super::terminal::one_line;
 use clap::error::{ContextKind, ContextValue};
 use clap::{Command, Error};
 use fabkube_model::advice::Advice;
 use fabkube_model::{advice, command};
+use std::path::PathBuf;
 
 /// What to use instead of a command or an option of Helm.
 fn ours(helm: &str) -> Option<Advice> {
@@ -31,6 +33,24 @@ fn ours(helm: &str) -> Option<Advice> {
     })
 }
 
+/// The tip for an unknown word on the command line, if a user of Helm would write it.
+fn tip(unknown: &str) -> Option<String> {
+    if let Some(ours) = ours(unknown) {
+        let ours = ours.without_options();
+        return Some(format!("instead of Helm's `{unknown}`, use {ours}"));
+    }
+    if unknown.starts_with('-') {
+        return None;
+    }
+    // The chart can follow the name of a release: `helm template NAME DIR`.
+    let rest = std::env::args_os().skip_while(|word| word != unknown);
+    let folder = rest.take(2).map(PathBuf::from).find(|path| path.is_dir())?;
+    Some(format!(
+        "select the project's folder with `-C {}`",
+        one_line(&command::quoted_path(folder.display()))
+    ))
+}
+
 /// Replaces clap's guess if the unknown command or option is one of Helm.
 pub(super) fn with_tip(mut error: Error, fabkube: &Command) -> Error {
     // `delete` means something else after `backup`.
@@ -47,11 +67,7 @@ pub(super) fn with_tip(mut error: Error, fabkube: &Command) -> Error {
     let Some(ContextValue::String(unknown)) = unknown else {
         return error;
     };
-    if let Some(ours) = ours(unknown) {
-        let tip = format!(
-            "instead of Helm's `{unknown}`, use {}",
-            ours.without_options()
-        );
+    if let Some(tip) = tip(unknown) {
         error.remove(ContextKind::SuggestedSubcommand);
         error.remove(ContextKind::SuggestedArg);
         error.insert(

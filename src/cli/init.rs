@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
-    /// The project folder, created if it does not exist; the network and its namespace get its name
+    /// The project folder, created if needed; its name also names the network and the namespace
     #[arg(value_name = "DIR")]
     folder: Option<PathBuf>,
     /// Also write a small chaincode and a client in this language
@@ -30,7 +30,7 @@ pub(super) struct Args {
         conflicts_with = "chaincode"
     )]
     sample: Option<SampleArg>,
-    /// Write a company that only joins the channels of others: peers, but no orderers
+    /// Write a project that only joins other companies' channels: it has peers, but no orderers
     #[arg(long, conflicts_with_all = ["sample", "chaincode", "channels", "orderers", "consensus"])]
     join: bool,
     /// An organization with peers; repeatable (default: Org1 and Org2; with `--join`, the

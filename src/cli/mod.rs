@@ -74,8 +74,8 @@ struct Cli {
 enum Command {
     /// Write the files of a new network
     ///
-    /// Saves `-n` and `--fabric-version` in values.yaml. Existing files are never overwritten: a
-    /// folder that has only crypto-config.yaml gets the other files for its organizations.
+    /// Saves the namespace and the Fabric version in values.yaml, and never overwrites a file. If the
+    /// folder has only crypto-config.yaml, writes the other files for its organizations.
     #[command(after_help = "Examples:\n  \
                             fabkube init my-network --sample node\n  \
                             fabkube init --org Acme --org Bolt --channel trade\n  \
@@ -388,6 +388,12 @@ fn exit_code(error: anyhow::Error, reporter: &Reporter) -> u8 {
         2
     } else {
         report::error(format!("error: {error:#}"));
+        if matches!(error.downcast_ref(), Some(Stop::Failed(cause)) if cause.is_read_only()) {
+            report::error(
+                "  help: make this folder writable, or work in a copy; for a read-only project, \
+                 commit what `render` saves, and add `--frozen`",
+            );
+        }
         2
     }
 }

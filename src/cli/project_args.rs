@@ -83,6 +83,14 @@ fn without_passwords(assignments: &[String]) -> Vec<&str> {
     shown
 }
 
+/// All common CI services set the variable `CI`.
+fn is_in_ci() -> bool {
+    let value = std::env::var_os("CI").unwrap_or_default();
+    !["", "0", "false"]
+        .iter()
+        .any(|off| value.eq_ignore_ascii_case(off))
+}
+
 impl ProjectArgs {
     /// Runs a stage of the command, and prints its problems to stderr.
     pub(super) fn reported<T>(
@@ -208,6 +216,7 @@ impl ProjectArgs {
             artifacts_dir: self.artifacts_dir.clone(),
             namespace: self.namespace.clone(),
             fabric_version: self.fabric_version.clone(),
+            is_in_ci: is_in_ci(),
             ..Project::default()
         };
         if let Some(dir) = find::crypto_dir(&project) {

@@ -8,7 +8,7 @@ use super::{print, report, terminal};
 use clap::ValueEnum;
 use fabkube_generate::crypto::PrivateKeys;
 use fabkube_generate::output;
-use fabkube_generate::pipeline::{self, Generated, Mode, Options, Saved, Stores};
+use fabkube_generate::pipeline::{self, Generated, KeyLifetime, Mode, Options, Saved, Stores};
 use fabkube_generate::render::{Manifest, SecretsMode};
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop};
@@ -23,7 +23,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
-    /// Write one file per object to this folder, instead of to stdout; with a kustomization.yaml, unless it is redacted
+    /// Write one file per object to this folder, instead of to stdout. Adds a kustomization.yaml, except with `--secrets redact`
     #[arg(long, value_name = "DIR")]
     output_dir: Option<PathBuf>,
     /// Write nothing, but print how the files in `--output-dir` differ from the manifests; exit 1
@@ -40,8 +40,8 @@ pub(super) struct Args {
     /// Generate nothing, and fail if a key, a block or a node port is missing
     #[arg(long)]
     frozen: bool,
-    /// Start again, with new genesis blocks and only the keys that still fit; the replaced files
-    /// are kept
+    /// Start again with new genesis blocks, if the network has no ledgers. Replaces the keys that
+    /// are missing or conflict with your files, and keeps a copy of the old files
     #[arg(long, conflicts_with_all = ["frozen", "check"])]
     new_network: bool,
     #[command(flatten)]
@@ -56,7 +56,7 @@ enum SecretsArg {
     Omit,
     /// Only Secrets
     Only,
-    /// All objects for reviews, with certificates in words and no secret values; works without private keys
+    /// All objects, for reviews: Secrets show a summary of each certificate, and no keys or passwords; works without private keys
     Redact,
     /// All objects, with ExternalSecrets instead of Secrets; works without private keys
     External,
@@ -143,7 +143,7 @@ impl Args {
             dir.display()
         ));
         let mut next = rendered.next.clone();
-        if written.has_changed {
+        if written.has_changed && !rendered.has_temporary_keys {
             let dir = command::quoted_path(dir.display());
             next.push(match self.secrets {
                 SecretsArg::Redact => advice!("commit the folder for reviews"),
@@ -209,13 +209,20 @@ impl Args {
         }
     }
 
-    /// Saves and reports what is new.
+    /// Saves and reports what is new. `objects` are those that the command outputs.
     fn save(
         &self,
         project: &Project,
         mut stores: Stores,
+        objects: &[Manifest],
         problems: &mut Problems,
     ) -> Result<Saved, Stop> {
+        let has_real_secrets =
+            self.secrets != SecretsArg::Redact && objects.iter().any(Manifest::is_secret);
+        if stores.key_lifetime == KeyLifetime::Lost && !has_real_secrets {
+            stores.discard(problems);
+            return Ok(Saved::default());
+        }
         if self.is_preview() {
             stores.treat_as_preview();
         }
@@ -239,6 +246,7 @@ impl Args {
         args.reporter.set_context(network.kube_context.as_deref());
         let build = pipeline::build(options, network, &templates, problems)?;
 
+        let genesis_note = build.note_on_genesis_edits();
         let secrets = SecretsMode::from(self.secrets);
         let (
             Generated {
@@ -246,6 +254,7 @@ impl Args {
             },
             mut objects,
         ) = build.into_manifests(secrets, problems)?;
+        let has_temporary_keys = stores.key_lifetime == KeyLifetime::Lost;
         let destination = if self.check { None } else { folder };
         if let Some(dir) = destination {
             output::check_purpose(&objects, dir, secrets)?;
@@ -253,6 +262,7 @@ impl Args {
         self.choose(&mut objects, problems)?;
         if let Some(dir) = destination
             && secrets != SecretsMode::Redact
+            && !has_temporary_keys
         {
             output::git::ignore_secrets(&objects, dir)?;
         }
@@ -262,12 +272,22 @@ impl Args {
             .into_iter()
             .map(Advice::from)
             .collect();
-        let saved = self.save(project, stores, problems)?;
+        let is_first = stores.old_lock.deployed.is_empty();
+        let saved = self.save(project, stores, &objects, problems)?;
         report_new_network(project, &saved, args);
+        if saved.has_new_lock {
+            if is_first {
+                report_inferred_version(&network);
+            }
+            if !self.is_preview() {
+                problems.extend(genesis_note);
+            }
+            next.extend(pipeline::commit_advice(project, &saved, problems)?);
+        }
         // Guesses and advice are printed only by a render that changes the project.
         if saved.has_new_lock || !saved.additions.is_empty() {
             pipeline::warn_of_ignored(project, &network, &templates, problems)?;
-            next.extend(self.next_steps(project, &network, &saved));
+            next.extend(self.next_steps(&network));
         } else {
             problems.retain(needs_action);
             next.clear();
@@ -299,11 +319,12 @@ impl Args {
         Ok(Rendered {
             objects,
             entries,
+            has_temporary_keys,
             next,
         })
     }
 
-    fn next_steps(&self, project: &Project, network: &Network, saved: &Saved) -> Vec<Advice> {
+    fn next_steps(&self, network: &Network) -> Vec<Advice> {
         let mut next = Vec::new();
         if network.kube_context.is_some() && self.show_only.is_empty() && self.output_dir.is_none()
         {
@@ -311,15 +332,6 @@ impl Args {
                 "apply this to the project's cluster: {}",
                 command::kubectl("apply -f -")
             ));
-        }
-
-        if saved.has_new_lock {
-            let files = if saved.additions.keys.is_empty() && saved.additions.blocks.is_empty() {
-                ""
-            } else {
-                " and the new files; git ignores private keys (`fabkube explain sealing`)"
-            };
-            next.push(advice!("commit `{}`{files}", project.lock_file().display()));
         }
         if self.secrets != SecretsArg::Redact && network.built_servers().next().is_some() {
             next.push(advice!(
@@ -344,7 +356,21 @@ impl Args {
 /// Whether every render repeats a problem. `check` also prints the others.
 fn needs_action(problem: &Problem) -> bool {
     problem.severity != Severity::Note
-        || matches!(problem.code, Code::OrphanedKeys | Code::LargeObject)
+        || matches!(
+            problem.code,
+            Code::OrphanedKeys | Code::LargeObject | Code::KeysEndWithJob
+        )
+}
+
+/// Says which version of Fabric the files imply, unless the user has set one.
+fn report_inferred_version(network: &Network) {
+    if let Some(reason) = network.inferred_version_reason {
+        let version = network.fabric_version;
+        report::line(format!(
+            "using Fabric {version}, because {reason}; to pin it, write `fabric: {{version: \
+             {version}}}` in values.yaml"
+        ));
+    }
 }
 
 fn wait_for_operator(network: &Network) -> Option<Advice> {
@@ -368,6 +394,8 @@ struct Rendered {
     objects: Vec<Manifest>,
     /// For `--secrets store`.
     entries: String,
+    /// Whether the keys behind the objects were not saved, so that nobody should keep these.
+    has_temporary_keys: bool,
     next: Vec<Advice>,
 }
 

@@ -10,7 +10,7 @@ use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop};
 use fabkube_model::project::Project;
 use fabkube_model::words::count;
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -147,23 +147,18 @@ pub(super) fn in_color(problem: &Problem, reporter: &Reporter) -> Text {
 /// are none.
 pub(super) fn text(problems: &Problems, reporter: &Reporter) -> Text {
     let mut text = Text::default();
-    let mut shown = vec![Severity::Error, Severity::Warning];
-    if !is_quiet() {
-        shown.push(Severity::Note);
-    }
     let mut sorted: Vec<&Problem> = problems.iter().collect();
+    sorted.retain(|problem| problem.severity != Severity::Note || shows_note(problem, problems));
     // Ignored parts of files come before the errors that they cause.
     sorted.sort_by_key(|problem| (problem.code != Code::SeveralDocuments, problem.severity));
+    let mut numbers = BTreeMap::<Severity, usize>::new();
     for problem in sorted {
-        if shown.contains(&problem.severity) {
-            text.push(in_color(problem, reporter)).push("\n\n");
-        }
+        text.push(in_color(problem, reporter)).push("\n\n");
+        *numbers.entry(problem.severity).or_default() += 1;
     }
-    let counts: Vec<String> = shown
+    let counts: Vec<String> = numbers
         .iter()
-        .map(|&severity| (problems.count(severity), severity))
-        .filter(|(number, _)| *number > 0)
-        .map(|(number, severity)| count(number, &severity.to_string()))
+        .map(|(severity, number)| count(*number, &severity.to_string()))
         .collect();
     if !counts.is_empty() {
         text.push(counts.join(", ")).push("\n");
@@ -179,6 +174,17 @@ pub(super) fn text(problems: &Problems, reporter: &Reporter) -> Text {
         _ => "`fabkube explain CODE` says more about each\n".to_owned(),
     });
     text
+}
+
+/// Whether a note is printed. After an error, only one about the same line helps the reader.
+fn shows_note(note: &Problem, problems: &Problems) -> bool {
+    let mut errors = problems
+        .iter()
+        .filter(|problem| problem.severity == Severity::Error);
+    let is_relevant = !problems.has_errors()
+        || errors.any(|error| error.places.iter().any(|place| note.places.contains(place)));
+    // No later run repeats this note, so hiding it would lose it.
+    note.code == Code::BlockDiffers || is_relevant && !is_quiet()
 }
 
 /// The most lines about generated files; nobody reads more.

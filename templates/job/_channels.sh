@@ -76,7 +76,7 @@ set_up_channel() {
   for_each_org 'channel.peer_orgs[]' join_peers
 }
 
-# Writes the first block to $work/CHANNEL.first. The channel must stay unused until all of its
+# Writes the genesis block to $work/CHANNEL.first. The channel must stay unused until all of its
 # consenters have it, which matters if they are in several namespaces.
 create_channel() {
   local org='' index
@@ -160,7 +160,7 @@ send_update() {
   refuse "no organization of this namespace may send an update"
 }
 
-# configtxlator cannot read a BFT channel, so `render` has computed this update for its first block.
+# configtxlator cannot read a BFT channel, so `render` has computed this update for its genesis block.
 # It has taken effect when the orderers reject it as outdated.
 send_anchor_peers() {
   local error
@@ -187,7 +187,7 @@ join_peer() {
     cmp --silent --bytes 36 "$block" "$work/$channel.first" ||
       stop "the peer at $1 has joined another channel with the same name: see \`fabkube explain FK0915\`"
   else
-    # A peer that joined from a snapshot has no first block.
+    # A peer that joined from a snapshot has no genesis block.
     [[ $error == *"can't read the block"* ]] || fail "$error"
   fi
 }

@@ -39,7 +39,7 @@ ask_for_blocks() {
     with_nodes '.[] | select(.namespace == env.NAMESPACE and .state == "current" and (.org | IN(channel.peer_orgs[])))
       | "\(.org) \(.name) \(.address) \(.uid)"' | while read -r org name address uid; do
       [[ ! -e $work/$uid.delivers ]] || continue
-      # A peer from a snapshot says that it lacks the first block, but would wait for the newest.
+      # A peer from a snapshot says that it lacks the genesis block, but would wait for the newest.
       case $(peer_at "$address" channel fetch 0 /dev/null --channelID "$channel" 2>&1 && echo yes) in
         yes) touch "$work/$uid.delivers" ;;
         *BAD_REQUEST*) echo "$name" ;;

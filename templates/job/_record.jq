@@ -82,7 +82,8 @@ def obstacle($record; $subject):
 def refused_edits($record):
   [ ($record + .digests | keys[] | select(test("^(value of|identity of|version|retired keys) ") | not)) as $subject
     | select(is_changed($record; $subject))
-    | {subject: $subject, reason: obstacle($record; $subject)} ]
+    | {subject: (if $subject == "the first block" then "the genesis block" else $subject end),
+       reason: obstacle($record; $subject)} ]
   # Neighbors with the same reason name it once.
   | (.[:3] | [range(length) as $index | .[$index + 1].reason as $next | .[$index]
     | .subject + (if .reason | IN("", $next) then "" else " (\(.reason))" end)] | join(", "))

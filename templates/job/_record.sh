@@ -41,9 +41,19 @@ of $newer since: get the newest files, or undo the \`git revert\`, and run \`fab
   [[ -z $removed ]] || stop "Fabric cannot remove the collection $removed: put it back into network.yaml"
   edits=$(with_record 'refused_edits($record)')
   [[ -n $edits ]] || return 0
-  is_recorded || holds channel.is_followed || stop "your files change $edits since the first block, which this Job cannot do: run \
-\`fabkube apply\`; or, if the network has never run, deploy \`fabkube render --new-network\`"
+  is_recorded || holds channel.is_followed || stop_for_genesis_block "$edits"
   refuse "your files change $edits, which this Job cannot do"
+}
+
+# Stops for edits that a new channel would need. Usage: stop_for_genesis_block EDITS
+stop_for_genesis_block() {
+  local remedy="deploy \`fabkube render --new-network\`"
+  # Orderers read the genesis block of a system channel when they start, so their volumes have it.
+  if holds 'channel.first_bytes != null' && [[ ! -e $files/$channel.block ]]; then
+    remedy="run \`fabkube destroy --delete-volumes\`, and $remedy"
+  fi
+  stop "your files change $1 since the genesis block, which this Job cannot do: if the network has \
+never run, $remedy; otherwise, run \`fabkube apply\`"
 }
 
 # Others can take the Lease between two steps. They may have carried out the same files.

@@ -1,4 +1,4 @@
-# A node's volume claim has a mark that says whose ledgers it has: the first blocks of the network,
+# A node's volume claim has a mark that says whose ledgers it has: the genesis blocks of the network,
 # and the CAs of the node's org. It collects all that it has seen, and one of each is a match.
 #
 # Functions with the parameter $claims, a list from Kubernetes, take network.json as their input.

@@ -45,7 +45,7 @@ fetch_note() {
 }
 
 # A volume without a mark is new, or was restored from a snapshot. If it has ledgers, it gets a mark
-# only if one of them has the first block of the files.
+# only if one of them has the genesis block of the files.
 compare_unmarked_volumes() {
   local name address admin channels
   with_claims '[$claims.items[] | select(any(mark; true)).metadata.name] as $marked
@@ -71,6 +71,8 @@ compare_ledgers() {
     index=$(get 'channel.orderers | map(.address) | index($address) // empty' --arg address "$2")
     [[ -n $wanted && ($3 == peer || -n $index) ]] || continue
     if ! error=$(fetch_first_block "$2" "$index" "$block" 2>&1); then
+      [[ $error != *SERVICE_UNAVAILABLE* ]] || ((waited < 60)) ||
+        fail "$1 has no leader, maybe because it has started with an earlier genesis block; $start_again"
       [[ $error == *@(FORBIDDEN|NOT_FOUND)* ]] || fail "$error"
       continue
     fi

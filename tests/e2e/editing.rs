@@ -68,6 +68,29 @@ fn long_each_edit_after_a_render() {
 
 #[test]
 #[ignore = "needs a cluster"]
+fn long_fewer_orderers_get_the_same_remedy_everywhere() {
+    let mut files = smallest("leveldb");
+    files.orderers = vec![0, 1, 2];
+    let mut network = Network::new("fewer", files);
+    network.sh("fabkube render");
+    network.files.orderers = vec![0];
+    network.write();
+
+    for said in [
+        network.sh("fabkube render 2>&1 >/dev/null"),
+        network.pipe().unwrap_err(),
+        network.exits(1, "fabkube status"),
+        network.apply("").unwrap_err(),
+    ] {
+        assert!(said.contains(NEW_NETWORK), "{said}");
+    }
+    network.sh(NEW_NETWORK);
+    network.green();
+    network.transact("car");
+}
+
+#[test]
+#[ignore = "needs a cluster"]
 fn long_mistakes_over_a_running_network() {
     let mut network = Network::piped("mistakes", smallest("couchdb"));
     network.transact("car");

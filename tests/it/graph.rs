@@ -24,3 +24,9 @@ fn picture_in_the_readme_is_current() {
     let picture = project.run_in("trade", &["graph"]).ok().stdout;
     compare_with_file(&root().join("docs/network.svg"), &picture);
 }
+
+#[test]
+fn a_channel_is_connected_to_the_orderers_of_the_system_channel() {
+    let picture = Project::other_sample("solo").stdout("graph");
+    assert_count!(picture, "Solo", 2);
+}

@@ -101,6 +101,20 @@ fn global_options_are_saved_or_refused() {
 }
 
 #[test]
+fn the_release_of_fabric_is_pinned() {
+    for (options, release) in [
+        ("", "2.5.16"),
+        ("--consensus bft", "3.1.5"),
+        ("--fabric-version 3.1", "3.1.5"),
+    ] {
+        let folder = Project::empty();
+        folder.ok(&format!("init {options}"));
+        let setting = format!("\nfabric: {{version: {release}}}\n");
+        assert_contains!(folder.read("values.yaml"), &setting);
+    }
+}
+
+#[test]
 fn existing_git_attributes_are_kept() {
     let project = Project::empty();
     project.write(".gitattributes", "*.png binary\n");

@@ -40,6 +40,8 @@ pub struct Project {
     pub channel: Option<ChannelChoice>,
     /// `--as-written`.
     pub hosts: AddressForm,
+    /// Whether the command runs in a CI job, whose files are deleted when it ends.
+    pub is_in_ci: bool,
 }
 
 /// The form of addresses in channels.

@@ -26,8 +26,8 @@ pub(super) enum Command {
     Events(live::Events),
     /// Build the images of chaincodes from their `path`, and print their names
     ///
-    /// Pushes them to `chaincode.registry`, or loads them into kind, k3d or minikube. You need this
-    /// with `render`; `apply` builds them automatically.
+    /// Pushes them to `chaincode.registry`, or loads them into kind, k3d or minikube. Run this if
+    /// you deploy with `render`; `apply` builds the images automatically.
     #[command(after_help = "Examples:\n  fabkube chaincode build")]
     Build(build::Args),
     /// Create the package of a chaincode for `peer lifecycle chaincode install`, and print its ID

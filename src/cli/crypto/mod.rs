@@ -51,8 +51,8 @@ pub(super) enum Command {
     Revoke(revoke::Args),
     /// Encrypt all private keys with age, so that you can commit them
     ///
-    /// Writes them to `crypto-config/sealed`, for exactly the recipients of this command. Run it
-    /// again when you have new keys, or other recipients.
+    /// Writes them to `crypto-config/sealed`. Run it again when keys or recipients change, and name
+    /// all recipients every time.
     #[command(after_help = "Examples:\n  \
                             fabkube crypto seal --to ~/.ssh/id_ed25519.pub\n  \
                             fabkube crypto seal --to ~/team.pub --deployer ~/ci.pub")]
@@ -67,8 +67,8 @@ pub(super) enum Command {
 
 #[derive(Debug, clap::Args)]
 pub(super) struct GenerateArgs {
-    /// Like `render --new-network`, but leave no genesis block, not even of channels that you share
-    /// with other companies
+    /// Like `render --new-network`, but set aside all genesis blocks, even those of channels that
+    /// you share with other companies, and generate none
     #[arg(long)]
     new_network: bool,
 }

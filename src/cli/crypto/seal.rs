@@ -16,17 +16,17 @@ const VARIABLE: &str = "FABKUBE_IDENTITY";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct SealArgs {
-    /// Who can open all keys: a public key of age or SSH, or a file with such keys; repeatable
+    /// Who can decrypt all keys: an age or SSH public key, or a file of public keys; repeatable
     #[arg(long, value_name = "RECIPIENT", required = true, num_args = 1..)]
     to: Vec<String>,
-    /// Who can open all keys except those of CAs, such as CI; repeatable
+    /// A recipient, such as CI, that can decrypt all keys except the CAs' keys; repeatable
     #[arg(long, value_name = "RECIPIENT", num_args = 1..)]
     deployer: Vec<String>,
 }
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct UnsealArgs {
-    /// A private key of age or SSH; repeatable (default: the content of `FABKUBE_IDENTITY`)
+    /// Your age or SSH private key; repeatable (default: the content of `FABKUBE_IDENTITY`)
     #[arg(short, long, value_name = "FILE")]
     identity: Vec<PathBuf>,
 }

@@ -13,10 +13,12 @@ use fabkube_live::engine::{Agent, Loaded};
 use fabkube_live::reconcile::history;
 use fabkube_live::reconcile::older;
 use fabkube_live::reconcile::progress::Ending;
-use fabkube_model::diag::Code;
+use fabkube_model::advice::Advice;
+use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::agent::PORT;
 use fabkube_model::network::backup::Store;
 use fabkube_model::network::names;
+use fabkube_model::{advice, command};
 use std::net::{Ipv4Addr, Ipv6Addr, ToSocketAddrs};
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -189,15 +191,8 @@ async fn run_job(loaded: Loaded, project: &ProjectArgs) -> anyhow::Result<()> {
 
     let reason = one_line(&fabkube_live::engine::summary(&ending).1.unwrap_or_default());
     let remedy = match &ending {
-        Ending::Refused(plan)
-            if plan
-                .refusals
-                .iter()
-                .any(|problem| problem.code == Code::OutdatedFiles) =>
-        {
-            format!(": {}", older::remedy().without_options())
-        }
-        Ending::Refused(_) | Ending::Others(_) => ": run `fabkube apply`".to_owned(),
+        Ending::Refused(plan) => format!(": {}", remedy(&plan.refusals).without_options()),
+        Ending::Others(_) => ": run `fabkube apply`".to_owned(),
         _ => format!(
             ". Correct your files and apply them, or retry with the same files after {retry}"
         ),
@@ -206,6 +201,16 @@ async fn run_job(loaded: Loaded, project: &ProjectArgs) -> anyhow::Result<()> {
     super::ending::explain(error, project);
     report::error(format!("stopped: {reason}{remedy}"));
     Err(Exit(1).into())
+}
+
+/// What to do after a Job has refused the files. `apply` explains or resolves most refusals.
+fn remedy(refusals: &[Problem]) -> Advice {
+    let find = |code| refusals.iter().find(|problem| problem.code == code);
+    if find(Code::OutdatedFiles).is_some() {
+        return older::remedy();
+    }
+    let help = find(Code::UnusableBlock).and_then(|problem| problem.help.clone());
+    help.unwrap_or_else(|| advice!("run {}", command::apply()))
 }
 
 async fn operate(agent: Agent) -> anyhow::Result<()> {

@@ -79,6 +79,11 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::PortAssignedTwice, "needs a merge"),
     (Code::RestoreWithoutNamespace, "needs a cluster"),
     (Code::SharedEnvironmentKey, "needs a copied folder"),
+    (Code::CiWouldLoseKeys, "needs a git repository"),
+    (Code::KeysEndWithJob, "needs a git repository"),
+    (Code::BlockDiffers, "changes the lock file"),
+    (Code::UnusableBlock, "needs an earlier run"),
+    (Code::InputFileGone, "needs an earlier run"),
 ];
 
 #[test]

@@ -514,3 +514,18 @@ fn the_commands_of_helm_lead_to_ours() {
     }
     assert_lacks!(project.fabkube("crypto delete").stderr, "destroy");
 }
+
+#[test]
+fn the_first_guesses_of_a_helm_user_lead_to_the_right_option() {
+    let project = Project::sample();
+    for (guess, tip) in [
+        (".", "`-C .`"),
+        ("release .", "`-C .`"),
+        ("-f crypto-config.yaml", "`--crypto-config FILE`"),
+        ("-f configtx.yaml", "`--configtx FILE`"),
+        ("--set couchdb.enabled=false", "`peer.stateDatabase`"),
+    ] {
+        let said = project.fabkube(&format!("render {guess}")).stderr;
+        assert_count!(said, tip, 1);
+    }
+}

@@ -136,10 +136,11 @@ fn verify_reports_all_problems_with_their_files() {
         ("error[FK0306]", "peer0.org1.example.com/tls/ca.crt"),
         ("error[FK0306]", "org1.example.com/msp/tlscacerts/other.pem"),
         ("error[FK0330]", "peer0.org1.example.com/msp"),
-        ("note[FK0342]", "peer1.org1.example.com"),
     ] {
         assert_reports(&ran, code, path);
     }
+    // The note about the missing peer has nothing to do with these errors.
+    assert_lacks!(ran.stderr, "note[");
     assert!(
         project.tree(".") == before,
         "`crypto verify` changed the project"
@@ -356,6 +357,18 @@ pub(super) fn run_unprivileged(project: &Project, args: &[&str]) -> Ran {
     command.args(args).current_dir(project.path());
     command.envs(project.clock());
     Ran::new(command.uid(NOBODY).gid(NOBODY).output().unwrap())
+}
+
+#[test]
+fn a_read_only_project_gets_a_remedy_before_any_key_is_written() {
+    let outer = Project::empty();
+    outer.ok("init project --org Org1 --peers 1 --orderers 1");
+    outer.execute(Command::new("chmod").args(["a-w", "project"]));
+    let render = "render -C project --crypto-dir keys --artifacts-dir blocks";
+    let ran = run_unprivileged(&outer, &crate::support::words(render));
+    outer.execute(Command::new("chmod").args(["u+w", "project"]));
+    assert_contains!(ran.stderr, "help: make this folder writable");
+    assert!(outer.tree("keys").is_empty());
 }
 
 #[cfg(unix)]

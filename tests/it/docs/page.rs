@@ -196,6 +196,7 @@ impl Terminal {
             .env("PATH", &self.path)
             .env("HOME", scratch.join("home"))
             .env("SCRATCH", scratch)
+            .env_remove("CI")
             .stdin(Stdio::null())
             .stdout(output.try_clone().unwrap())
             .stderr(output)

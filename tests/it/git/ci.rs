@@ -146,6 +146,7 @@ fn run_job(clone: &Project, job: &str) -> Ran {
         };
         let mut command = shell(clone, script);
         command
+            .env("CI", "true")
             .env("GITHUB_JOB", job)
             .env("GITHUB_REF", "refs/heads/main")
             .env("GITHUB_SHA", commit.trim());

@@ -2,5 +2,6 @@
 
 mod branches;
 mod ci;
+mod first_keys;
 mod merges;
 mod reviews;

@@ -35,6 +35,7 @@ mod quoting;
 mod redaction;
 mod samples;
 pub mod scripts;
+mod second_render;
 mod sharing;
 mod state_databases;
 mod third_party;

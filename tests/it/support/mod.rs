@@ -100,8 +100,18 @@ impl Project {
     /// The sample with its fixture's test-only keys and blocks.
     pub fn sample_with_stores() -> Self {
         let project = Self::sample();
-        copy_tree(&root().join("tests/fixtures/samples"), project.path());
+        project.add_stores("samples");
         project
+    }
+
+    /// Copies the keys, blocks and lock file of a fixture. Git cannot keep the keys' `.gitignore`,
+    /// without which every render would write one.
+    fn add_stores(&self, fixture: &str) {
+        copy_tree(&root().join("tests/fixtures").join(fixture), self.path());
+        if self.join("crypto-config").is_dir() {
+            let rules = "/.gitignore\n*_sk\n*.key\n*-key.pem\n.fabkube-*\n";
+            self.write("crypto-config/.gitignore", rules);
+        }
     }
 
     /// The sample in `samples/NAME`, without keys.
@@ -112,7 +122,7 @@ impl Project {
     /// The sample in `samples/NAME`, with its fixture's keys and blocks.
     pub fn other_sample_with_stores(name: &str) -> Self {
         let project = Self::other_sample(name);
-        copy_tree(&root().join("tests/fixtures").join(name), project.path());
+        project.add_stores(name);
         project
     }
 
@@ -282,6 +292,8 @@ impl Project {
     pub fn command(&self) -> Command {
         let mut command = Command::new(program());
         command.current_dir(self.path()).envs(self.clock());
+        // The tests play a user at a computer, even if they run in CI.
+        command.env_remove("CI");
         command
     }
 

@@ -25,10 +25,11 @@ pub use store::ca_rotation::stage_in_cluster;
 pub use store::check::check_of_others;
 pub(crate) use store::check::counted_twice::warn_of_keys_counted_twice;
 pub use store::check::gitignore::warn_of_committable_keys;
+pub(crate) use store::check::gitignore::warn_of_keys_among;
 pub(crate) use store::check::orphans::note_orphans;
 pub(crate) use store::inventory::list_certificates;
 pub use store::inventory::{Entry, EntryRole};
-pub(crate) use store::layout::{exclude_keys, tls_root, user_dir};
+pub(crate) use store::layout::{ignore_existing_keys, tls_root, user_dir};
 pub use store::match_keys::open_keys;
 pub(crate) use store::material::tls_chains::{TlsChains, stored_tls_chains};
 pub(crate) use store::material::{

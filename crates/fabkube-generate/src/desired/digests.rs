@@ -4,8 +4,7 @@
 //! same digests to the cluster: the scripts, the operator or `apply`.
 
 use super::{Chaincode, Channel, Desired, Payload, digest};
-use crate::channel::definition_digest;
-use crate::channel::definition_json;
+use crate::channel::{consenter_identities, definition_digest, definition_json};
 use fabkube_model::network::Role;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -37,7 +36,7 @@ impl Digests {
             }
             let features = desired.version.features();
             if features.raft_knows_keys && (!channel.is_bft || features.bft_knows_keys) {
-                for (subject, value) in wanted.consenter_identities() {
+                for (subject, value) in consenter_identities(wanted.group()) {
                     all.add(&format!("identity of {subject}"), &value);
                 }
             }
@@ -147,8 +146,14 @@ impl Digests {
 
     /// Whether they give a setting or a chaincode the value with this digest; `None` for no value.
     pub fn has(&self, subject: &str, value: Option<&str>) -> bool {
-        let known = self.0.get(&plain(subject)).map_or(ABSENT, String::as_str);
-        known.split(',').any(|known| known == token(value))
+        self.of(subject)
+            .split(',')
+            .any(|known| known == token(value))
+    }
+
+    /// The digest of a subject, or a placeholder if it does not exist.
+    pub(crate) fn of(&self, subject: &str) -> &str {
+        self.0.get(&plain(subject)).map_or(ABSENT, String::as_str)
     }
 
     /// Whether scripts can have changed a subject since the loop last finished.

@@ -54,7 +54,7 @@ impl Graph {
             channels: Vec::new(),
         };
         for channel in &network.channels {
-            let ordering = graph.places(channel.config.orderer_orgs());
+            let ordering = graph.places(network.ordering_config(channel).orderer_orgs());
             let members = graph.places(channel.config.application_orgs());
             graph.channels.push(Lane {
                 name: channel.name.clone(),
@@ -119,7 +119,8 @@ fn outside(exposure: Option<&Exposure>) -> Option<String> {
 /// The ordering service and the chaincodes of a channel.
 fn caption(channel: &Channel, network: &Network) -> String {
     let mut parts: Vec<String> = Vec::new();
-    parts.extend(channel.config.consensus().map(|consensus| {
+    let consensus = network.ordering_config(channel).consensus();
+    parts.extend(consensus.map(|consensus| {
         match consensus {
             Consensus::Solo => "Solo",
             Consensus::Kafka { .. } => "Kafka",

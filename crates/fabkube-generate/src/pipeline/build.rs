@@ -1,7 +1,7 @@
 //! Builds everything that a network deploys, in one pass and in memory.
 
 use super::bundle::{self, BundleContent};
-use super::{Generated, Options, generate, ignored, jobs, lock_file};
+use super::{Generated, Options, generate, genesis_edits, ignored, input_files, jobs, lock_file};
 use crate::channel::Faults;
 use crate::crypto::{self, Wallet};
 use crate::desired::{Bundle, digest};
@@ -31,11 +31,12 @@ pub fn build(
     let mut found = Problems::new();
     let build = build_despite_faults(options, network, templates, &mut found);
     problems.append(found);
-    let build = build?;
+    let mut build = build?;
 
     let Generated {
         network, stores, ..
-    } = &build.generated;
+    } = &mut build.generated;
+    input_files::record(options.project, network, templates, stores)?;
     lock_file::warn_of_ca_rotation(&stores.old_lock, problems);
     for channel in &network.channels {
         problems.extend(build.faults[&channel.name].problems.iter().cloned());
@@ -62,7 +63,7 @@ pub fn build_despite_faults(
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Build, Stop> {
-    let generated = generate(options, network, problems)?;
+    let mut generated = generate(options, network, problems)?;
     let Generated {
         network, material, ..
     } = &generated;
@@ -104,19 +105,22 @@ pub fn build_despite_faults(
     for agent in &agents {
         objects.extend(renderer.scope(&renderer.scopes.agent(agent, &bundle, &checksum), problems));
     }
+    let channels = jobs::PreparedChannel::all(&generated, &content, &faults)?;
     if network.agents.has_jobs {
         let jobs = jobs::JobRenderer {
             generated: &generated,
             renderer: &renderer,
             objects: &objects,
             templates,
-            faults: &faults,
+            channels: &channels,
         };
         objects.extend(jobs.render_all(&content, &bundle, problems)?);
     }
 
     renderer.finish(&mut objects, problems);
     problems.stop_on_errors()?;
+    let edits = genesis_edits::find(&channels, &generated.stores.old_lock);
+    generated.stores.new_lock.edits_since_genesis = edits;
     Ok(Build {
         generated,
         faults,
@@ -146,6 +150,11 @@ fn mark_secrets_for_jobs(network: &Network, objects: &mut [Object]) {
 }
 
 impl Build {
+    /// The note for a render that records edits since a genesis block which the pipe cannot deploy.
+    pub fn note_on_genesis_edits(&self) -> Option<Problem> {
+        genesis_edits::note(&self.generated, &self.content)
+    }
+
     /// What `render` prints: all objects, or those of `apply` if the network has no Jobs.
     pub fn into_manifests(
         mut self,

@@ -246,6 +246,9 @@ fn exclusively<T>(
     let lock = lock_file::load(project, problems)?;
     fs::named::check_writable(&project.lock_file())?;
     let changed = change(&crypto::Request::new(network, &store, &lock), problems);
+    if changed.is_ok() {
+        crypto::ignore_existing_keys(&store);
+    }
     crypto::warn_of_committable_keys(&store, problems);
     changed
 }

@@ -1,6 +1,6 @@
 //! Reads the keys and blocks of a network, and generates the missing ones in memory.
 
-use super::{Mode, Options, Stores, lock_file, namespace, new_network};
+use super::{KeyLifetime, Mode, Options, Stores, input_files, lock_file, namespace, new_network};
 use crate::chaincode::{self, PackageIds};
 use crate::channel::{self, AddressForm, Artifacts, History};
 use crate::crypto::{self, Material, TlsChains};
@@ -26,6 +26,7 @@ pub fn generate(
     problems: &mut Problems,
 ) -> Result<Generated, Stop> {
     let mut stores = Stores::open(options, problems)?;
+    input_files::warn_of_missing(options.project, &stores.old_lock, problems)?;
     chaincode::preflight(&network, problems)?;
     new_network::prepare(options, &network, Stage::Deployment, &mut stores)?;
     let generated = namespace::check_blocks(options.project, &network, &stores.blocks)
@@ -59,6 +60,13 @@ pub(super) fn keys_and_blocks(
 ) -> Result<(Material, Artifacts), Stop> {
     channel::preflight(network, &stores.keys, options.project.hosts, problems)?;
     let history = channel::history(network, &stores.blocks, &stores.old_lock, problems)?;
+    channel::check_migration(
+        network,
+        &history,
+        &stores.blocks,
+        &stores.old_lock,
+        problems,
+    )?;
     if options.mode == Mode::Frozen {
         history.require_all(network, &stores.blocks, problems);
     }
@@ -155,8 +163,12 @@ fn provision(
         checks_hosts: has_addresses,
     };
     let material = crypto::provision(&request, options.progress, problems)?;
-    crypto::warn_of_committable_keys(&stores.keys, problems);
+    // A run that saves first makes git ignore the keys, and then warns about the rest.
+    if !matches!(options.mode, Mode::Generate(_)) {
+        crypto::warn_of_committable_keys(&stores.keys, problems);
+    }
 
+    stores.key_lifetime = KeyLifetime::of(&material, options, network, &stores.old_lock);
     material.remember(network, &mut stores.new_lock);
     lock_file::remember_choices(network, &mut stores.new_lock);
     stores.additions.keys = material.made().to_vec();

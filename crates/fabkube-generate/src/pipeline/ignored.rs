@@ -1,16 +1,54 @@
-//! Reports files that a clone of the project needs, but that git ignores.
+//! Tells the user what to commit, and reports files that a clone needs, but that git ignores.
 
-use crate::render::{Origin, Templates};
+use super::{Saved, input_files};
+use crate::crypto;
+use crate::render::Templates;
+use fabkube_model::advice;
+use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir};
 use fabkube_model::input::sources;
 use fabkube_model::network::{CreatedBy, MspSource, Network};
 use fabkube_model::project::Project;
+use fabkube_model::store::Store;
 use fabkube_model::words::count;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// Adds one warning with all these files. Git can only be asked about files that exist, so a call
+/// What to commit after a render has saved a new lock file; `None` if git ignores that file. Warns
+/// about private keys that git would commit, even if the project is not a repository yet.
+pub fn commit_advice(
+    project: &Project,
+    saved: &Saved,
+    problems: &mut Problems,
+) -> Result<Option<Advice>, Stop> {
+    let dir = Dir::named(&project.named(&project.dir))?;
+    let keys = Store::with_keys(&project.crypto_store())?;
+    let mut key_problems = Problems::new();
+    let committable = keys.dir().committable_after_init(&dir);
+    crypto::warn_of_keys_among(committable, &keys, &mut key_problems);
+    let ignores_keys = key_problems.is_empty();
+    problems.append(key_problems);
+
+    let lock_file = project.lock_file().to_path_buf();
+    let ignored = dir.ignored_among(&[lock_file.clone()].into());
+    if ignored.is_ok_and(|files| !files.is_empty()) {
+        return Ok(None);
+    }
+    let other_files = if saved.additions.keys.is_empty() && saved.additions.blocks.is_empty() {
+        ""
+    } else if ignores_keys {
+        " and the new files; git ignores private keys (`fabkube explain sealing`)"
+    } else {
+        " and the new files, but no private key"
+    };
+    Ok(Some(advice!(
+        "commit `{}`{other_files}",
+        lock_file.display()
+    )))
+}
+
+/// Adds one warning with all files that a clone needs, but that git ignores. Git can only be asked about files that exist, so a call
 /// after saving replaces the warning of an earlier call.
 pub fn warn_of_ignored(
     project: &Project,
@@ -38,8 +76,8 @@ pub fn warn_of_ignored(
         let below = file.strip_prefix(dir.real()).unwrap_or(file);
         Place::file(&project.at(below))
     });
-    let help = "find the rule with `git check-ignore -v FILE`, and remove it; the `.gitignore` in \
-                `crypto-config` excludes the private keys";
+    let help = "find the rule with `git check-ignore -v FILE`, and remove or narrow it; private keys \
+                (`*_sk`, `*.key`) must stay ignored";
     problems.push(
         Problem::new(Code::MissingInClone, message)
             .at_all(places)
@@ -68,7 +106,7 @@ fn ignored_files(
     {
         generated.clear();
     }
-    let mut ignored = dir.ignored_among(&input_files(project, network, templates))?;
+    let mut ignored = dir.ignored_among(&user_files(project, network, templates))?;
     ignored.append(&mut generated);
     if !ignored.is_empty() && is_outside_git(&project.env_path("")) {
         ignored.clear();
@@ -77,33 +115,15 @@ fn ignored_files(
 }
 
 /// The user's own files. Those of `-f` are left out, because they are often personal.
-fn input_files(project: &Project, network: &Network, templates: &Templates) -> BTreeSet<PathBuf> {
-    let mut places: Vec<&Place> = network.orgs.iter().map(|org| &org.place).collect();
-    for channel in &network.channels {
-        places.extend(channel.config.orgs().map(|(_, org)| &org.place));
-    }
+fn user_files(project: &Project, network: &Network, templates: &Templates) -> BTreeSet<PathBuf> {
+    let mut files = input_files::paths(project, network, templates);
     for chaincode in &network.chaincodes {
-        places.extend(
-            chaincode
-                .collections
-                .iter()
-                .map(|of| &of.required_peers.place),
-        );
+        for collection in &chaincode.collections {
+            files.insert(collection.required_peers.place.name().into());
+        }
     }
-
-    let mut files: BTreeSet<_> = places
-        .iter()
-        .map(|place| PathBuf::from(place.name()))
-        .collect();
-    files.extend(project.values_files());
-    files.insert(project.network_file());
     for marker in network.builds().map(|build| build.sources.context.marker()) {
         files.extend([marker.with_file_name(sources::DOCKERIGNORE), marker]);
-    }
-    for template in templates.iter() {
-        if let Origin::User(file) = &template.origin {
-            files.insert(file.clone());
-        }
     }
     files
 }

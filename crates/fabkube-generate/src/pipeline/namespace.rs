@@ -39,13 +39,13 @@ pub(super) fn check_blocks(
     };
     let to = &node.namespace;
     let message = format!(
-        "the first blocks were generated for orderers in the namespace `{from}`, not in `{to}`"
+        "the genesis blocks were generated for orderers in the namespace `{from}`, not in `{to}`"
     );
     let help = start_again_or(advice!(
         "leave its orderers in `{from}`: use the same `-f`, `--set` and `-n` as before, or set \
-         `namespaces` in {}; a second network needs an environment (`fabkube explain \
-         environments`)\n\
-         to delete all its ledgers, run {}, and then start again",
+         `namespaces` in {}\n\
+         to run a second network, add an environment (`fabkube explain environments`)\n\
+         to delete the old network and all its ledgers, run {}, and then start again",
         project.env_path("values.yaml").display(),
         command::on_cluster(format!("destroy --delete-volumes -n {from}")).without("-n")
     ));

@@ -26,7 +26,9 @@ pub fn export(
     let blocks = channel::blocks(&network, &stores.blocks)?;
     let export = party::export(&network, material.public(), &blocks, asked, problems)?;
     lock_file::allot_ports(options, &network, &mut stores, problems);
-    if !stores.additions.is_empty() {
+    if stores.additions.is_empty() {
+        stores.prepare_saving(problems)?;
+    } else {
         stores.save(problems)?;
     }
     Ok(export)
@@ -99,6 +101,7 @@ pub fn import(
     };
     let entries = import.for_configtx(&String::from_utf8_lossy(&configtx));
     let generated = import.store(&keys, &blocks)?;
+    crate::crypto::ignore_existing_keys(&keys);
     if known != former {
         known.save(&project.lock_file())?;
     }

@@ -1,9 +1,9 @@
 //! A project's keys, blocks and lock file, with the changes that a build has made in memory.
 
-use super::{Mode, Options};
+use super::{KeyLifetime, Mode, Options, ci};
 use crate::crypto::{self, PrivateKeys, Replaced};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Silent, Stop};
-use fabkube_model::fs::{self, DirLock, NamedPath};
+use fabkube_model::fs::{self, Dir, DirLock, NamedPath};
 use fabkube_model::lock::{Lock, LockPolicy};
 use fabkube_model::store::Store;
 use std::path::{Path, PathBuf};
@@ -19,6 +19,7 @@ pub struct Stores {
     /// The lock file to save.
     pub new_lock: Lock,
     pub additions: Additions,
+    pub key_lifetime: KeyLifetime,
     lock_file: NamedPath,
     /// Its bytes when it was read.
     lock_bytes: Option<Vec<u8>>,
@@ -85,6 +86,7 @@ impl Stores {
             },
             old_lock,
             additions: Additions::default(),
+            key_lifetime: KeyLifetime::default(),
             lock_file,
             lock_bytes,
             mode,
@@ -109,6 +111,27 @@ impl Stores {
         lock.node_ports = new.node_ports;
     }
 
+    /// The first step of [`Stores::save`], for a command that should fail before it asks the user.
+    /// It refuses keys that a CI job would lose, and makes git ignore the keys that already exist.
+    pub fn prepare_saving(&self, problems: &mut Problems) -> Result<(), Stop> {
+        if self.mode == Mode::Frozen {
+            return Ok(());
+        }
+        problems.extend(self.key_lifetime.problem_of_saving());
+        problems.stop_on_errors()?;
+
+        crypto::ignore_existing_keys(&self.keys);
+        problems.retain(|problem| problem.code != Code::KeysNotIgnored);
+        crypto::warn_of_committable_keys(&self.keys, problems);
+        problems.stop_on_errors()
+    }
+
+    /// Drops [`KeyLifetime::Lost`] keys, and says so. If they were saved, a later step of the CI job
+    /// would take them for committed ones.
+    pub fn discard(self, problems: &mut Problems) {
+        problems.push(ci::unsaved_keys());
+    }
+
     /// Writes keys, then blocks, then the lock file. If the run is killed, the next one adds the
     /// existing keys and blocks to the lock file. Writes nothing if `problems` has an error, if
     /// something is not writable, or if another run has changed the same files.
@@ -125,6 +148,7 @@ impl Stores {
         let has_new_lock = self.new_lock != self.old_lock;
         if has_new_lock {
             fs::named::check_writable(&self.lock_file)?;
+            Dir::named(&self.lock_file.folder())?.try_writing()?;
             if fs::named::read(&self.lock_file)? != self.lock_bytes {
                 return Err(conflict(&self.lock_file));
             }
@@ -132,6 +156,7 @@ impl Stores {
         if let Some(path) = self.keys.find_conflict()?.or(self.blocks.find_conflict()?) {
             return Err(conflict(&path));
         }
+        self.prepare_saving(problems)?;
 
         // A replaced network keeps its lock file to the end, so that the run can be repeated.
         let replaced = self.keep_replaced_network()?;
@@ -139,7 +164,6 @@ impl Stores {
         if replaced.is_none() && interim != self.old_lock {
             interim.save(&self.lock_file)?;
         }
-        crypto::exclude_keys(&self.keys);
         self.keys.commit()?;
         self.blocks.dir().clear_scratch()?;
         self.blocks.commit()?;

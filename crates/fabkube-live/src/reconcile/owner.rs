@@ -28,7 +28,7 @@ pub(super) struct ForeignVolume {
 impl ForeignVolume {
     pub(super) fn message(&self) -> String {
         format!(
-            "the volume `{}` has the ledgers of another network, with other first blocks or CAs",
+            "the volume `{}` has the ledgers of another network, with other genesis blocks or CAs",
             self.claim.qualified()
         )
     }
@@ -50,6 +50,16 @@ pub(super) fn remedy() -> Advice {
         "to keep that network, deploy its own files again, or select another project with `-C` or \
          cluster with `--context`; to delete all its ledgers and start again, run {}",
         command::on_cluster("destroy --delete-volumes")
+    )
+}
+
+/// The commands that start a network again whose orderers have already read the genesis block of
+/// their system channel.
+pub(super) fn new_volumes_and_blocks() -> Advice {
+    advice!(
+        "{}, then {}",
+        command::on_cluster("destroy --delete-volumes"),
+        command::pipe("render --new-network")
     )
 }
 

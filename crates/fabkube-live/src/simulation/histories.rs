@@ -203,7 +203,7 @@ fn confirm_cause(world: &World, plan: &Plan) -> Verdict {
                 Verdict::ChangeOfOthers,
                 world.channels["one"].config.batch_size >= 100,
             ),
-            Code::Damage if problem.message.contains("genesis") => {
+            Code::UnusableBlock => {
                 let mut blocks = world.blocks.values();
                 (
                     Verdict::GenesisUnusable,

@@ -374,6 +374,11 @@ codes! {
     FK1068 Warning UnworkableChannel
     FK1075 Warning UnreadableRepository
     FK1076 Warning TrackedSourcesLeftOut
+    FK1077 Error CiWouldLoseKeys
+    FK1078 Note KeysEndWithJob
+    FK1079 Note BlockDiffers
+    FK1080 Error UnusableBlock
+    FK1081 Warning InputFileGone
 }
 
 impl fmt::Display for Code {

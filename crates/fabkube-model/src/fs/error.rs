@@ -69,6 +69,15 @@ impl Error {
         matches!(self, Self::Failed { path, .. } if path.is_dir())
     }
 
+    /// Whether a file or folder could not be written, because it is read-only for this user.
+    pub fn is_read_only(&self) -> bool {
+        let Self::Failed { action, source, .. } = self else {
+            return false;
+        };
+        let is_write = action.starts_with("write") || action.starts_with("create");
+        is_write && (self.is_denied() || source.kind() == io::ErrorKind::ReadOnlyFilesystem)
+    }
+
     /// Whether the permission was denied.
     pub fn is_denied(&self) -> bool {
         matches!(self, Self::Failed { source, .. } if source.kind() == io::ErrorKind::PermissionDenied)

@@ -34,6 +34,46 @@ impl Dir {
         self.listed(Listing::Committable)
     }
 
+    /// Like [`Dir::committable`], but outside of a work tree, the files that git would commit once
+    /// the project is a repository.
+    pub fn committable_after_init(&self, project: &Dir) -> Listed {
+        if self.work_tree().is_some() {
+            return self.committable();
+        }
+        let unignored = || -> Result<Vec<PathBuf>> {
+            let mut rules = GitRules::of_commit(self, project)?;
+            let mut files = Vec::new();
+            for file in self.entries(Path::new(""))? {
+                if !rules.ignores(&self.real().join(&file), project.real())? {
+                    files.push(file);
+                }
+            }
+            Ok(files)
+        };
+        unignored().map_err(|error| GitError {
+            tree: project.real().to_owned(),
+            reason: error.to_string(),
+        })
+    }
+
+    /// Whether git tracks the file with this name. Counts as true if the repository is unreadable.
+    pub fn tracks(&self, name: &Path) -> bool {
+        self.below_work_tree().is_some_and(|folder| {
+            let files = self.ls_files(Listing::Tracked, &[folder.join(name)]);
+            !files.is_ok_and(|files| files.is_empty())
+        })
+    }
+
+    /// Whether the repository's rules ignore the file with this name, which need not exist. The
+    /// user's global rules do not count.
+    pub fn would_ignore(&self, name: &Path) -> bool {
+        let Some((tree, mut rules)) = self.work_tree().zip(self.rules_of_clone()) else {
+            return false;
+        };
+        let ignores = rules.ignores(&self.real().join(name), tree);
+        ignores.unwrap_or(false)
+    }
+
     /// The files in it that git tracks, sorted.
     pub fn tracked(&self) -> Listed {
         self.listed(Listing::Tracked)
@@ -119,10 +159,7 @@ impl Dir {
             return Some(tracked);
         }
 
-        let mut rules = GitRules::new(tree.real()).ok()?;
-        if let Some(repository) = self.repository() {
-            rules.add_excludes(&repository).ok()?;
-        }
+        let mut rules = self.rules_of_clone()?;
         let mut existing = Vec::new();
         for path in paths {
             if tree.is_dir(path).ok()? {
@@ -146,6 +183,16 @@ impl Dir {
         } else {
             committable
         })
+    }
+
+    /// The `.gitignore` files of its work tree, and `.git/info/exclude`; `None` if they cannot be
+    /// read.
+    fn rules_of_clone(&self) -> Option<GitRules> {
+        let mut rules = GitRules::new(self.work_tree()?).ok()?;
+        if let Some(repository) = self.repository() {
+            rules.add_excludes(&repository).ok()?;
+        }
+        Some(rules)
     }
 
     /// The short ID of the commit that is checked out; `None` without git.

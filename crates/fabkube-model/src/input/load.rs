@@ -324,6 +324,12 @@ fn load_values(project: &Project, problems: &mut Problems) -> Result<LoadedValue
             continue;
         };
         if let Some(one) = parse(file, bytes, problems) {
+            if project.values.contains(file)
+                && let Some(problem) = fabric_file_as_values(file, &one)
+            {
+                problems.push(problem);
+                continue;
+            }
             let mut one = one.merged(Dialect::Strict, problems);
             pivt::take_out(&mut one, problems);
             match &one.content {
@@ -351,6 +357,25 @@ fn load_values(project: &Project, problems: &mut Problems) -> Result<LoadedValue
         values: Values::read(tree),
         of_network: OfNetwork { below, above },
     })
+}
+
+/// The problem of one of Fabric's files after `-f`, which is how PIVT's charts get them.
+fn fabric_file_as_values(file: &Path, tree: &Node) -> Option<Problem> {
+    let has = |key| tree.get(key).is_some();
+    let option = if has("PeerOrgs") || has("OrdererOrgs") {
+        "crypto-config"
+    } else if has("Profiles") {
+        "configtx"
+    } else {
+        return None;
+    };
+    let message = format!("`-f` takes settings, but this is Fabric's {option}.yaml");
+    let help = format!(
+        "remove this `-f`, because fabkube finds {option}.yaml in the project; to use another \
+         file, write `--{option} FILE`"
+    );
+    let problem = Problem::new(Code::UnknownKey, message).at(&Place::file(file));
+    Some(problem.help(help))
 }
 
 /// The values that an option sets; none if it is invalid, which is reported.

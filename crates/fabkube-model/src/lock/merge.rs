@@ -151,7 +151,7 @@ impl Merge {
             _ if values.len() == 1 => {}
             // The run records all these again from files, which have a conflict of their own if the
             // sides disagree.
-            ["deployed" | "chaincodes", ..] => {}
+            ["deployed" | "chaincodes" | "editsSinceGenesis", ..] => {}
             ["immutable", _] | ["orgs", _, "admin"] => return None,
             _ => problems.push(self.disagreement(path, &values)),
         }

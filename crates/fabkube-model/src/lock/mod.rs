@@ -33,6 +33,9 @@ pub struct Lock {
     /// Ignored: lock files of existing projects have it.
     #[serde(rename = "jobsByDefault", skip_serializing)]
     pub jobs_by_default: bool,
+    /// The YAML files and templates that the project had at its last render, relative to its folder.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub files: BTreeSet<String>,
     /// By folder in `crypto-config`: `peerOrganizations/org1.example.com`.
     pub orgs: BTreeMap<String, OrgLock>,
     /// The orgs whose running network still has a CA that the files have replaced.
@@ -53,6 +56,13 @@ pub struct Lock {
     /// By channel, if its orderers have changed since the genesis block.
     #[serde(rename = "ordererHistory", skip_serializing_if = "BTreeMap::is_empty")]
     pub orderer_history: BTreeMap<String, OrdererStates>,
+    /// The edits since each genesis block that the Job's scripts cannot make, by channel name.
+    /// `render` reports an edit only when it first records it here.
+    #[serde(
+        rename = "editsSinceGenesis",
+        skip_serializing_if = "BTreeMap::is_empty"
+    )]
+    pub edits_since_genesis: BTreeMap<String, ChannelEdits>,
     /// Orgs with rendered nodes, by namespace and short name: `fabric/org1`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub deployed: DeployedOrgs,
@@ -84,6 +94,10 @@ pub struct Lock {
 /// The states that each orderer address has had after the genesis block: a digest for each set of
 /// TLS CAs, and `removed`. Entries are only added, because old blocks never change.
 pub type OrdererStates = BTreeMap<String, BTreeSet<String>>;
+
+/// For each edited part of a channel, such as `/Channel/Application Capabilities`, a digest of its
+/// value in the files.
+pub type ChannelEdits = BTreeMap<String, String>;
 
 /// By the folder of an org in `crypto-config`.
 pub type Replacements = BTreeMap<String, CaRotation>;

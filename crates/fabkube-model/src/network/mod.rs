@@ -70,6 +70,7 @@ pub use fabric::node_ous::{MspVersion, NodeOus};
 pub use fabric::policy::{ImplicitRule, Policy, Principal, PrincipalRole, Rule, gate};
 pub use fabric::units::duration;
 pub use fabric::versions::FabricVersion;
+pub(crate) use fabric::versions::{DEFAULT as DEFAULT_VERSION, WITH_BFT as BFT_VERSION};
 pub use fabric_ca::FabricCa;
 pub(crate) use fabric_ca::{FabricCaPaths, FabricCaSecrets};
 pub use forward::{Forward, LOCALHOST, Upstream};
@@ -114,6 +115,9 @@ pub struct Network {
     /// `network.name` of values.yaml, also in the labels `part-of` and `instance`.
     pub name: String,
     pub fabric_version: FabricVersion,
+    /// Why the files imply this version, as the end of a sentence; `None` if the user has set it.
+    #[serde(skip)]
+    pub inferred_version_reason: Option<&'static str>,
     pub tls: Tls,
     /// Whether nodes require client certificates.
     #[serde(skip)]
@@ -164,6 +168,17 @@ pub struct Network {
 }
 
 impl Network {
+    /// The configuration that has a channel's orderers: its own, or that of the system channel if
+    /// its profile has no ordering organizations.
+    pub fn ordering_config<'a>(&'a self, channel: &'a Channel) -> &'a ChannelConfig {
+        let inherits = channel.created_by == CreatedBy::Transaction
+            && channel.config.orderer_orgs().is_empty();
+        match self.system_channel() {
+            Some(system) if inherits => &system.config,
+            _ => &channel.config,
+        }
+    }
+
     /// The members of channels that other companies run, with the folders of their MSPs. Each MSP
     /// ID is listed once.
     pub fn external_members(&self, kind: OrgKind) -> Vec<(&MemberOrg, &Path)> {

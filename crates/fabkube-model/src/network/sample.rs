@@ -19,6 +19,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The lock file of a new network.
 pub const NO_LOCK: &Lock = &Lock {
+    files: BTreeSet::new(),
+    edits_since_genesis: BTreeMap::new(),
     is_merged: false,
     jobs_by_default: false,
     orgs: BTreeMap::new(),

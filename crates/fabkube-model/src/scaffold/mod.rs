@@ -5,7 +5,9 @@ pub mod sample;
 
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::input::choices::DatabaseKind;
-use crate::network::{Network, OrgKind, named_version, names};
+use crate::network::{
+    BFT_VERSION, DEFAULT_VERSION, FabricVersion, Network, OrgKind, named_version, names,
+};
 use crate::yaml::Spanned;
 use fabric::Member;
 use sample::Sample;
@@ -33,7 +35,7 @@ pub struct Choices {
     pub domain: String,
     /// `None`: the network's name.
     pub namespace: Option<String>,
-    /// `None`: one that fits the files.
+    /// A release or a release line; `None` for the default release of the consensus type.
     pub fabric_version: Option<String>,
     /// See `chaincode.registry` in values.yaml.
     pub registry: Option<String>,
@@ -113,12 +115,12 @@ fn other_files(
     problems: &mut Problems,
 ) -> Result<Vec<NewFile>, Stop> {
     check(choices, members, problems);
-    check_version(choices, problems);
+    let version = version(choices, problems);
     problems.stop_on_errors()?;
     let file = |name, text| NewFile { name, text };
     let mut files = vec![
         file("configtx.yaml", fabric::configtx(choices, members)),
-        file("values.yaml", values(choices)),
+        file("values.yaml", values(choices, version)),
     ];
     if let Some(first) = choices.channels.first() {
         files.push(file("network.yaml", network(choices)));
@@ -281,10 +283,14 @@ fn check(choices: &Choices, members: &[Member], problems: &mut Problems) {
     }
 }
 
-/// The version must have the capabilities of the channels in the new configtx.yaml.
-fn check_version(choices: &Choices, problems: &mut Problems) {
+/// The release to pin. It must have the capabilities of the channels in the new configtx.yaml.
+fn version(choices: &Choices, problems: &mut Problems) -> FabricVersion {
+    let default = match choices.consensus {
+        Consensus::Raft => DEFAULT_VERSION,
+        Consensus::Bft => BFT_VERSION,
+    };
     let Some(text) = &choices.fabric_version else {
-        return;
+        return default;
     };
     let place = Place::option(&format!("--fabric-version {text}"));
     let wanted = Spanned::new(text.clone(), place);
@@ -292,29 +298,27 @@ fn check_version(choices: &Choices, problems: &mut Problems) {
         Consensus::Raft => ("Raft", 2, 5),
         Consensus::Bft => ("BFT", 3, 0),
     };
-    if let Some(version) = named_version(&wanted, problems)
-        && (version.major, version.minor) < (major, minor)
-        && !choices.channels.is_empty()
-    {
+    let version = named_version(&wanted, problems).unwrap_or(default);
+    if (version.major, version.minor) < (major, minor) && !choices.channels.is_empty() {
         let message =
             format!("`init` writes {protocol} channels for Fabric {major}.{minor} or later");
         let help = "choose a later version, or remove `--fabric-version`";
         problems.report_at(Code::UnsupportedCapability, &wanted.place, message, help);
     }
+    version
 }
 
-fn values(choices: &Choices) -> String {
+fn values(choices: &Choices, version: FabricVersion) -> String {
     let mut text = format!(
         "# Settings for Kubernetes and the nodes. `fabkube values` lists all.
 network: {{name: {}}}
 namespaces: {{name: {}}}
+# Nodes keep this release until you change it: see `fabkube explain upgrade`.
+fabric: {{version: {version}}}
 ",
         json!(choices.name),
         json!(choices.namespace.as_ref().unwrap_or(&choices.name))
     );
-    if let Some(version) = &choices.fabric_version {
-        let _ = writeln!(text, "fabric: {{version: {}}}", json!(version));
-    }
     if choices.database == DatabaseKind::LevelDb {
         text.push_str("peer: {stateDatabase: leveldb}\n");
     }

@@ -103,8 +103,10 @@ impl Context {
             Unknown::Error => Code::UnknownKey,
         };
         let text = key.text().unwrap_or_default();
+        let whole_path = path.to_string();
+        let is_meant = |key: &str| key == text || key == whole_path.trim_matches('`');
         let mut others = self.rules.other_keys.iter();
-        let help = match others.find(|(keys, _)| keys.split(' ').any(|key| key == text)) {
+        let help = match others.find(|(keys, _)| keys.split(' ').any(is_meant)) {
             Some((_, help)) => help.replace("KEY", text),
             None => self.guess(key, known),
         };

@@ -33,8 +33,8 @@ pub(crate) struct PlanArgs {
     /// Generate nothing, and fail if a key, a block or a node port is missing; for CI
     #[arg(long)]
     pub frozen: bool,
-    /// Create the genesis blocks of channels that you share with other companies; only one of you
-    /// may do this
+    /// Create the genesis blocks of channels that you share with other companies; only one
+    /// company may do this
     #[arg(long, conflicts_with = "frozen")]
     pub found: bool,
     /// First review an update from another company, which `apply` signs; repeat it to join the
@@ -111,7 +111,11 @@ impl Args {
 
     async fn apply(&self, project: &Project, args: &ProjectArgs) -> anyhow::Result<()> {
         let stop = interrupted();
-        let prepared = args.reported(|problems| self.plan_args.prepare(project, problems))?;
+        let prepared = args.reported(|problems| {
+            let prepared = self.plan_args.prepare(project, problems)?;
+            prepared.generated.stores.prepare_saving(problems)?;
+            Ok(prepared)
+        })?;
         let given = proposals::read(&self.plan_args.proposal, args)?;
         let user = Terminal {
             args,

@@ -328,7 +328,7 @@ data:
       for_each_org 'channel.peer_orgs[]' join_peers
     }
 
-    # Writes the first block to $work/CHANNEL.first. The channel must stay unused until all of its
+    # Writes the genesis block to $work/CHANNEL.first. The channel must stay unused until all of its
     # consenters have it, which matters if they are in several namespaces.
     create_channel() {
       local org='' index
@@ -412,7 +412,7 @@ data:
       refuse "no organization of this namespace may send an update"
     }
 
-    # configtxlator cannot read a BFT channel, so `render` has computed this update for its first block.
+    # configtxlator cannot read a BFT channel, so `render` has computed this update for its genesis block.
     # It has taken effect when the orderers reject it as outdated.
     send_anchor_peers() {
       local error
@@ -439,7 +439,7 @@ data:
         cmp --silent --bytes 36 "$block" "$work/$channel.first" ||
           stop "the peer at $1 has joined another channel with the same name: see \`fabkube explain FK0915\`"
       else
-        # A peer that joined from a snapshot has no first block.
+        # A peer that joined from a snapshot has no genesis block.
         [[ $error == *"can't read the block"* ]] || fail "$error"
       fi
     }
@@ -1134,7 +1134,7 @@ data:
         with_nodes '.[] | select(.namespace == env.NAMESPACE and .state == "current" and (.org | IN(channel.peer_orgs[])))
           | "\(.org) \(.name) \(.address) \(.uid)"' | while read -r org name address uid; do
           [[ ! -e $work/$uid.delivers ]] || continue
-          # A peer from a snapshot says that it lacks the first block, but would wait for the newest.
+          # A peer from a snapshot says that it lacks the genesis block, but would wait for the newest.
           case $(peer_at "$address" channel fetch 0 /dev/null --channelID "$channel" 2>&1 && echo yes) in
             yes) touch "$work/$uid.delivers" ;;
             *BAD_REQUEST*) echo "$name" ;;
@@ -1335,7 +1335,8 @@ data:
     def refused_edits($record):
       [ ($record + .digests | keys[] | select(test("^(value of|identity of|version|retired keys) ") | not)) as $subject
         | select(is_changed($record; $subject))
-        | {subject: $subject, reason: obstacle($record; $subject)} ]
+        | {subject: (if $subject == "the first block" then "the genesis block" else $subject end),
+           reason: obstacle($record; $subject)} ]
       # Neighbors with the same reason name it once.
       | (.[:3] | [range(length) as $index | .[$index + 1].reason as $next | .[$index]
         | .subject + (if .reason | IN("", $next) then "" else " (\(.reason))" end)] | join(", "))
@@ -1390,9 +1391,19 @@ data:
       [[ -z $removed ]] || stop "Fabric cannot remove the collection $removed: put it back into network.yaml"
       edits=$(with_record 'refused_edits($record)')
       [[ -n $edits ]] || return 0
-      is_recorded || holds channel.is_followed || stop "your files change $edits since the first block, which this Job cannot do: run \
-    \`fabkube apply\`; or, if the network has never run, deploy \`fabkube render --new-network\`"
+      is_recorded || holds channel.is_followed || stop_for_genesis_block "$edits"
       refuse "your files change $edits, which this Job cannot do"
+    }
+
+    # Stops for edits that a new channel would need. Usage: stop_for_genesis_block EDITS
+    stop_for_genesis_block() {
+      local remedy="deploy \`fabkube render --new-network\`"
+      # Orderers read the genesis block of a system channel when they start, so their volumes have it.
+      if holds 'channel.first_bytes != null' && [[ ! -e $files/$channel.block ]]; then
+        remedy="run \`fabkube destroy --delete-volumes\`, and $remedy"
+      fi
+      stop "your files change $1 since the genesis block, which this Job cannot do: if the network has \
+    never run, $remedy; otherwise, run \`fabkube apply\`"
     }
 
     # Others can take the Lease between two steps. They may have carried out the same files.
@@ -1429,7 +1440,7 @@ data:
       write_record 'finished($record)'
     }
   _volumes.jq: |
-    # A node's volume claim has a mark that says whose ledgers it has: the first blocks of the network,
+    # A node's volume claim has a mark that says whose ledgers it has: the genesis blocks of the network,
     # and the CAs of the node's org. It collects all that it has seen, and one of each is a match.
     #
     # Functions with the parameter $claims, a list from Kubernetes, take network.json as their input.
@@ -1527,7 +1538,7 @@ data:
     }
 
     # A volume without a mark is new, or was restored from a snapshot. If it has ledgers, it gets a mark
-    # only if one of them has the first block of the files.
+    # only if one of them has the genesis block of the files.
     compare_unmarked_volumes() {
       local name address admin channels
       with_claims '[$claims.items[] | select(any(mark; true)).metadata.name] as $marked
@@ -1553,6 +1564,8 @@ data:
         index=$(get 'channel.orderers | map(.address) | index($address) // empty' --arg address "$2")
         [[ -n $wanted && ($3 == peer || -n $index) ]] || continue
         if ! error=$(fetch_first_block "$2" "$index" "$block" 2>&1); then
+          [[ $error != *SERVICE_UNAVAILABLE* ]] || ((waited < 60)) ||
+            fail "$1 has no leader, maybe because it has started with an earlier genesis block; $start_again"
           [[ $error == *@(FORBIDDEN|NOT_FOUND)* ]] || fail "$error"
           continue
         fi

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-6d3a7d5d1f
+  name: sample-job-cf5b104476
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "aa92a706adfcd920735725ce6811e397efacbf6e5cad531d668d3be6aa09496b"
+            - "e3046971753ad2640ae4281e2120eecf23d109dcfd66206efbe43fa9002856aa"
           env:
             - name: NAMESPACE
               value: fabric

@@ -152,11 +152,10 @@ pub(super) fn certificate_file(
         Some(_) => return Ok(bytes.and_then(only_certificates)),
     };
     let help = advice!(
-        "the path is relative to the folder of configtx.yaml. If your network runs the consenter, \
-         add it to crypto-config.yaml, and end the path with \
-         `ordererOrganizations/<Domain>/orderers/<node>/tls/server.crt` (for `Identity`: \
-         `…/<node>/msp/signcerts/<node>-cert.pem`): fabkube then generates the certificate. If \
-         another company runs it, import the file that it exported: {}",
+        "if the consenter is yours, list it in crypto-config.yaml, and end the path with \
+         `ordererOrganizations/<Domain>/orderers/<node>/tls/server.crt` (for `Identity`, see \
+         `fabkube explain FK0409`)\n\
+         if another company runs it, import the file that it exported: {}",
         command::fabkube("import FILE")
     );
     problems.report_at(Code::MissingCertificate, place, message, help);

@@ -100,10 +100,9 @@ pub(super) fn msp_config(
     let opened = Dir::anywhere(dir)?;
     if !opened.is_dir(Path::new(""))? {
         problems.push(no_msp_folder(org, dir).help(advice!(
-            "`MSPDir` is relative to the folder of configtx.yaml. If another company runs the \
-             org, import the file that it exported: {}. If the org is in crypto-config.yaml, end \
-             the path with `peerOrganizations/<Domain>/msp` or \
-             `ordererOrganizations/<Domain>/msp`, and fabkube generates the folder",
+            "if the org is yours, list it in crypto-config.yaml, and end `MSPDir` with \
+             `peerOrganizations/<Domain>/msp` or `ordererOrganizations/<Domain>/msp`\n\
+             if another company runs it, import the file that it exported: {}",
             command::fabkube("import FILE")
         )));
         return Ok(MspConfig::default());

@@ -6,6 +6,7 @@ pub(super) mod followed;
 pub(super) mod founding;
 pub(super) mod genesis;
 pub(super) mod history;
+pub(super) mod migration;
 mod imported;
 mod brokers;
 mod description;

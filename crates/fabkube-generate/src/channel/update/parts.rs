@@ -53,23 +53,23 @@ impl Wanted {
             .filter_map(|key| editable_part(root, key))
             .collect()
     }
+}
 
-    /// For each consenter, by the name of its setting: what a renewal does not change.
-    pub(crate) fn consenter_identities(&self) -> BTreeMap<String, String> {
-        let mut all = BTreeMap::new();
-        for consenter in consenters(self.group()) {
-            let key = SettingKey::new(&["Orderer"], Part::Consenter(tls_key(&consenter)));
-            let identity = json!([
-                consenter.address(),
-                consenter.id,
-                consenter.msp_id,
-                key_fingerprint(&consenter.client_tls_cert),
-                key_fingerprint(&consenter.identity)
-            ]);
-            all.insert(key.to_string(), identity.to_string());
-        }
-        all
+/// For each consenter, by the name of its setting: what a renewal does not change.
+pub(crate) fn consenter_identities(root: &ConfigGroup) -> BTreeMap<String, String> {
+    let mut all = BTreeMap::new();
+    for consenter in consenters(root) {
+        let key = SettingKey::new(&["Orderer"], Part::Consenter(tls_key(&consenter)));
+        let identity = json!([
+            consenter.address(),
+            consenter.id,
+            consenter.msp_id,
+            key_fingerprint(&consenter.client_tls_cert),
+            key_fingerprint(&consenter.identity)
+        ]);
+        all.insert(key.to_string(), identity.to_string());
     }
+    all
 }
 
 /// The texts whose digests the record has for a configuration, by subject: one for each setting,

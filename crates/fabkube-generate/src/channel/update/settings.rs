@@ -222,6 +222,14 @@ fn digest_of(facts: &Facts) -> String {
 }
 
 impl Comparison {
+    /// The running and the wanted `OrdererType`, if they differ.
+    pub fn consensus_change(&self) -> Option<(&str, &str)> {
+        let key = SettingKey::new(&["Orderer"], Part::Value("ConsensusType".to_owned()));
+        let old = self.running.get(&key)?.fact("type");
+        let new = self.wanted.get(&key)?.fact("type");
+        (old != new).then_some((old, new))
+    }
+
     /// Whether so many peers of an org are enough to endorse its approval of a definition.
     pub fn can_approve(&self, msp_id: &str, peers: usize) -> bool {
         let policy = self.approval_policies.get(msp_id);

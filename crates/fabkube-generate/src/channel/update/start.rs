@@ -3,7 +3,7 @@
 use super::changes::both;
 use super::current::Current;
 use super::edit::edited;
-use super::parts::{EditablePart, subjects};
+use super::parts::{EditablePart, consenter_identities, subjects};
 use super::settings::{Part, SettingKey};
 use super::wanted::Wanted;
 use crate::channel::config::block::transaction;
@@ -21,6 +21,8 @@ const ANCHOR_PEERS: &str = "AnchorPeers";
 pub(crate) struct Start {
     /// The [`Wanted::subjects`] with which a new channel differs; `None` if it lacks them.
     pub differences: BTreeMap<String, Option<String>>,
+    /// The [`consenter_identities`] in its block.
+    pub consenters: BTreeMap<String, String>,
     pub parts: Vec<EditablePart>,
     /// For BFT, by MSP ID: an unsigned transaction that gives an org its first anchor peers.
     pub anchors: BTreeMap<String, Vec<u8>>,
@@ -55,6 +57,7 @@ impl Start {
         }
         Self {
             differences,
+            consenters: consenter_identities(&block.group),
             parts: wanted.editable_parts(&block.group),
             anchors,
         }
@@ -76,7 +79,7 @@ impl Start {
             differences: differences(&first, wanted.group()),
             // Nothing says which members a running channel was created with.
             parts: wanted.editable_parts(&ConfigGroup::default()),
-            anchors: BTreeMap::new(),
+            ..Self::default()
         }
     }
 }

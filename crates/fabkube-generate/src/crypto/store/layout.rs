@@ -91,14 +91,30 @@ pub(crate) fn ignore_keys(store: &Store) -> Result<(), fs::Error> {
     if store.has(path)? {
         return Ok(());
     }
+    store.add(path, ignore_file().as_bytes(), Mode::Public)
+}
+
+/// Like [`ignore_keys`], for the keys that are already on disk, such as those of cryptogen. It
+/// writes at once, even if the store stages its changes, and skips a read-only folder.
+pub(crate) fn ignore_existing_keys(store: &Store) {
+    exclude_keys(store);
+    let path = Path::new(".gitignore");
+    if store.has(path).is_ok_and(|exists| !exists) {
+        // If this fails, the caller's check of git reports the keys.
+        let _ = store
+            .dir()
+            .write_new(path, ignore_file().as_bytes(), Mode::Public);
+    }
+}
+
+fn ignore_file() -> String {
     let rules = PRIVATE.join("\n");
-    let text = format!("# Private keys. Commit the other files.\n/.gitignore\n{rules}\n");
-    store.add(path, text.as_bytes(), Mode::Public)
+    format!("# Private keys. Commit the other files.\n/.gitignore\n{rules}\n")
 }
 
 /// Makes this clone ignore private keys even without the `.gitignore`. If any commit tracks that
 /// file, git overwrites it on the way there, and deletes it on the way back.
-pub(crate) fn exclude_keys(store: &Store) {
+fn exclude_keys(store: &Store) {
     // A read-only `.git` cannot stage keys either.
     let _ = store.dir().exclude(&PRIVATE);
 }

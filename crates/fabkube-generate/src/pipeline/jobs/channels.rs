@@ -5,15 +5,17 @@ use super::endorsers::{Endpoint, external_root, with_nodes};
 use super::files::Files;
 use crate::channel::{self, Current, EditablePart, Faults, Part, ReceivedBlock, Start};
 use crate::desired::{self, Digests, joins, plain};
+use crate::pipeline::Generated;
 use crate::pipeline::bundle::BundleContent;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::network::{
     Channel, Consensus, CreatedBy, MspSource, Network, Org, OrgKind, OrgRoot, Rule, names,
 };
+use rayon::prelude::*;
 use serde::Serialize;
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The length of the encoded header of a first block.
 const HEADER: usize = 36;
@@ -85,7 +87,7 @@ struct PartEntry<'a> {
 }
 
 /// What all Jobs know about a channel.
-pub(super) struct PreparedChannel<'a> {
+pub(in crate::pipeline) struct PreparedChannel<'a> {
     pub channel: &'a Channel,
     /// Its first block or transaction, and the transactions for anchor peers.
     pub files: Files,
@@ -110,8 +112,26 @@ struct Quorum {
 }
 
 impl<'a> PreparedChannel<'a> {
+    /// All channels of a network. A system channel comes first.
+    pub(in crate::pipeline) fn all(
+        generated: &'a Generated,
+        content: &'a BundleContent,
+        faults: &'a BTreeMap<String, Faults>,
+    ) -> Result<Vec<Self>, Stop> {
+        let network = &generated.network;
+        let mut all = (0..network.channels.len())
+            .into_par_iter()
+            .map(|index| {
+                let newest = generated.artifacts.newest(&network.channels[index].name);
+                Self::new(network, newest, content, faults, index)
+            })
+            .collect::<Result<Vec<_>, _>>()?;
+        all.sort_by_key(|own| own.channel.created_by != CreatedBy::SystemBlock);
+        Ok(all)
+    }
+
     /// `index` is its position among the network's channels. A followed one has a `newest` block.
-    pub(super) fn new(
+    fn new(
         network: &'a Network,
         newest: Option<&ReceivedBlock>,
         content: &'a BundleContent,
@@ -142,7 +162,7 @@ impl<'a> PreparedChannel<'a> {
             }
             let block = newest.map_or(block, |newest| &newest.bytes);
             let block = Current::from_bytes(block, channel.place.clone(), &mut Problems::new())
-                .map_err(|_| Stop::Internal(format!("the first block of `{name}` is invalid")))?;
+                .map_err(|_| Stop::Internal(format!("invalid genesis block of `{name}`")))?;
             Start::of_block(&block, &configs[name])
         };
 
@@ -242,6 +262,41 @@ impl<'a> PreparedChannel<'a> {
                 .collect(),
             chaincodes: chaincodes::entries(network, channel, desired, namespace),
         })
+    }
+
+    /// The settings that differ between the genesis block and the files, and that the scripts cannot
+    /// change, each with the digest of its value in the files. `obstacle` in
+    /// `templates/job/_record.jq` has the same rules.
+    pub(in crate::pipeline) fn refused_edits(&self) -> BTreeMap<&str, &str> {
+        let mut editable = BTreeSet::new();
+        let mut new_orgs = Vec::new();
+        for (part, setter) in self.start.parts.iter().zip(&self.setters) {
+            if let Some(entry) = self.part(part, *setter, "")
+                && entry.risk.is_none()
+            {
+                editable.insert(entry.subject);
+            }
+            if part.key.part == Part::Group {
+                new_orgs.push(format!("{} ", part.key));
+            }
+        }
+
+        let mut edits = BTreeMap::new();
+        for subject in self.start.differences.keys() {
+            let identity = format!("identity of {subject}");
+            let in_block = self.start.consenters.get(subject);
+            let is_renewal = in_block.is_some_and(|known| self.digests.has(&identity, Some(known)));
+            let is_deployable = is_renewal
+                || editable.contains(&plain(subject))
+                || new_orgs.iter().any(|org| subject.starts_with(org));
+            if !is_deployable && !subject.starts_with("value of ") {
+                // The renewal of a consenter that was added later is not another edit.
+                let has_identity = !self.digests.has(&identity, None);
+                let value = if has_identity { &identity } else { subject };
+                edits.insert(subject.as_str(), self.digests.of(value));
+            }
+        }
+        edits
     }
 
     /// `None` if the Job does not even compare it, because other companies decide on it.

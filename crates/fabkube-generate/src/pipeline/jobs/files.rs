@@ -12,7 +12,6 @@ use fabkube_model::diag::{Place, Problem, Problems, Stop};
 use fabkube_model::guard;
 use fabkube_model::network::agent::Agent;
 use fabkube_model::network::{Network, Org, OrgKind, OrgRoot, names};
-use rayon::prelude::*;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 
@@ -26,8 +25,7 @@ pub(super) struct ScriptFiles<'a> {
     code: Files,
     /// Root certificates and collections.
     common: Files,
-    /// A system channel comes first.
-    channels: Vec<PreparedChannel<'a>>,
+    channels: &'a [PreparedChannel<'a>],
 }
 
 impl<'a> ScriptFiles<'a> {
@@ -37,22 +35,13 @@ impl<'a> ScriptFiles<'a> {
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
         let JobRenderer {
-            generated, faults, ..
+            generated,
+            channels,
+            ..
         } = *jobs;
         let network = &generated.network;
         let mut common = roots(generated)?;
         common.extend(collections(network));
-
-        let mut channels = (0..network.channels.len())
-            .into_par_iter()
-            .map(|index| {
-                let newest = generated.artifacts.newest(&network.channels[index].name);
-                PreparedChannel::new(network, newest, content, faults, index)
-            })
-            .collect::<Result<Vec<_>, _>>()?;
-        channels.sort_by_key(|own| {
-            own.channel.created_by != fabkube_model::network::CreatedBy::SystemBlock
-        });
 
         // The files of packages are checked when they are read, and can be test keys.
         let configs: Files = content
@@ -91,7 +80,7 @@ impl<'a> ScriptFiles<'a> {
             document::Document::new(self.generated, self.content, job, objects, of_certificates);
 
         let mut maps = BTreeMap::<String, Files>::new();
-        for own in &self.channels {
+        for own in self.channels {
             if let Some(entry) = own.entry(namespace) {
                 document.channels.push(entry);
                 // Channels whose names differ only in a dot share a ConfigMap.

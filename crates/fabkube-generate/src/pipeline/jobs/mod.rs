@@ -6,9 +6,10 @@ mod document;
 mod endorsers;
 mod files;
 
+pub(super) use channels::PreparedChannel;
+
 use super::Generated;
 use super::bundle::BundleContent;
-use crate::channel::Faults;
 use crate::desired::digest;
 use crate::render::{Object, Renderer, Scope, Scripts, Templates};
 use fabkube_model::diag::{Problems, Stop};
@@ -16,7 +17,6 @@ use fabkube_model::network::agent::Agent;
 use fabkube_model::network::names;
 use files::ScriptFiles;
 use sha2::{Digest, Sha256};
-use std::collections::BTreeMap;
 
 pub(super) struct JobRenderer<'a> {
     pub generated: &'a Generated,
@@ -24,8 +24,7 @@ pub(super) struct JobRenderer<'a> {
     /// All other objects of the network.
     pub objects: &'a [Object],
     pub templates: &'a Templates,
-    /// By channel.
-    pub faults: &'a BTreeMap<String, Faults>,
+    pub channels: &'a [PreparedChannel<'a>],
 }
 
 impl JobRenderer<'_> {

@@ -52,6 +52,7 @@ fn network_variable(network: &Network) -> Variable {
         has_mutual_tls: _,
         addressing,
         kube_context: _,
+        inferred_version_reason: _,
         cluster_domain,
         common_labels,
         common_annotations,

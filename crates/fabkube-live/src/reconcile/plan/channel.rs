@@ -47,7 +47,7 @@ impl<'a> Planner<'a> {
             {
                 out.plan.refuse(problem.clone());
             }
-            self.check_genesis(view, out);
+            self.check_genesis(view, views, out);
             let lost = self.lost_orderers(view, out);
             self.create(view, is_system_changing.then_some(Wait::Earlier), out);
             self.join_orderers(view, &lost, out);

@@ -5,6 +5,7 @@ use super::planner::{Planner, Presence};
 use super::view::View;
 use crate::reconcile::action::{Action, Effect, Source, Step, Wait};
 use crate::reconcile::hazard::Harm;
+use crate::reconcile::owner::new_volumes_and_blocks;
 use fabkube_generate::channel::{Comparison, Part};
 use fabkube_generate::desired::{Key, Node};
 use fabkube_model::diag::{Code, Problem};
@@ -63,9 +64,15 @@ impl<'a> Planner<'a> {
     }
 
     /// A channel that starts again, for example after `destroy --delete-volumes`, has the
-    /// consenters and the CAs of its genesis block.
-    pub(super) fn check_genesis(&self, view: &View<'a>, out: &mut Draft<'a>) {
-        if !view.is_new || !view.desired.others.is_empty() {
+    /// consenters and the CAs of its genesis block. `views` has all channels of the network.
+    pub(super) fn check_genesis(&self, view: &View<'a>, views: &[View<'a>], out: &mut Draft<'a>) {
+        // Orderers have a system channel as soon as they start, even if it can never get a leader.
+        let is_only_started = view.desired.created_by == CreatedBy::SystemBlock
+            && view.height == 1
+            && view.recorded.is_none()
+            && view.digests.is_empty()
+            && views.iter().filter(|view| view.found.is_some()).count() == 1;
+        if !(view.is_new || is_only_started) || !view.desired.others.is_empty() {
             return;
         }
         let genesis = view.desired.genesis.as_ref();
@@ -83,6 +90,8 @@ impl<'a> Planner<'a> {
             "the orderers"
         } else if self.has_former_ca(comparison) {
             "a CA"
+        } else if needed.is_none() && comparison.consensus_change().is_some() {
+            "the Solo or Kafka ordering service"
         } else {
             return;
         };
@@ -91,11 +100,23 @@ impl<'a> Planner<'a> {
         let message = format!(
             "`{name}` cannot start: your files no longer have {lacking} in its genesis block"
         );
-        let help = advice!(
-            "to start it with a new ledger, run {}",
-            command::fabkube(format!("channel genesis --replace --channel {name}"))
-        );
-        let problem = Problem::new(Code::Damage, message).at(&view.desired.place);
+        let help = if is_only_started {
+            advice!(
+                "the network has no transactions, so start again: {}",
+                new_volumes_and_blocks()
+            )
+        } else if views.iter().all(|view| view.is_new) {
+            advice!(
+                "the network has no ledgers, so start again: {}",
+                command::pipe("render --new-network")
+            )
+        } else {
+            advice!(
+                "to start it with a new ledger, run {}",
+                command::fabkube(format!("channel genesis --replace --channel {name}"))
+            )
+        };
+        let problem = Problem::new(Code::UnusableBlock, message).at(&view.desired.place);
         out.plan.refuse(problem.help(help));
     }
 

@@ -24,16 +24,12 @@ fn consenters(settings: &Settings) -> Vec<&SettingKey> {
     settings.keys().filter(|key| key.is_consenter()).collect()
 }
 
-/// The running and the wanted consensus type, if they differ.
-fn types(comparison: &Comparison) -> Option<(&str, &str)> {
-    let both = consensus(&comparison.running).zip(consensus(&comparison.wanted));
-    both.filter(|(old, new)| old != new)
-}
-
 impl View<'_> {
     /// Whether the channel is known to have another consensus type than the files.
     pub(super) fn is_migrating(&self) -> bool {
-        self.comparison.and_then(types).is_some()
+        self.comparison
+            .and_then(Comparison::consensus_change)
+            .is_some()
     }
 
     /// Whether the channel has another consensus type than the files, or that is unknown.
@@ -50,7 +46,7 @@ impl<'a> Planner<'a> {
             .filter_map(|view| Some((view, view.comparison?)));
         let mut refusals = Vec::new();
         for (view, comparison) in known.clone() {
-            let Some((old, new)) = types(comparison) else {
+            let Some((old, new)) = comparison.consensus_change() else {
                 continue;
             };
             let before = consenters(&comparison.running);
@@ -109,7 +105,7 @@ impl<'a> Planner<'a> {
 
         let mut update = self.update(view, differences).later_if(start.is_some());
         update.title = "change the consensus type".into();
-        let types = view.comparison.and_then(types);
+        let types = view.comparison.and_then(Comparison::consensus_change);
         update.details.clear();
         update
             .details
@@ -132,7 +128,7 @@ impl<'a> Planner<'a> {
         else {
             return;
         };
-        if types(comparison).is_some() {
+        if comparison.consensus_change().is_some() {
             return;
         }
         let orderers: Vec<_> = self.managed(&view.orderers).collect();

@@ -1,10 +1,11 @@
 //! Jobs, other runs of fabkube, and pods that the files do not describe.
 
+use super::findings::is_about_genesis;
 use super::{Cause, Diagnosis};
 use crate::reconcile::Observed;
 use crate::reconcile::history::{Entry, Outcome};
 use crate::reconcile::observed::{Job, JobState};
-use crate::reconcile::owner::Owner;
+use crate::reconcile::owner::{Owner, new_volumes_and_blocks};
 use fabkube_generate::desired::{Desired, Digests, Key};
 use fabkube_model::diag::Code;
 use fabkube_model::network::names;
@@ -109,10 +110,21 @@ impl<'a> Diagnosis<'a> {
             JobState::Failed(reason) => {
                 let message = format!("the Job in `{namespace}` has failed");
                 let deploy = command::apply();
-                // The same Job would only say that again.
-                let help = if reason.contains(": run `fabkube apply`")
+                let help = if is_about_genesis(reason) {
+                    let start_again = if reason.contains("--delete-volumes") {
+                        new_volumes_and_blocks()
+                    } else {
+                        command::pipe("render --new-network").into()
+                    };
+                    advice!(
+                        "if the network has never run, start again: {}; otherwise, run {}",
+                        start_again,
+                        deploy
+                    )
+                } else if reason.contains(": run `fabkube apply`")
                     || awaits_apply(self.desired, self.observed)
                 {
+                    // The same Job would only say that again.
                     advice!("run {}", deploy)
                 } else {
                     advice!(

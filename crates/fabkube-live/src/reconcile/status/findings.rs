@@ -125,6 +125,11 @@ impl Finding {
                 .any(|line| line.contains("set `clusterDomain: "))
     }
 
+    /// Whether a Job has stopped because a new channel cannot start with its genesis block.
+    pub(super) fn blames_genesis_block(&self) -> bool {
+        self.cause == Cause::JobFailed && self.details.iter().any(|line| is_about_genesis(line))
+    }
+
     pub(super) fn with_details(self, details: &[String]) -> Self {
         Self {
             details: details.to_vec(),
@@ -139,6 +144,11 @@ impl Finding {
             ..self
         }
     }
+}
+
+/// Whether the last line of a failed Job advises new genesis blocks.
+pub(super) fn is_about_genesis(line: &str) -> bool {
+    line.contains("genesis block") && line.contains("render --new-network")
 }
 
 #[derive(Default)]

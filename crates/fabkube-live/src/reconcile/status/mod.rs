@@ -131,12 +131,26 @@ impl Status {
                 problem.help = "correct `clusterDomain` as described above".into();
             }
         }
+        // The problems that advise `apply` follow from this one, and `apply` may refuse the block.
+        if status.problems.iter().any(Finding::blames_genesis_block) {
+            status.problems.retain(|problem| {
+                let advises_apply = problem.help.without_options().contains("fabkube apply");
+                problem.blames_genesis_block() || !advises_apply
+            });
+        }
         status.health = match status.problems.first().map(|problem| problem.severity) {
             Some(Severity::Error) => Health::Unhealthy,
             Some(Severity::Unknown) => Health::Unknown,
             Some(Severity::Warning) | None => Health::Healthy,
         };
         status
+    }
+
+    /// The newest line in the log of a Job that is still running.
+    pub fn job_output(&self) -> Option<&str> {
+        let mut problems = self.problems.iter();
+        let job = problems.find(|finding| finding.cause == Cause::JobUnfinished)?;
+        job.details.last().map(String::as_str)
     }
 
     /// Whether an error needs a person, unless a tool is just applying the remedy.

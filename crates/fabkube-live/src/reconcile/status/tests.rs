@@ -505,6 +505,21 @@ fn apply_is_not_suggested_with_a_wrong_cluster_domain() {
 }
 
 #[test]
+fn a_job_that_refuses_the_genesis_block_leads_to_a_new_network() {
+    let mut case = healthy();
+    let reason = "since the genesis block: deploy `fabkube render --new-network`";
+    let job = observed::Job {
+        name: "job".into(),
+        state: JobState::Failed(reason.into()),
+    };
+    case.observed.activity.jobs.insert("fabric".into(), job);
+    case.node("a").ledgers = Ok([].into());
+    let status = case.expect("Unhealthy; JobFailed job");
+    let help = status.problems[0].help.without_options();
+    assert!(help.contains("render --new-network"), "{help}");
+}
+
+#[test]
 fn only_the_job_of_these_files_ends_the_wait() {
     for (state, summary) in [
         (

@@ -128,6 +128,10 @@ pub(crate) const HELM_KEYS: &[(&str, &str)] = &[
         "persistence",
         "use `storage` of `peer`, `orderer` or `couchdb`",
     ),
+    (
+        "couchdb.enabled database leveldb peer.couchdb stateDatabase",
+        "set `peer.stateDatabase` to `couchdb` (the default) or `leveldb`",
+    ),
     ("containerSecurityContext", "write `securityContext`"),
     ("logLevel", "use `logSpec` of `peer` or `orderer`"),
     (

@@ -56,6 +56,7 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
     let network = Network {
         name: cx.network.clone(),
         fabric_version: cx.version,
+        inferred_version_reason: wanted::inferred_version_reason(cx.inputs, &cx.wanted),
         tls: cx.tls,
         has_mutual_tls: cx.has_mutual_tls(),
         addressing: cx.addressing,

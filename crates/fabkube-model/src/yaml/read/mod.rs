@@ -22,8 +22,8 @@ pub struct Rules {
     /// Examples of correct settings for help texts, by the end of their path: `(".pullSecrets",
     /// "pullSecrets: [regcred]")`.
     pub forms: &'static [(&'static str, &'static str)],
-    /// The help for unknown keys that other tools have. An entry has keys that are separated by
-    /// spaces, and a text in which `KEY` stands for the one that was found.
+    /// The help for unknown keys that other tools have. An entry has keys or whole paths, separated
+    /// by spaces, and a text in which `KEY` stands for the key that was found.
     pub other_keys: &'static [(&'static str, &'static str)],
 }
 

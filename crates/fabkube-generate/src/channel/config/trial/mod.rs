@@ -80,7 +80,7 @@ pub(crate) fn try_config(
             // Other companies have the identities that their own policies need.
             Some(_) if before.is_none() && !new.others.is_empty() => continue,
             Some(_) => {
-                format!("{failure}, unless identities that your project lacks make up for it")
+                format!("{failure}; this would need identities that are not in your project")
             }
             None if requirement.weight == Weight::Vital => {
                 found.fatal.get_or_insert(failure);
@@ -170,7 +170,7 @@ impl Objections {
                      `orgs: {DOMAIN: {users: {bob: {role: admin}}}}`";
         }
         if channel.created_by != CreatedBy::Transaction {
-            help += "; the genesis block keeps the fault, so afterwards:\n";
+            help += "; this does not change the genesis block, so afterwards:\n";
             help += start_again_or(advice!(
                 "run {}; if no node has joined this channel, first run {}",
                 command::apply(),

@@ -13,8 +13,17 @@ use std::path::{Path, PathBuf};
 /// Adds a warning with the files in a folder that contain a key or take its place, and that git
 /// does not ignore.
 pub fn warn_of_committable_keys(store: &Store, problems: &mut Problems) {
+    warn_of_keys_among(store.dir().committable(), store, problems);
+}
+
+/// Like [`warn_of_committable_keys`], for a list of the store's files that git would commit.
+pub(crate) fn warn_of_keys_among(
+    committable: Result<Vec<PathBuf>, fs::GitError>,
+    store: &Store,
+    problems: &mut Problems,
+) {
     let dir = store.dir();
-    let committable = dir.committable().unwrap_or_else(|error| {
+    let committable = committable.unwrap_or_else(|error| {
         problems.push(error.into());
         Vec::new()
     });
@@ -30,9 +39,10 @@ pub fn warn_of_committable_keys(store: &Store, problems: &mut Problems) {
         count(keys.len(), "private key")
     );
     let help = format!(
-        "add their names, such as `{name}`, to `{}`; if git already tracks them, also run `git rm \
-         --cached FILE`, and read `fabkube explain leak`; if a pull request adds them, do not \
-         check it out where the keys are, because git would overwrite those",
+        "add their names, such as `{name}`, to `{}`\n\
+         if git already tracks them, also run `git rm --cached FILE`, and read `fabkube explain \
+         leak`\n\
+         if a pull request adds them, do not check it out: git would overwrite your keys",
         dir.path(".gitignore".as_ref()).display()
     );
     let places = keys.iter().map(|file| Place::file(&dir.path(file)));

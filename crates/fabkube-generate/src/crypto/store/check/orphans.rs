@@ -36,8 +36,8 @@ pub(crate) fn note_orphans(
     let places = strays.iter().map(|dir| store.place(dir));
     let problem = Problem::new(Code::OrphanedKeys, message).at_all(places);
     problems.push(problem.help(advice!(
-        "if `-f` or `--set` has added them, repeat that option; otherwise their keys stay valid \
-         until you run {}, or {} if the network has never run",
+        "their keys stay valid until you run {}, or {} if the network has never run; if you \
+         have forgotten a `-f` or `--set`, add it instead",
         command::fabkube("crypto revoke NAME"),
         command::fabkube("render --new-network")
     )));

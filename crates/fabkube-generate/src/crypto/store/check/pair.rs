@@ -1,6 +1,7 @@
 //! Checks a certificate and its private key.
 
 use super::{Check, SOON};
+use crate::crypto::store::layout;
 use crate::crypto::store::reader::{self, Pair, StoredPair};
 use crate::crypto::store::request::PrivateKeys;
 use crate::crypto::x509::profile::{Member, Usage};
@@ -8,6 +9,7 @@ use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem, Problems, Severity, start_again_or};
 use fabkube_model::words::minute;
 use fabkube_model::{advice, command};
+use std::path::Path;
 
 impl Check<'_> {
     pub(super) fn issued(&self, pair: &StoredPair, usage: Usage) -> Option<Problem> {
@@ -105,16 +107,25 @@ impl Check<'_> {
             return Some(problem.at(&self.store.place(encrypted)).help(help));
         }
         let message = format!("no private key was found for the certificate of `{name}`");
+        let unseal = command::fabkube("crypto unseal -i KEY");
+        let restore = if self.store.has(Path::new(layout::SEALED)).unwrap_or(true) {
+            advice!("run {}", unseal)
+        } else {
+            let seal = command::fabkube("crypto seal --to KEY.pub");
+            advice!(
+                "where the keys are, run {}, and commit; then run {} here",
+                seal,
+                unseal
+            )
+        };
         Some(
             Problem::new(Code::MissingPrivateKey, message)
                 .at(&place)
                 .help(advice!(
-                    "if the key is sealed, run {}; otherwise, restore it from the node's Secret \
-                     (`fabkube explain keys`); if the key file exists, check that you have \
-                     permission to read it; if you only need manifests without keys, use \
-                     `render --secrets redact`\n\
-                     if the keys are lost and the network has never run, start again: {}",
-                    command::fabkube("crypto unseal -i KEY"),
+                    "{}\n\
+                     if the keys are lost, see `fabkube explain FK0307`; if the network has never \
+                     run, start again: {}",
+                    restore,
                     command::fabkube("render --new-network")
                 )),
         )

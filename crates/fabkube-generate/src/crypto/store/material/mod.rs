@@ -4,6 +4,7 @@
 pub(crate) mod assemble;
 pub(crate) mod tls_chains;
 
+use super::layout;
 use super::reader::retired::RetiredCa;
 use super::sealed::backup_key::BackupSecret;
 use crate::crypto::msp::chains::upwards;
@@ -289,6 +290,14 @@ impl Material {
     /// `peerOrganizations/org1.example.com/peers/peer0.org1.example.com`.
     pub fn made(&self) -> &[String] {
         &self.made
+    }
+
+    /// Whether this run has generated a CA for one of the network's orgs.
+    pub fn has_new_ca(&self, network: &Network) -> bool {
+        network.orgs.iter().any(|org| {
+            let dirs = Usage::BOTH.map(|usage| lock::key(&layout::authority_dir(org, usage)));
+            dirs.iter().any(|dir| self.made.contains(dir))
+        })
     }
 
     /// Records fingerprints of CAs, administrators and consenters in the lock file. An orderer that

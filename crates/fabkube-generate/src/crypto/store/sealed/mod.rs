@@ -348,7 +348,7 @@ fn not_sealed(store: &Store, keys: &BTreeSet<PathBuf>) -> Option<Problem> {
     let message = format!("{} not sealed yet", count(keys.len(), "private key"));
     let places = keys.iter().map(|key| store.place(key));
     let help = advice!(
-        "where these keys are, repeat your {} with all recipients, and commit",
+        "on the machine that has these keys, run {} again with all recipients, and commit",
         command::fabkube("crypto seal --to …")
     );
     Some(

@@ -511,5 +511,7 @@ fn a_channel_cannot_start_without_the_orderers_of_its_genesis_block() {
     let mut world = World::default();
     world.plan();
     world.files.orderers = 1;
-    assert_eq!(world.plan().refusals[0].code, Code::Damage);
+    let refusal = world.plan().refusals.remove(0);
+    assert_eq!(refusal.code, Code::UnusableBlock);
+    assert!(refusal.to_string().contains("render --new-network"));
 }

@@ -57,7 +57,7 @@ impl Reader<'_> {
                 "`{host}` is not a node of `{}`, so it is treated as an external node",
                 org.domain
             );
-            let help = "add the node to crypto-config.yaml, or correct the host";
+            let help = "correct or remove the host here, or add the node to crypto-config.yaml";
             self.cx
                 .report_at(Code::UnknownHostInDomain, place, message, help);
         }

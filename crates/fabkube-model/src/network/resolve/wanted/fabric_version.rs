@@ -33,7 +33,15 @@ pub(crate) fn version(
     {
         return version;
     }
-    chosen(inputs, channels)
+    inferred(inputs, channels).version
+}
+
+/// Why the files imply their version, as the end of a sentence; `None` if the user has set one.
+pub(crate) fn inferred_version_reason(
+    inputs: &Inputs,
+    channels: &WantedChannels<'_>,
+) -> Option<&'static str> {
+    (!given(&wanted(inputs))).then(|| inferred(inputs, channels).reason)
 }
 
 /// Parses a version; `None`, and a problem, if it is invalid. Patch releases that are newer than
@@ -65,14 +73,25 @@ pub fn named_version(wanted: &Spanned<String>, problems: &mut Problems) -> Optio
     }
 }
 
-/// The version that fits the files: Fabric 3 for BFT or `V3_0`; Fabric 1.4 for a system channel, if
-/// it has all capabilities; else the default.
-fn chosen(inputs: &Inputs, channels: &WantedChannels<'_>) -> FabricVersion {
+/// The version that fits the files, and why.
+struct InferredVersion {
+    version: FabricVersion,
+    reason: &'static str,
+}
+
+fn inferred(inputs: &Inputs, channels: &WantedChannels<'_>) -> InferredVersion {
+    let default = InferredVersion {
+        version: versions::DEFAULT,
+        reason: "it is the default, and your files need no other version",
+    };
     let Some(configtx) = inputs.configtx.as_ref().map(|file| &file.content) else {
-        return versions::DEFAULT;
+        return default;
     };
     if needs_fabric_3(configtx) {
-        return versions::WITH_BFT;
+        return InferredVersion {
+            version: versions::WITH_BFT,
+            reason: "configtx.yaml has BFT or the capability `V3_0`",
+        };
     }
     let has_system_channel = channels
         .list
@@ -82,9 +101,12 @@ fn chosen(inputs: &Inputs, channels: &WantedChannels<'_>) -> FabricVersion {
         .organizations()
         .any(|org| org.skip_as_foreign.is_some());
     if has_system_channel && !knows_more && channels.list.iter().all(is_of_fabric_1_4) {
-        return versions::WITH_SYSTEM_CHANNEL;
+        return InferredVersion {
+            version: versions::WITH_SYSTEM_CHANNEL,
+            reason: "configtx.yaml has a system channel, and no capability of Fabric 2",
+        };
     }
-    versions::DEFAULT
+    default
 }
 
 fn needs_fabric_3(configtx: &ConfigTx) -> bool {

@@ -9,6 +9,6 @@ mod system_channel;
 
 pub(super) use channels::{Wanted, WantedChannels};
 pub use fabric_version::named_version;
-pub(super) use fabric_version::version;
 pub(super) use fabric_version::wanted as wanted_version;
+pub(super) use fabric_version::{inferred_version_reason, version};
 pub(super) use required_features::{RequiredFeatures, keys_of_versions};

@@ -1,6 +1,8 @@
 //! The decisions of the Jobs' scripts, for rendered files and the recorded answers of real servers.
 //! Only the programs that call a server are replaced.
 
+mod genesis;
+
 use crate::support::cluster::{Cluster, entries, environment};
 use crate::support::{Project, Ran, root, write_program};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -157,22 +159,6 @@ fn only_everyday_edits_are_accepted_with_jq() {
         }
         job.0.write(file, &before);
     }
-}
-
-#[test]
-#[ignore = "needs jq"]
-fn an_org_can_be_added_but_not_removed_with_jq() {
-    let job = Job::new();
-    job.0.replace("network.yaml", ", 'Org2MSP.peer'", "");
-    job.0.replace("configtx.yaml", "[*Org1, *Org2]", "[*Org1]");
-    job.0.ok("channel genesis --replace --channel mychannel");
-    job.render();
-    job.run(CARRY_OUT).ok();
-
-    job.edit("configtx.yaml", "[*Org1]", "[*Org1, *Org2]");
-    job.run(CARRY_OUT).ok();
-    job.edit("configtx.yaml", "[*Org1, *Org2]", "[*Org1]");
-    job.stops("check_record", "change /Channel/Application/Org2MSP");
 }
 
 #[test]

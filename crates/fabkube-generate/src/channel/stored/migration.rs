@@ -1,0 +1,98 @@
+//! Checks that a channel can get from the consensus type of its genesis block to that of the files.
+//! Fabric only migrates from Solo or Kafka to Raft, and from Raft to BFT (fabric
+//! `orderer/common/msgprocessor/maintenancefilter.go`).
+
+use super::history::History;
+use crate::channel::config::block;
+use crate::channel::config::consensus::{BFT, ETCDRAFT, KAFKA, orderer_type};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, start_again_or};
+use fabkube_model::lock::Lock;
+use fabkube_model::network::{Channel, Consensus, CreatedBy, Network};
+use fabkube_model::store::Store;
+use fabric_proto::configtx::ConfigGroup;
+use std::path::{Path, PathBuf};
+
+/// The number of migrations from one `OrdererType` to another; `None` if none lead there.
+pub(crate) fn migrations(from: &str, to: &str) -> Option<usize> {
+    let stage = |orderer_type: &str| match orderer_type {
+        BFT => 2_usize,
+        ETCDRAFT => 1,
+        _ => 0,
+    };
+    let steps = stage(to).checked_sub(stage(from))?;
+    (steps > 0 || from == to).then_some(steps)
+}
+
+/// Reports the first channel whose stored block cannot lead to the consensus type of the files.
+pub(crate) fn check_migration(
+    network: &Network,
+    history: &History,
+    store: &Store,
+    lock: &Lock,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let mut found = Vec::new();
+    for (channel, stored) in network.channels_with_block().zip(&history.blocks) {
+        if let Some(stored) = stored {
+            found.extend(obstacle(network, channel, &stored.group, &stored.path));
+        }
+    }
+    // Kafka needs a system channel, so after a change to Kafka, the old blocks are no longer in use.
+    for channel in &network.channels {
+        let file = PathBuf::from(format!("{}.block", channel.name));
+        if channel.created_by == CreatedBy::Transaction
+            && lock.channels.contains_key(&channel.name)
+            && let Some(bytes) = store.read(&file)?
+            && let Ok(block) = block::read(&bytes)
+        {
+            found.extend(obstacle(network, channel, &block.group, &store.path(&file)));
+        }
+    }
+    problems.extend(found.into_iter().next());
+    Ok(())
+}
+
+fn obstacle(
+    network: &Network,
+    channel: &Channel,
+    genesis: &ConfigGroup,
+    path: &Path,
+) -> Option<Problem> {
+    if channel.followed.is_some() {
+        return None;
+    }
+    let old = orderer_type(genesis)?;
+    let new = match network.ordering_config(channel).consensus()? {
+        Consensus::Solo => "solo",
+        Consensus::Kafka { .. } => KAFKA,
+        Consensus::Raft { .. } => ETCDRAFT,
+        Consensus::Bft { .. } => BFT,
+    };
+    if migrations(&old, new).is_some() {
+        return None;
+    }
+
+    let message = format!(
+        "the genesis block of channel `{}` has the `OrdererType` `{old}`, which Fabric cannot \
+         change to `{new}`",
+        channel.name
+    );
+    let help = start_again_or("undo this edit of configtx.yaml");
+    let problem = Problem::new(Code::UnusableBlock, message).at(&Place::file(path));
+    Some(problem.at(&channel.place).help(help))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn migrations_lead_only_towards_bft() {
+        let types = ["solo", KAFKA, ETCDRAFT, BFT];
+        let from = |old| types.map(|new| migrations(old, new));
+        assert_eq!(from("solo"), [Some(0), None, Some(1), Some(2)]);
+        assert_eq!(from(KAFKA), [None, Some(0), Some(1), Some(2)]);
+        assert_eq!(from(ETCDRAFT), [None, None, Some(0), Some(1)]);
+        assert_eq!(from(BFT), [None, None, None, Some(0)]);
+    }
+}

@@ -1,0 +1,112 @@
+//! The first keys of a project: git ignores them, and CI does not generate keys that it will lose.
+
+use super::merges::git;
+use crate::support::{Project, Ran, words};
+
+fn small() -> Project {
+    let project = Project::empty();
+    project.ok("init --org Org1 --peers 1 --orderers 1");
+    project
+}
+
+/// A repository with only the files of `init`.
+fn committed() -> Project {
+    let project = small();
+    for line in ["init -q", "add -A", "commit -qm files"] {
+        git(&project, line).ok();
+    }
+    project
+}
+
+fn in_ci(project: &Project, line: &str) -> Ran {
+    let mut command = project.command();
+    command.args(words(line)).env("CI", "true");
+    Ran::new(command.env("KUBECONFIG", "nowhere").output().unwrap())
+}
+
+#[test]
+#[ignore = "needs git"]
+fn ci_neither_deploys_nor_saves_keys_that_it_would_lose_with_git() {
+    let project = committed();
+    let before = project.state();
+    for review in [
+        "check",
+        "render --secrets redact",
+        "render --secrets omit",
+        "render -s StatefulSet/*",
+    ] {
+        assert_ne!(in_ci(&project, review).ok().stdout, "");
+    }
+    for command in [
+        "render",
+        "render -s Secret/*",
+        "render --secrets only",
+        "render --output-dir out",
+        "apply --yes",
+        "crypto generate",
+        "channel genesis",
+        "export --same-cluster",
+    ] {
+        let refused = in_ci(&project, command).wrong();
+        assert_contains!(refused.stderr, "FK1077");
+        assert_eq!(refused.stdout, "");
+    }
+    assert_eq!(project.state(), before);
+
+    let first = in_ci(&project, "render --new-network").ok().stdout;
+    assert_eq!(in_ci(&project, "render").ok().stdout, first);
+}
+
+#[test]
+#[ignore = "needs git"]
+fn ci_generates_keys_for_a_disposable_project_with_git() {
+    let ignored = committed();
+    ignored.append(
+        ".gitignore",
+        "fabkube.lock\ncrypto-config\nchannel-artifacts\n",
+    );
+    let said = in_ci(&ignored, "render").ok().stderr;
+    assert_contains!(said, "note[FK1078]");
+    assert_lacks!(said, "commit");
+
+    let just_written = small();
+    git(&just_written, "init -q").ok();
+    assert_lacks!(in_ci(&just_written, "render").ok().stderr, "[FK");
+}
+
+/// A project with keys, but without any rules for git, as cryptogen leaves it.
+fn with_foreign_keys() -> Project {
+    let project = small();
+    project.ok("crypto generate");
+    for file in [".gitignore", "crypto-config/.gitignore", "fabkube.lock"] {
+        project.remove(file);
+    }
+    project
+}
+
+#[test]
+#[ignore = "needs git"]
+fn git_ignores_the_keys_of_cryptogen_after_a_render_with_git() {
+    for is_repository in [false, true] {
+        let project = with_foreign_keys();
+        if is_repository {
+            git(&project, "init -q").ok();
+        }
+        let said = project.stderr("render --deny-warnings");
+        assert_contains!(said, "git ignores private keys");
+
+        git(&project, "init -q").ok();
+        git(&project, "add -A").ok();
+        git(&project, "grep --cached PRIVATE.KEY").wrong();
+    }
+}
+
+#[test]
+fn an_ignore_file_that_misses_keys_stays_and_is_reported() {
+    let project = with_foreign_keys();
+    project.write("crypto-config/.gitignore", "*.tmp\n");
+    let said = project.stderr("render");
+    assert_contains!(said, "warning[FK0604]");
+    assert_lacks!(said, "git ignores private keys");
+    assert_eq!(project.read("crypto-config/.gitignore"), "*.tmp\n");
+}
