@@ -1,5 +1,6 @@
 //! `fabkube status`: whether the running network works, and why not.
 
+mod progress;
 mod text;
 
 pub(super) use text::{headline, problem};
@@ -20,6 +21,7 @@ use fabkube_live::{cluster, deploy};
 use fabkube_model::clock;
 use fabkube_model::diag::Stop;
 use fabkube_model::input::watch::Watch;
+use progress::WaitProgress;
 use serde::Serialize;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -35,7 +37,7 @@ pub(crate) struct Args {
     /// Keep running, and show the status again whenever it or your files change
     #[arg(short, long, conflicts_with = "wait")]
     watch: bool,
-    /// Wait until the network has your files and is healthy; stop if waiting cannot help
+    /// Wait until the network matches your files and is healthy; stop if waiting cannot help
     #[arg(long)]
     wait: bool,
     /// How long `--wait` waits
@@ -134,20 +136,21 @@ impl Monitor {
         Ok(with_options(status, &self.reporter))
     }
 
-    /// The next status. A cluster that has answered before may come back.
-    async fn next(&self) -> Status {
+    /// The next status. A cluster that has answered before may come back, so errors only go to
+    /// `warn`.
+    async fn next(&self, warn: impl Fn(String)) -> Status {
         loop {
             sleep(POLL_PERIOD).await;
             match self.status().await {
                 Ok(status) => return status,
-                Err(error) => report::error(format!("warning: {}", one_line(&error.to_string()))),
+                Err(error) => warn(format!("warning: {}", one_line(&error.to_string()))),
             }
         }
     }
 
     /// Updates `status` until it is healthy, or until waiting cannot help.
     async fn wait(&self, status: &mut Status) {
-        let mut reported = None;
+        let mut progress = WaitProgress::new();
         let mut stuck_since: Option<Instant> = None;
         while let Some(first) = status.awaited() {
             if !status.is_stuck() {
@@ -155,11 +158,8 @@ impl Monitor {
             } else if stuck_since.get_or_insert_with(Instant::now).elapsed() > GRACE_PERIOD {
                 return;
             }
-            if reported.replace(first.message.clone()).as_ref() != Some(&first.message) {
-                let headline = text::headline(first);
-                self.reporter.line(format!("waiting: {headline}"));
-            }
-            *status = self.next().await;
+            progress.show(status, first);
+            *status = self.next(|warning| progress.warn(warning)).await;
         }
     }
 
@@ -188,7 +188,7 @@ impl Monitor {
                     self.live = Live::new(desired, wallets, self.live.cluster);
                 }
             }
-            status = self.next().await;
+            status = self.next(report::error).await;
         }
     }
 

@@ -1,0 +1,128 @@
+//! The progress of `status --wait` on stderr: the time, the ready nodes and the Job's latest step.
+
+use super::text;
+use crate::cli::progress::spinner;
+use crate::cli::report;
+use crate::cli::terminal::one_line;
+use fabkube_live::reconcile::status::{Cause, Finding, Status};
+use indicatif::{ProgressBar, ProgressFinish};
+use std::time::Instant;
+
+/// Keeps one line up to date in a terminal. In a log, it prints a line for each change.
+pub(super) struct WaitProgress {
+    begun: Instant,
+    spinner: ProgressBar,
+    last_summary: String,
+    /// The message of the last problem that was printed.
+    last_problem: String,
+}
+
+impl WaitProgress {
+    pub(super) fn new() -> Self {
+        Self {
+            begun: Instant::now(),
+            spinner: spinner().with_finish(ProgressFinish::AndClear),
+            last_summary: String::new(),
+            last_problem: String::new(),
+        }
+    }
+
+    /// Shows what has changed. `awaited` is the worst problem of the status.
+    pub(super) fn show(&mut self, status: &Status, awaited: &Finding) {
+        let is_in_summary = awaited.cause == Cause::JobUnfinished && !awaited.details.is_empty();
+        if !is_in_summary && awaited.message != self.last_problem {
+            self.last_problem.clone_from(&awaited.message);
+            self.line(&format!("waiting: {}", text::headline(awaited)));
+        }
+
+        let summary = summary(status);
+        if !self.spinner.is_hidden() {
+            self.spinner.set_message(summary);
+        } else if summary != self.last_summary {
+            self.line(&summary);
+            self.last_summary = summary;
+        }
+    }
+
+    /// Prints a warning above the line of a terminal.
+    pub(super) fn warn(&self, warning: String) {
+        self.spinner.suspend(|| report::error(warning));
+    }
+
+    fn line(&self, text: &str) {
+        let seconds = self.begun.elapsed().as_secs();
+        self.spinner
+            .suspend(|| report::line(format!("{seconds:>3}s {text}")));
+    }
+}
+
+/// A line such as `5 of 7 nodes ready; Job: mychannel: the peer at … has joined the channel`.
+fn summary(status: &Status) -> String {
+    let ready = status.nodes.iter().filter(|node| node.ready == Some(true));
+    let mut summary = match status.nodes.len() {
+        0 => "no nodes yet".to_owned(),
+        all => format!("{} of {all} nodes ready", ready.count()),
+    };
+    if let Some(line) = status.job_output() {
+        summary += &format!("; Job: {:.300}", one_line(without_timestamp(line)));
+    }
+    summary
+}
+
+/// The Job's own time would make a repeated line look like a change. Scripts begin their lines with
+/// `12:00:00`, and fabkube's image with a timestamp and a level.
+fn without_timestamp(line: &str) -> &str {
+    match line.split_once(' ') {
+        Some((time, rest))
+            if time.starts_with(|c: char| c.is_ascii_digit()) && time.contains(':') =>
+        {
+            rest.trim_start().trim_start_matches("INFO ")
+        }
+        _ => line,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fabkube_live::reconcile::status::{NodeStatus, Severity};
+    use fabkube_model::network::Role;
+
+    #[test]
+    fn the_summary_has_the_ready_nodes_and_the_step_of_the_job() {
+        let peer = |ready| NodeStatus {
+            name: String::new(),
+            namespace: String::new(),
+            role: Role::Peer,
+            msp_id: String::new(),
+            ready,
+            version: None,
+            restarts: 0,
+            outdated: false,
+        };
+        for line in [
+            "12:00:07 a: joined\u{1b}",
+            "2026-12-31T12:00:07Z  INFO a: joined\u{1b}",
+        ] {
+            let job = Finding {
+                severity: Severity::Error,
+                cause: Cause::JobUnfinished,
+                subjects: Vec::new(),
+                message: String::new(),
+                details: vec![line.to_owned()],
+                help: "".into(),
+            };
+            let status = Status {
+                nodes: [Some(true), Some(false), None].map(peer).into(),
+                problems: vec![job],
+                ..Status::default()
+            };
+            let summary = summary(&status);
+            assert!(
+                summary.starts_with("1 of 3 nodes ready; Job: a: joined"),
+                "{summary}"
+            );
+            assert!(!summary.contains('\u{1b}'));
+        }
+    }
+}
