@@ -2,8 +2,8 @@
 
 use super::live;
 use super::project_args::ProjectArgs;
+use fabkube_generate::commands;
 use fabkube_generate::crypto::Recipient;
-use fabkube_generate::pipeline;
 use fabkube_model::advice;
 
 #[derive(Debug, clap::Subcommand)]
@@ -26,7 +26,7 @@ impl Command {
             Self::Live(command) => command.run(args),
             Self::Trust { key } => {
                 let project = &args.project(None);
-                args.reported(|problems| pipeline::trust_backup_key(project, key, problems))?;
+                args.reported(|problems| commands::trust_backup_key(project, key, problems))?;
                 args.reporter.next(&[advice!("commit `backup.pub`")]);
                 Ok(())
             }

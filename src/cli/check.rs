@@ -4,7 +4,8 @@ use super::formats::{self, Format};
 use super::print;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
-use fabkube_generate::pipeline::{self, RenderedObjects};
+use fabkube_generate::commands;
+use fabkube_generate::pipeline::RenderedObjects;
 use fabkube_generate::render::Manifest;
 use fabkube_model::diag::{Problem, Problems, Stop};
 use fabkube_model::project::Project;
@@ -72,7 +73,7 @@ impl Args {
 
     fn check(&self, project: &Project, problems: &mut Problems) -> Result<Vec<Manifest>, Stop> {
         let templates = self.templates.load(project, problems)?;
-        pipeline::check(project, &templates, problems)
+        commands::check(project, &templates, problems)
     }
 }
 

@@ -2,8 +2,8 @@
 
 use super::project_args::ProjectArgs;
 use super::{given_file, report, terminal};
+use fabkube_generate::commands;
 use fabkube_generate::party::{ExportOptions, ExternalAccess, Machines, Readers, Services};
-use fabkube_generate::pipeline;
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::network::names;
 use std::io::Write;
@@ -49,7 +49,7 @@ impl Args {
                 channel: self.channel.as_deref(),
                 readers: &readers,
             };
-            pipeline::export(&project.project(None), asked, problems)
+            commands::export(&project.project(None), asked, problems)
         })?;
         report::line("the other companies must see the same fingerprints when they import this:");
         export.fingerprints.iter().for_each(report::line);

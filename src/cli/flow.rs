@@ -4,8 +4,9 @@ use super::duration;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use clap::Subcommand;
+use fabkube_generate::commands;
+use fabkube_generate::output;
 use fabkube_generate::render::Manifest;
-use fabkube_generate::{output, pipeline};
 use fabkube_model::advice;
 use fabkube_model::network::agent::Flow;
 use std::collections::BTreeSet;
@@ -62,7 +63,7 @@ impl Command {
         let (network, objects) = project.reported(|problems| {
             let project = project.project(None);
             let templates = options.templates.load(&project, problems)?;
-            pipeline::flow(&project, &flow, &templates, problems)
+            commands::flow(&project, &flow, &templates, problems)
         })?;
 
         project

@@ -3,7 +3,7 @@
 use super::print;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
-use fabkube_generate::pipeline;
+use fabkube_generate::commands;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -16,7 +16,7 @@ impl Args {
         let images = project.reported(|problems| {
             let project = project.project(None);
             let templates = self.templates.load(&project, problems)?;
-            pipeline::images(&project, &templates, problems)
+            commands::images(&project, &templates, problems)
         })?;
         for image in images {
             print(format!("{image}\n"))?;

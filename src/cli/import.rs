@@ -3,8 +3,8 @@
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::{given_file, print, report};
+use fabkube_generate::commands::{self, Imported};
 use fabkube_generate::party::{self, PartyFile};
-use fabkube_generate::pipeline::{self, Imported};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::{advice, command};
 use std::path::{Path, PathBuf};
@@ -33,7 +33,7 @@ impl Args {
             is_exposed,
         } = project.reported(|problems| {
             let files = self.given(project, problems)?;
-            pipeline::import(
+            commands::import(
                 &project.project(None),
                 &files,
                 &self.trust,

@@ -14,3 +14,4 @@ pub mod output;
 pub mod cluster_config;
 pub mod desired;
 pub mod pipeline;
+pub mod commands;

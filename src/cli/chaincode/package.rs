@@ -3,7 +3,7 @@
 use crate::cli::output::check_output;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
-use fabkube_generate::pipeline::{self, WantedPackages};
+use fabkube_generate::commands::{self, WantedPackages};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Mode};
 use fabkube_model::project::Project;
@@ -37,7 +37,7 @@ impl Package {
             chaincode: &self.chaincode,
             org: self.org.as_deref(),
         };
-        let packages = pipeline::packages(project, wanted, problems)?;
+        let packages = commands::packages(project, wanted, problems)?;
         match packages.as_slice() {
             [first, others @ ..] if others.iter().all(|other| other.package == first.package) => {
                 fs::named::write_new(&output, &first.package.bytes, Mode::Checked)?;

@@ -4,7 +4,7 @@ use super::choice::Choice;
 use crate::cli::output::{Output, check_output};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use fabkube_generate::pipeline;
+use fabkube_generate::commands;
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::project::Project;
 use std::path::Path;
@@ -37,12 +37,12 @@ impl Anchors {
         if let Some(file) = &self.output.output {
             check_output(&project.named(file), "a transaction", problems)?;
         }
-        let transaction = pipeline::anchors_transaction(project, &self.org, problems)?;
+        let transaction = commands::anchors_transaction(project, &self.org, problems)?;
         if let Some(file) = &self.output.output {
             return super::written(&project.named(file), &transaction.bytes);
         }
         let file = project.artifacts_store().join(&transaction.file);
         check_output(&file, "a transaction", problems)?;
-        pipeline::store_artifacts(project, &[transaction])
+        commands::store_artifacts(project, &[transaction])
     }
 }

@@ -5,7 +5,8 @@ use crate::cli::output::check_output;
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use fabkube_generate::pipeline::{self, Options, Saved};
+use fabkube_generate::commands;
+use fabkube_generate::pipeline::{Options, Saved};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::project::Project;
 use fabkube_model::{advice, command};
@@ -62,11 +63,11 @@ impl Genesis {
             ..Options::generating(project, &progress)
         };
         match &self.output {
-            None if self.replace => pipeline::replace_block(options, problems),
-            None => pipeline::generate_blocks(options, problems),
+            None if self.replace => commands::replace_block(options, problems),
+            None => commands::generate_blocks(options, problems),
             Some(file) => {
                 check_output(&project.named(file), "a block", problems)?;
-                let block = pipeline::new_block(options, problems)?;
+                let block = commands::new_block(options, problems)?;
                 let mut saved = block.stores.save(problems)?;
                 saved.additions.blocks = super::written(&project.named(file), &block.bytes)?;
                 Ok(saved)

@@ -2,7 +2,7 @@
 
 use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
-use fabkube_generate::pipeline;
+use fabkube_generate::commands;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Org {
@@ -21,12 +21,12 @@ pub(crate) struct Org {
 
 impl Org {
     pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        let wanted = pipeline::WantedOrg {
+        let wanted = commands::WantedOrg {
             name: &self.name,
             profile: self.profile.as_deref(),
         };
         let mut selected = project.project(None);
         selected.hosts = super::hosts(self.as_written);
-        print(&project.reported(|problems| pipeline::organization(&selected, wanted, problems))?)
+        print(&project.reported(|problems| commands::organization(&selected, wanted, problems))?)
     }
 }

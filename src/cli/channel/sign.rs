@@ -2,8 +2,8 @@
 
 use crate::cli::project_args::ProjectArgs;
 use fabkube_generate::channel::{Signable, Wrapping};
+use fabkube_generate::commands::{self, Signers};
 use fabkube_generate::crypto::SigningIdentity;
-use fabkube_generate::pipeline::{self, Signers};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Mode};
 use fabkube_model::project::ChannelChoice;
@@ -52,7 +52,7 @@ impl Sign {
             channel: update.channel.clone(),
             profile: None,
         };
-        let files = pipeline::try_channel(&project.project(Some(choice)), problems);
+        let files = commands::try_channel(&project.project(Some(choice)), problems);
         problems.extend(files.and_then(|files| files.doubt(&update)));
         problems.stop_on_errors()?;
         if self.envelope {
@@ -118,7 +118,7 @@ impl Sign {
                     msp_ids: vec![id.clone()],
                 })
             }
-            _ => pipeline::administrators(&project.project(None), problems),
+            _ => commands::administrators(&project.project(None), problems),
         }
     }
 }

@@ -4,7 +4,7 @@ use super::choice::Choice;
 use crate::cli::output::{Output, check_output};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use fabkube_generate::pipeline;
+use fabkube_generate::commands;
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::project::Project;
 use std::path::Path;
@@ -39,9 +39,9 @@ impl Tx {
     ) -> Result<Vec<String>, Stop> {
         if let Some(file) = &self.output.output {
             check_output(&project.named(file), "a transaction", problems)?;
-            let transaction = pipeline::channel_transaction(project, problems)?;
+            let transaction = commands::channel_transaction(project, problems)?;
             return super::written(&project.named(file), &transaction.bytes);
         }
-        pipeline::store_channel_transactions(project, problems)
+        commands::store_channel_transactions(project, problems)
     }
 }

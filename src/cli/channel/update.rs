@@ -6,7 +6,8 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use clap::ValueEnum;
 use fabkube_generate::channel::{ConsensusState, Current, Form};
-use fabkube_generate::pipeline::{self, ChannelUpdates, Options};
+use fabkube_generate::commands::{self, ChannelUpdates};
+use fabkube_generate::pipeline::Options;
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs::{self, Mode, NamedPath};
 use fabkube_model::project::ChannelChoice;
@@ -105,7 +106,7 @@ impl Update {
         let updates = match target {
             Some(target) => {
                 let files =
-                    pipeline::try_channel(&project.project(Some(self.choice(&current))), problems);
+                    commands::try_channel(&project.project(Some(self.choice(&current))), problems);
                 current.updates_to(target.for_users_of(files.as_ref()), form, problems)?
             }
             None => self.updates_of_files(project, &current, form, problems)?,
@@ -133,7 +134,7 @@ impl Update {
         let progress = Bar::new();
         let options = Options::generating(&project, &progress);
         let ChannelUpdates { updates, stores } =
-            pipeline::channel_updates(options, current, form, problems)?;
+            commands::channel_updates(options, current, form, problems)?;
         if !stores.additions.is_empty() {
             self.check_output(&project.dir, problems, updates.len())?;
             report::additions(&project, &stores.save(problems)?.additions);

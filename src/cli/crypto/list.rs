@@ -4,8 +4,8 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::table::Table;
 use crate::cli::{print, report};
 use clap::ValueEnum;
+use fabkube_generate::commands;
 use fabkube_generate::crypto::{Certificate, Entry};
-use fabkube_generate::pipeline;
 use fabkube_model::diag::Stop;
 use fabkube_model::fs::slashed;
 use fabkube_model::network::Period;
@@ -38,7 +38,7 @@ impl Args {
     pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let mut problems = args.problems();
         let project = args.project(None);
-        let result = pipeline::certificates(&project, &mut problems);
+        let result = commands::certificates(&project, &mut problems);
         let entries = args.reporter.reported(&mut problems, result)?;
         let now = clock::now();
         let present: Vec<Line<'_>> = entries

@@ -13,7 +13,8 @@ use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::report;
 use clap::Subcommand;
-use fabkube_generate::pipeline::{self, Mode, Options};
+use fabkube_generate::commands;
+use fabkube_generate::pipeline::{Mode, Options};
 use fabkube_model::lock::LockPolicy;
 use fabkube_model::words::count;
 
@@ -97,7 +98,7 @@ impl GenerateArgs {
             options.mode = Mode::Generate(LockPolicy::Replace);
         }
         let (orgs, saved) = args.reported(|problems| {
-            let (orgs, saved) = pipeline::generate_keys(options, problems)?;
+            let (orgs, saved) = commands::generate_keys(options, problems)?;
             report_new_network(&project, &saved, args);
             problems.stop_on_errors()?;
             Ok((orgs, saved))

@@ -4,10 +4,10 @@ use super::revoke;
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
+use fabkube_generate::commands;
 use fabkube_generate::crypto::{
     Choice, Holder, NewAuthorities, NewAuthority, NewKeys, OldNames, Renewed,
 };
-use fabkube_generate::pipeline;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Period;
 use fabkube_model::words::count;
@@ -94,7 +94,7 @@ impl Args {
             old_names,
         };
         let renewed = project.reported(|problems| {
-            pipeline::renew(&project.project(None), &choice, problems, &Bar::new())
+            commands::renew(&project.project(None), &choice, problems, &Bar::new())
         })?;
         report_renewed(&renewed, &choice, project);
         Ok(())
@@ -141,7 +141,7 @@ fn report_renewed(all: &[Renewed], choice: &Choice<'_>, project: &ProjectArgs) {
 
 fn replace_keys(project: &ProjectArgs, choice: NewKeys<'_>) -> anyhow::Result<()> {
     let all = project.reported(|problems| {
-        pipeline::replace_keys(&project.project(None), choice, problems, &Bar::new())
+        commands::replace_keys(&project.project(None), choice, problems, &Bar::new())
     })?;
     for revoked in &all {
         report::line(format!("generated new keys for `{}`", revoked.holder));
@@ -162,7 +162,7 @@ fn replace_authorities(
             let help = "leave out `--node` and `--org`; for others, run the command again";
             Problem::new(Code::CannotRevoke, message).help(help)
         })?;
-        pipeline::replace_authorities(&project.project(None), choice, problems, &Bar::new())
+        commands::replace_authorities(&project.project(None), choice, problems, &Bar::new())
     })?;
     for NewAuthority { name, members } in &all {
         let keys = count(*members, "key");

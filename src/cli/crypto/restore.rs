@@ -3,7 +3,8 @@
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use fabkube_generate::pipeline::{self, Saved};
+use fabkube_generate::commands;
+use fabkube_generate::pipeline::Saved;
 use fabkube_model::project::Project;
 use fabkube_model::words::first_few;
 use fabkube_model::{advice, command};
@@ -18,7 +19,7 @@ pub(crate) struct Args {
 impl Args {
     pub(crate) fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let project = args.project(None);
-        let kept = args.reported(|_| pipeline::restore(&project, &self.folder, &Bar::new()))?;
+        let kept = args.reported(|_| commands::restore(&project, &self.folder, &Bar::new()))?;
         report::line(format!(
             "restored the keys, blocks and lock file of `{}`",
             self.folder.display()

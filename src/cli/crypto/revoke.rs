@@ -4,8 +4,8 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use crate::cli::terminal::one_line;
+use fabkube_generate::commands;
 use fabkube_generate::crypto::Revoked;
-use fabkube_generate::pipeline;
 use fabkube_model::words::count;
 use fabkube_model::{advice, command};
 
@@ -19,7 +19,7 @@ pub(crate) struct Args {
 impl Args {
     pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let all = project.reported(|problems| {
-            pipeline::revoke(&project.project(None), &self.names, problems, &Bar::new())
+            commands::revoke(&project.project(None), &self.names, problems, &Bar::new())
         })?;
         for revoked in &all {
             let known = || format!("`{}` is already revoked", one_line(&revoked.holder));

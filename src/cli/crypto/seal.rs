@@ -3,8 +3,8 @@
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{report, terminal};
+use fabkube_generate::commands;
 use fabkube_generate::crypto::{Audience, Identities, Recipient, Sealed, Unsealed};
-use fabkube_generate::pipeline;
 use fabkube_model::advice;
 use fabkube_model::diag::{Code, Place, Problem, Stop};
 use fabkube_model::fs::{self, SecretBytes};
@@ -44,7 +44,7 @@ impl SealArgs {
                 owners: &recipients(args, "--to", &self.to)?,
                 deployers: &recipients(args, "--deployer", &self.deployer)?,
             };
-            pipeline::seal(project, audience, problems, &Bar::new())
+            commands::seal(project, audience, problems, &Bar::new())
         })?;
 
         let dir = project.crypto_store();
@@ -128,7 +128,7 @@ impl UnsealArgs {
             present,
             closed,
         } = args.reported(|problems| {
-            pipeline::unseal(project, &self.identities(args)?, problems, &Bar::new())
+            commands::unseal(project, &self.identities(args)?, problems, &Bar::new())
         })?;
         report::line(format!(
             "restored {} in `{}`; {present} were already there",

@@ -2,8 +2,8 @@
 
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
+use fabkube_generate::commands;
 use fabkube_generate::crypto::PrivateKeys;
-use fabkube_generate::pipeline;
 use fabkube_model::words::count;
 
 #[derive(Debug, clap::Args)]
@@ -22,7 +22,7 @@ impl Args {
             PrivateKeys::AllOrNone
         };
         let checked = project.reported(|problems| {
-            let checked = pipeline::verify(&project.project(None), keys, problems)?;
+            let checked = commands::verify(&project.project(None), keys, problems)?;
             problems.stop_on_errors()?;
             Ok(checked)
         })?;

@@ -6,9 +6,10 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::{Advised, Reporter};
 use crate::cli::terminal::{Text, one_line};
 use crate::cli::{Exit, report};
+use fabkube_generate::commands::{self, WantedCaller};
 use fabkube_generate::crypto::Wallet;
 use fabkube_generate::desired::Desired;
-use fabkube_generate::pipeline::{self, WantedCaller};
+use fabkube_generate::pipeline;
 use fabkube_live::cluster::{self, Cluster};
 use fabkube_live::engine::{Caller, Live};
 use fabkube_live::ledger::Failure;
@@ -34,7 +35,7 @@ pub(super) struct CallerArgs {
 
 /// Reads the project. Its warnings are left to `check`: they would bury the command's result.
 pub(super) fn load(project: &ProjectArgs) -> anyhow::Result<(Network, Vec<Wallet>)> {
-    project.quietly(|problems| pipeline::wallets(&project.project(None), problems))
+    project.quietly(|problems| commands::wallets(&project.project(None), problems))
 }
 
 /// The desired network, with the first blocks that tell it from another one in the cluster.

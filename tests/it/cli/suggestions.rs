@@ -28,7 +28,7 @@ const LITERAL: &[(&str, &str)] = &[
     ("cli/live/agent.rs", ""),
     ("inspect/summary/update.rs", "fabkube plan --proposal"),
     ("output/directory.rs", "fabkube plan`"),
-    ("pipeline/jobs/document.rs", ""),
+    ("pipeline/build/jobs/document.rs", ""),
     ("render/ejected.rs", "fabkube check`"),
     ("status/activity.rs", "fabkube apply`"),
     // These follow a change to the project's folder.

@@ -164,7 +164,7 @@ impl Network {
         replace_keys(&project, USERS[2], ED25519);
         let files = fabkube_model::project::Project::in_dir(project.path());
         let (_, wallets) =
-            fabkube_generate::pipeline::wallets(&files, &mut fabkube_model::diag::Problems::new())
+            fabkube_generate::commands::wallets(&files, &mut fabkube_model::diag::Problems::new())
                 .unwrap();
 
         for pod in &mut cluster.pods {

@@ -1,56 +1,27 @@
-//! Runs the stages in order. [`network`] reads a project, and [`build()`] turns that network into
-//! keys, blocks and objects, all in memory. Only [`Stores::save`] writes them.
+//! The stages that turn a project into Kubernetes objects. Each has a folder:
+//!
+//! 1. `load`: [`network`] reads the files, and resolves them into a `Network`.
+//! 2. `generate`: [`generate()`] reads the keys and genesis blocks, and creates the missing ones in
+//!    memory.
+//! 3. `build`: [`build()`] runs `generate`, and renders all objects.
+//! 4. `save`: [`Stores::save`] writes what is new. No other stage writes anything.
+//!
+//! `render`, `check`, `plan` and `apply` run these stages. [`crate::commands`] has the commands that
+//! need only some of them.
 
-mod build;
-mod bundle;
-mod caller;
-mod certificates;
-mod channels;
-mod ci;
-mod connect;
-mod descriptions;
-mod environments;
-mod first_blocks;
-mod flow;
-mod generate;
-mod genesis_edits;
-mod ignored;
-mod input_files;
-mod jobs;
-mod load;
-mod lock_file;
-mod namespace;
-mod new_network;
 mod options;
-mod packages;
-mod parties;
-mod review;
-mod stores;
-mod transactions;
+pub(crate) mod load;
+pub(crate) mod generate;
+pub(crate) mod build;
+pub(crate) mod save;
 
+pub use build::bundle::add_checksums;
 pub use build::{Build, build, build_despite_faults};
-pub use bundle::add_checksums;
-pub use caller::{SelectedCaller, WantedCaller, wallets};
-pub use certificates::{
-    Signers, administrators, backup_key, certificates, generate_backup_key, generate_keys, renew,
-    replace_authorities, replace_keys, revoke, seal, trust_backup_key, unseal, verify,
-};
-pub use channels::{ChannelUpdates, WantedOrg, channel_updates, organization, try_channel};
-pub use ci::KeyLifetime;
-pub use connect::{LocalUser, WantedUser};
-pub use environments::RenderedObjects;
-pub use first_blocks::{NewBlock, generate_blocks, new_block, replace_block};
-pub use flow::flow;
 pub use generate::{Generated, deployed_material, generate, imported_orderers};
-pub use ignored::{commit_advice, warn_of_ignored};
+pub use load::environments::RenderedObjects;
 pub use load::network;
-pub use lock_file::{locked_blocks, locked_namespaces, save_stages};
-pub use new_network::restore;
 pub use options::{Mode, Options};
-pub use packages::{OrgPackage, WantedPackages, packages};
-pub use parties::{Imported, export, import};
-pub use review::{check, images};
-pub use stores::{Additions, Saved, Stores};
-pub use transactions::{
-    anchors_transaction, channel_transaction, store_artifacts, store_channel_transactions,
-};
+pub use save::ci::KeyLifetime;
+pub use save::ignored::{commit_advice, warn_of_ignored};
+pub use save::lock_file::{locked_blocks, locked_namespaces, save_stages};
+pub use save::{Additions, Saved, Stores};

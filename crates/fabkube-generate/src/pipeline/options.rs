@@ -58,7 +58,7 @@ impl<'a> Options<'a> {
         }
     }
 
-    pub(super) fn lock_policy(&self) -> LockPolicy {
+    pub(crate) fn lock_policy(&self) -> LockPolicy {
         match self.mode {
             Mode::Generate(policy) => policy,
             Mode::Frozen | Mode::Plan => LockPolicy::Use,

@@ -6,9 +6,9 @@ use crate::cluster::{self, Cluster};
 use crate::engine::Live;
 use crate::engine::backup::{self, Run, Store};
 use crate::reconcile::backup::Index;
+use fabkube_generate::commands;
 use fabkube_generate::crypto::{BackupKey, Wallet};
 use fabkube_generate::desired::{Desired, Key, digest};
-use fabkube_generate::pipeline;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{Network, backup as settings};
 use fabkube_model::words::timestamp;
@@ -54,7 +54,7 @@ impl Backups {
         }
         let key = match access {
             BackupAccess::Delete => None,
-            _ => pipeline::backup_key(&options.project, &network)?,
+            _ => commands::backup_key(&options.project, &network)?,
         };
 
         let mut location = network.agents.backups.store.clone();
@@ -124,7 +124,7 @@ impl Backups {
 
         let project = &self.options.project;
         let key = quietly(|problems| {
-            let key = pipeline::generate_backup_key(project, &self.network, problems)?;
+            let key = commands::generate_backup_key(project, &self.network, problems)?;
             user.tell(Message::Warnings(problems));
             Ok(key)
         })?;

@@ -2,9 +2,9 @@
 
 use super::Live;
 use crate::ledger::Failure;
+use fabkube_generate::commands::SelectedCaller;
 use fabkube_generate::crypto::Credentials;
 use fabkube_generate::desired::Node;
-use fabkube_generate::pipeline::SelectedCaller;
 use fabkube_model::network::Role;
 use fabric_client::Error;
 use fabric_client::deliver::{Blocks, Position};

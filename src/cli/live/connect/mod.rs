@@ -9,7 +9,7 @@ use crate::cli::report::{self, Reporter};
 use crate::cli::terminal::one_line;
 use crate::cli::{Exit, print};
 use anyhow::{Context, bail};
-use fabkube_generate::pipeline::WantedUser;
+use fabkube_generate::commands::WantedUser;
 use fabkube_live::cluster::{Cluster, Tunnel};
 use fabkube_model::network::{Forward, LOCALHOST, Network};
 use fabkube_model::{advice, command};

@@ -1,6 +1,6 @@
 //! The variables with which programs find the forwarded ports and the user's keys.
 
-use fabkube_generate::pipeline::LocalUser;
+use fabkube_generate::commands::LocalUser;
 use fabkube_model::command::quoted;
 use fabkube_model::network::{Forward, LOCALHOST, Role, Tls};
 use std::path::Path;

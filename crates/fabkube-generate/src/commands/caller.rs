@@ -1,0 +1,188 @@
+//! Prepares commands that talk to the running network. Generates nothing.
+
+use crate::crypto::{self, Credentials, Wallet};
+use crate::desired::joins;
+use crate::pipeline::network;
+use crate::pipeline::save::lock_file;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::network::{Channel, CreatedBy, Network, Org, OrgId, OrgKind};
+use fabkube_model::project::Project;
+use fabkube_model::words::names_or;
+use fabkube_model::{advice, command};
+use std::sync::Arc;
+
+/// The network of a project, and the wallets of its orgs.
+pub fn wallets(project: &Project, problems: &mut Problems) -> Result<(Network, Vec<Wallet>), Stop> {
+    let network = network(project, problems)?;
+    let store = crypto::open_keys(&project.crypto_store())?;
+    let lock = lock_file::load(project, problems)?;
+    let wallets = crypto::wallets(&crypto::Request::new(&network, &store, &lock), problems)?;
+    Ok((network, wallets))
+}
+
+/// The options that say who calls, and where.
+#[derive(Clone, Copy, Debug)]
+pub struct WantedCaller<'a> {
+    pub channel: Option<&'a str>,
+    pub org: Option<&'a str>,
+    /// `User1`, or `User1@org1.example.com`.
+    pub user: Option<&'a str>,
+    /// The chaincode that is called. It need not be in network.yaml.
+    pub chaincode: Option<&'a str>,
+}
+
+/// A user in a channel.
+pub struct SelectedCaller {
+    pub channel: String,
+    pub org: OrgId,
+    pub user: Arc<Credentials>,
+    /// Says so if the user who was meant is revoked.
+    pub note: Option<String>,
+}
+
+impl WantedCaller<'_> {
+    /// Fills in the defaults: the only possible channel, and its first user who has a key and is
+    /// not revoked.
+    pub fn select(self, network: &Network, wallets: &[Wallet]) -> Result<SelectedCaller, Stop> {
+        let channel = self.channel(network)?;
+        let mut users = Vec::new();
+        let mut known = Vec::new();
+        for org in self.orgs(network, channel)? {
+            for user in &org.users {
+                known.push(&user.common_name);
+                if self.user.is_none_or(|name| user.is_called(name)) {
+                    users.push((org.id, &user.common_name));
+                }
+            }
+        }
+        let Some(&(first_org, first)) = users.first() else {
+            let message = format!("unknown user `{}`", self.user.unwrap_or_default());
+            return Err(wrong_option("--user", message, known.into_iter()));
+        };
+
+        users.sort_by_cached_key(|(org, name)| is_revoked(&wallets[org.index()], name));
+        for &(org, name) in &users {
+            let Some(user) = wallets[org.index()].users.get(name) else {
+                continue;
+            };
+            let note = if !is_revoked(&wallets[first_org.index()], first) {
+                None
+            } else if name == first {
+                Some(format!("`{first}` is revoked"))
+            } else {
+                Some(format!("`{first}` is revoked, so `{name}` signs"))
+            };
+            return Ok(SelectedCaller {
+                channel: channel.name.clone(),
+                org,
+                user: user.clone(),
+                note,
+            });
+        }
+
+        let message = format!("the private key of `{}` was not found", users[0].1);
+        let help = advice!(
+            "run {}, or copy it into `crypto-config`; for a new network or user, {} generates it",
+            command::fabkube("crypto unseal -i KEY"),
+            command::fabkube("crypto generate")
+        );
+        Err(Problem::new(Code::MissingPrivateKey, message)
+            .help(help)
+            .into())
+    }
+
+    fn channel(self, network: &Network) -> Result<&Channel, Stop> {
+        let all = network.channels.iter();
+        if let Some(name) = self.channel {
+            let known = all.map(|channel| &channel.name);
+            return network.channel(name).ok_or_else(|| {
+                wrong_option("--channel", format!("unknown channel `{name}`"), known)
+            });
+        }
+
+        let (without_chaincode, with_chaincode): (Vec<_>, Vec<_>) = all
+            .filter(|channel| channel.created_by != CreatedBy::SystemBlock)
+            .partition(|channel| self.running(network, channel).is_empty());
+        let possible = if with_chaincode.is_empty() {
+            without_chaincode
+        } else {
+            with_chaincode
+        };
+        if let [only] = possible[..] {
+            return Ok(only);
+        }
+        let known = possible.iter().map(|channel| &channel.name);
+        Err(wrong_option(
+            "--channel",
+            "no channel is selected".to_owned(),
+            known,
+        ))
+    }
+
+    /// The possible orgs: first those that run the chaincode, last the ordering orgs.
+    fn orgs<'n>(self, network: &'n Network, channel: &Channel) -> Result<Vec<&'n Org>, Stop> {
+        let mut members: Vec<_> = network
+            .orgs
+            .iter()
+            .filter(|org| {
+                joins(network, org.id, channel)
+                    && !org.nodes.is_empty()
+                    && (org.kind == OrgKind::Peer || self.chaincode.is_none())
+            })
+            .collect();
+        let running = self.running(network, channel);
+        members.sort_by_key(|org| (!running.contains(&org.id), org.kind != OrgKind::Peer));
+
+        let is_meant = |org: &&Org| self.org.is_none_or(|name| org.is_selected_by(name));
+        let meant: Vec<_> = members.iter().copied().filter(is_meant).collect();
+        if meant.is_empty() {
+            let name = self
+                .org
+                .map(|name| format!(" `{name}`"))
+                .unwrap_or_default();
+            let message = format!("no organization{name} has peers in `{}`", channel.name);
+            return Err(wrong_option(
+                "--org",
+                message,
+                members.iter().map(|org| &org.short_name),
+            ));
+        }
+        Ok(meant)
+    }
+
+    /// The orgs that run the chaincode in a channel.
+    fn running(self, network: &Network, channel: &Channel) -> Vec<OrgId> {
+        let versions = network
+            .chaincodes
+            .iter()
+            .filter(|chaincode| Some(&*chaincode.name) == self.chaincode);
+        let uses = versions
+            .flat_map(|chaincode| &chaincode.channels)
+            .filter(|usage| usage.name == channel.name);
+        uses.flat_map(|usage| usage.orgs.clone()).collect()
+    }
+}
+
+fn is_revoked(wallet: &Wallet, user: &str) -> bool {
+    wallet
+        .certificates
+        .iter()
+        .any(|entry| entry.is_revoked && entry.name == user)
+}
+
+pub(super) fn wrong_option<'a>(
+    option: &str,
+    message: String,
+    known: impl Iterator<Item = &'a String>,
+) -> Stop {
+    let known: Vec<_> = known.map(String::as_str).collect();
+    let help = names_or(
+        &format!("use `{option}` with one of"),
+        &known,
+        "add a channel with one of your peer organizations to network.yaml",
+    );
+    Problem::new(Code::UnknownName, message)
+        .at(&Place::option(option))
+        .help(help)
+        .into()
+}

@@ -1,0 +1,255 @@
+//! Lists, checks, renews and revokes the certificates of a network, and seals their keys.
+
+use crate::channel;
+use crate::crypto::{self, BackupKey, PrivateKeys};
+use crate::pipeline::save::lock_file;
+use crate::pipeline::{Options, Saved, generate, load};
+use fabkube_model::diag::{Problems, Progress, Silent, Stop};
+use fabkube_model::fs;
+use fabkube_model::lock::Lock;
+use fabkube_model::network::{Network, Org, Stage};
+use fabkube_model::project::Project;
+use fabkube_model::store::Store;
+
+/// Who can sign here, and whom the project knows.
+pub struct Signers {
+    /// The administrators of the project's orgs whose keys exist.
+    pub identities: Vec<crypto::SigningIdentity>,
+    /// Of all orgs in the files, including those of other companies.
+    pub msp_ids: Vec<String>,
+}
+
+/// Reads the keys of the project's administrators.
+pub fn administrators(project: &Project, problems: &mut Problems) -> Result<Signers, Stop> {
+    let network = load::network_for(project, Stage::Keys, problems)?;
+    let store = crypto::open_keys(&project.crypto_store())?;
+    let lock = lock_file::load(project, problems)?;
+    crypto::warn_of_committable_keys(&store, problems);
+    let request = crypto::Request::new(&network, &store, &lock);
+    Ok(Signers {
+        identities: crypto::administrators(&request, problems)?,
+        msp_ids: network.msp_ids().map(str::to_owned).collect(),
+    })
+}
+
+/// Generates and saves missing keys, as cryptogen does. Returns the network's orgs with that.
+pub fn generate_keys(
+    options: Options<'_>,
+    problems: &mut Problems,
+) -> Result<(Vec<Org>, Saved), Stop> {
+    let network = load::read(
+        options.project,
+        Stage::Keys,
+        options.lock_policy(),
+        problems,
+    )?;
+    let (_, stores) = generate::keys(options, &network, Stage::Keys, problems)?;
+    crypto::note_orphans(&network, &stores.keys, problems)?;
+    Ok((network.orgs, stores.save(problems)?))
+}
+
+/// Every stored certificate that the project names. Generates nothing.
+pub fn certificates(
+    project: &Project,
+    problems: &mut Problems,
+) -> Result<Vec<crypto::Entry>, Stop> {
+    let network = load::network_for(project, Stage::Keys, problems)?;
+    let store = Store::open(&project.crypto_store())?;
+    crypto::list_certificates(&network, &store, problems)
+}
+
+/// Checks the stored keys. Reads stored blocks to find the keys that they need; an unreadable block
+/// is reported like other problems. Returns the number of certificates.
+pub fn verify(
+    project: &Project,
+    keys: PrivateKeys,
+    problems: &mut Problems,
+) -> Result<usize, Stop> {
+    let network = load::network_for(project, Stage::Keys, problems)?;
+    let lock = lock_file::load(project, problems)?;
+    let blocks = Store::open(&project.artifacts_store())?;
+    let history = channel::history(&network, &blocks, &lock, problems)?;
+    let store = crypto::open_keys(&project.crypto_store())?;
+    let request = crypto::Request {
+        consenter_keys: &history.consenter_keys,
+        orgs_in_blocks: &history.orgs_in_blocks,
+        is_frozen: false,
+        private_keys: keys,
+        ..crypto::Request::new(&network, &store, &lock)
+    };
+    crypto::warn_of_committable_keys(&store, problems);
+    crypto::warn_of_unsealed(&store, problems)?;
+    crypto::verify(&request, problems)
+}
+
+/// Renews certificates with their existing keys. The lock file stays unchanged, because it lists
+/// keys.
+pub fn renew(
+    project: &Project,
+    choice: &crypto::Choice<'_>,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<Vec<crypto::Renewed>, Stop> {
+    let renewed = changing(project, problems, progress, |request, problems| {
+        crypto::renew(request, choice, problems, progress)
+    })?;
+    // Mistakes in channels must not stop a renewal. `check` and `render` report them, and give this
+    // warning once they are fixed.
+    if let Ok(network) = load::network_for(project, Stage::Deployment, &mut Problems::new()) {
+        let store = Store::open(&project.crypto_store())?;
+        crypto::warn_of_keys_counted_twice(&network, &store, problems)?;
+    }
+    Ok(renewed)
+}
+
+/// Replaces keys, revokes the old ones, and updates the lock file.
+pub fn replace_keys(
+    project: &Project,
+    choice: crypto::NewKeys<'_>,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<Vec<crypto::Revoked>, Stop> {
+    let save = |lock: &Lock| lock.save(&project.lock_file());
+    changing(project, problems, progress, |request, problems| {
+        choice.replace(request, problems, save)
+    })
+}
+
+/// Replaces CAs and all keys that they have certified, and updates the lock file.
+pub fn replace_authorities(
+    project: &Project,
+    choice: crypto::NewAuthorities<'_>,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<Vec<crypto::NewAuthority>, Stop> {
+    let save = |lock: &Lock| lock.save(&project.lock_file());
+    changing(project, problems, progress, |request, problems| {
+        choice.replace(request, problems, save)
+    })
+}
+
+/// Seals all private keys. A project without a key for backups gets one first, so that later
+/// backups need no further commit.
+pub fn seal(
+    project: &Project,
+    audience: crypto::Audience<'_>,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<crypto::Sealed, Stop> {
+    changing(project, problems, progress, |request, _| {
+        let crypto::Request { network, store, .. } = *request;
+        if crypto::backup_key(network, store)?.is_none() {
+            crypto::generate_backup_key(network, store)?;
+        }
+        crypto::seal(store, audience)
+    })
+}
+
+/// See [`crypto::unseal`].
+pub fn unseal(
+    project: &Project,
+    identities: &crypto::Identities,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<crypto::Unsealed, Stop> {
+    let network = load::network_for(project, Stage::Keys, problems)?;
+    exclusively(
+        project,
+        &network,
+        problems,
+        progress,
+        |request, problems| crypto::unseal(request.network, request.store, identities, problems),
+    )
+}
+
+/// See [`crypto::backup_key`].
+pub fn backup_key(project: &Project, network: &Network) -> Result<Option<BackupKey>, Stop> {
+    let store = crypto::open_keys(&project.crypto_store())?;
+    crypto::backup_key(network, &store)
+}
+
+/// Gives a project a key for backups, unless another run has just done so.
+pub fn generate_backup_key(
+    project: &Project,
+    network: &Network,
+    problems: &mut Problems,
+) -> Result<BackupKey, Stop> {
+    changing_network(project, network, problems, &Silent, |request, _| {
+        let known = crypto::backup_key(request.network, request.store)?;
+        known.map_or_else(
+            || crypto::generate_backup_key(request.network, request.store),
+            Ok,
+        )
+    })
+}
+
+/// See [`crypto::trust_backup_key`].
+pub fn trust_backup_key(
+    project: &Project,
+    key: &crypto::Recipient,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let network = load::network_for(project, Stage::Keys, problems)?;
+    exclusively(project, &network, problems, &Silent, |request, _| {
+        crypto::trust_backup_key(request.network, request.store, key)
+    })
+}
+
+/// See [`crypto::revoke`].
+pub fn revoke(
+    project: &Project,
+    names: &[String],
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<Vec<crypto::Revoked>, Stop> {
+    changing(project, problems, progress, |request, problems| {
+        crypto::revoke(request, names, problems)
+    })
+}
+
+/// Resolves the project's network, and changes its keys.
+fn changing<T>(
+    project: &Project,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+    change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
+) -> Result<T, Stop> {
+    let network = load::network_for(project, Stage::Keys, problems)?;
+    changing_network(project, &network, problems, progress, change)
+}
+
+/// Runs a change that can add private keys.
+fn changing_network<T>(
+    project: &Project,
+    network: &Network,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+    change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
+) -> Result<T, Stop> {
+    exclusively(project, network, problems, progress, |request, problems| {
+        let crypto::Request { network, store, .. } = *request;
+        let changed = crypto::keeping_backup_trust(network, store, || change(request, problems))?;
+        crypto::warn_of_unsealed(store, problems)?;
+        Ok(changed)
+    })
+}
+
+/// Prevents other runs from writing keys at the same time.
+fn exclusively<T>(
+    project: &Project,
+    network: &Network,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+    change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
+) -> Result<T, Stop> {
+    let store = crypto::open_keys(&project.crypto_store())?;
+    let _dir_lock = store.lock_exclusive(progress)?;
+    let lock = lock_file::load(project, problems)?;
+    fs::named::check_writable(&project.lock_file())?;
+    let changed = change(&crypto::Request::new(network, &store, &lock), problems);
+    if changed.is_ok() {
+        crypto::ignore_existing_keys(&store);
+    }
+    crypto::warn_of_committable_keys(&store, problems);
+    changed
+}

@@ -1,0 +1,126 @@
+//! Compares running channels with the files, and prints organizations as channels have them.
+
+use crate::channel::{self, AddressForm, Encoding, LocalParts};
+use crate::crypto::Material;
+use crate::pipeline::load::{self, resolve};
+use crate::pipeline::save::lock_file::{self, needs_ports};
+use crate::pipeline::{Options, Stores, generate};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::network::{Network, Stage, StandaloneOrg};
+use fabkube_model::project::Project;
+use fabkube_model::{advice, command};
+
+/// The updates of one channel, in the order of sending, and the unsaved keys in them.
+pub struct ChannelUpdates {
+    pub updates: Vec<channel::Update>,
+    pub stores: Stores,
+}
+
+/// Selects an organization by its name in one of the files, and optionally by a profile of
+/// configtx.yaml.
+#[derive(Clone, Copy, Debug)]
+pub struct WantedOrg<'a> {
+    pub name: &'a str,
+    pub profile: Option<&'a str>,
+}
+
+/// An organization of configtx.yaml as JSON, in the form of a channel's configuration.
+pub fn organization(
+    project: &Project,
+    wanted: WantedOrg<'_>,
+    problems: &mut Problems,
+) -> Result<String, Stop> {
+    let mut inputs = fabkube_model::input::load(project, problems)?;
+    let mut lock = lock_file::load(project, problems)?;
+    let network = resolve(project, &inputs, &mut lock, Stage::Keys, problems)?;
+    // Without a channel, there is nothing to guess its hosts from.
+    inputs.hosts = AddressForm::AsWritten;
+    let org = fabkube_model::network::organization(
+        &inputs,
+        &lock,
+        wanted.name,
+        wanted.profile,
+        problems,
+    )?;
+    let has_addresses = match &org {
+        StandaloneOrg::Foreign => false,
+        StandaloneOrg::Orderer(member) => !member.orderer_endpoints.is_empty(),
+        StandaloneOrg::Application(member) => !member.anchor_peers.is_empty(),
+    };
+    if has_addresses {
+        needs_ports(project, &network, problems)?;
+    }
+    channel::organization(
+        &network,
+        &project.crypto_store(),
+        org,
+        project.hosts,
+        problems,
+    )
+}
+
+/// The updates that change a running channel to match the files. Generates the keys that they need.
+/// Orgs and consenters that are defined elsewhere stay unchanged.
+pub fn channel_updates(
+    options: Options<'_>,
+    current: &channel::Current,
+    form: channel::Form,
+    problems: &mut Problems,
+) -> Result<ChannelUpdates, Stop> {
+    let network = load::network_for(options.project, Stage::Channels, problems)?;
+    let local = channel::local_parts(network.channels, Some(current), problems)?;
+    let network = Network {
+        channels: local.channels.clone(),
+        ..network
+    };
+    let (material, stores) = generate::keys(options, &network, Stage::Channels, problems)?;
+
+    let wanted = wanted(options.project, &network, &material, local, problems)?;
+    let target = wanted.target(current, problems)?;
+    current.check_revocations(&target, problems);
+    let updates = current.updates_to(target, form, problems)?;
+    Ok(ChannelUpdates { updates, stores })
+}
+
+/// A channel as the files define it, if there is a project with this channel and its keys. Commands
+/// that work without one use it only to try an update. Warns if the project has the channel, but
+/// cannot be read.
+pub fn try_channel(project: &Project, problems: &mut Problems) -> Option<channel::Wanted> {
+    let wanted = channel_of_files(project);
+    let name = &project.channel.as_ref()?.channel;
+    let is_unknown = || {
+        lock_file::load(project, &mut Problems::new())
+            .is_ok_and(|lock| !lock.channels.contains_key(name))
+    };
+    if wanted.is_none() && !is_unknown() {
+        let message =
+            format!("cannot read `{name}` from your files, so the update is not tried on them");
+        let help = advice!(
+            "correct what {} reports; {} tries the update on the running channel",
+            command::fabkube("check"),
+            command::on_cluster("plan --proposal FILE")
+        );
+        problems.push(Problem::new(Code::MayBreakChannel, message).help(help));
+    }
+    wanted
+}
+
+fn channel_of_files(project: &Project) -> Option<channel::Wanted> {
+    let problems = &mut Problems::new();
+    let network = load::network_for(project, Stage::Channels, problems).ok()?;
+    let local = channel::local_parts(network.channels.clone(), None, problems).ok()?;
+    let material = generate::stored_material(project, &network, problems).ok()?;
+    wanted(project, &network, &material, local, problems).ok()
+}
+
+fn wanted(
+    project: &Project,
+    network: &Network,
+    material: &Material,
+    local: LocalParts,
+    problems: &mut Problems,
+) -> Result<channel::Wanted, Stop> {
+    let encoding = Encoding::new(network, material.public(), project.hosts);
+    let only = channel::wanted(encoding, local, problems)?.pop();
+    only.ok_or_else(|| Stop::Internal("an update is of one channel".to_owned()))
+}

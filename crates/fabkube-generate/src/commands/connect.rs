@@ -1,0 +1,84 @@
+//! Prepares `connect`: whose keys the programs on the user's machine get. Generates nothing.
+
+use super::caller::wrong_option;
+use crate::crypto;
+use crate::pipeline::generate::stored_material;
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::{LOCALHOST, Network, OrgId, Role};
+use fabkube_model::project::Project;
+use std::path::PathBuf;
+
+/// `--org` and `--user`.
+#[derive(Clone, Copy, Debug)]
+pub struct WantedUser<'a> {
+    pub org: Option<&'a str>,
+    pub user: Option<&'a str>,
+}
+
+/// A user of a peer org, and what programs need to connect as that user.
+pub struct LocalUser {
+    pub network: Network,
+    pub org: OrgId,
+    /// The user's folder, with `msp` and `tls`.
+    pub dir: PathBuf,
+    /// A name in the TLS certificates of the org's peers. Those from cryptogen may lack
+    /// `localhost`.
+    pub host: String,
+    /// The file with the TLS root of the first orderer.
+    pub orderer_roots: Option<PathBuf>,
+}
+
+impl WantedUser<'_> {
+    /// Fills in the defaults: the first org with peers, and its first user who is not revoked.
+    pub fn select(self, project: &Project, problems: &mut Problems) -> Result<LocalUser, Stop> {
+        let network = crate::pipeline::network(project, problems)?;
+        let material = stored_material(project, &network, problems)?;
+        let public = material.public();
+
+        let orgs = || network.orgs.iter().filter(|org| org.has_peers());
+        let Some(org) = orgs().find(|org| self.org.is_none_or(|name| org.is_selected_by(name)))
+        else {
+            let name = self
+                .org
+                .map(|name| format!(" `{name}`"))
+                .unwrap_or_default();
+            let message = format!("no organization{name} has peers");
+            return Err(wrong_option(
+                "--org",
+                message,
+                orgs().map(|org| &org.short_name),
+            ));
+        };
+        let of_org = public.org(org.id);
+        let mut users: Vec<_> = org.users.iter().zip(&of_org.users).collect();
+        users.retain(|(user, _)| self.user.is_none_or(|name| user.is_called(name)));
+        users.sort_by_key(|(_, identity)| of_org.revocations.has(&identity.certificate));
+        let Some((user, _)) = users.first() else {
+            let message = format!("unknown user `{}`", self.user.unwrap_or_default());
+            return Err(wrong_option(
+                "--user",
+                message,
+                org.users.iter().map(|user| &user.common_name),
+            ));
+        };
+
+        let is_local = of_org
+            .nodes
+            .iter()
+            .all(|node| node.tls.certificate.names(LOCALHOST));
+        let host = match org.nodes.first() {
+            Some(node) if !is_local => node.host.clone(),
+            _ => LOCALHOST.to_owned(),
+        };
+        let orderer = network.nodes().find(|node| node.role == Role::Orderer);
+        let store = project.crypto_store().to_path_buf();
+        Ok(LocalUser {
+            org: org.id,
+            dir: store.join(crypto::user_dir(org, user)),
+            host,
+            orderer_roots: orderer
+                .map(|node| store.join(crypto::tls_root(network.org(node.id.org()), node))),
+            network,
+        })
+    }
+}

@@ -1,0 +1,86 @@
+//! The objects of a flow: a pod that runs fabkube once.
+
+use crate::crypto::PrivateKeys;
+use crate::desired::digest;
+use crate::pipeline::save::lock_file;
+use crate::pipeline::{Build, Mode, Options, build_despite_faults};
+use crate::render::{self, Manifest, Renderer, SecretsMode, Templates};
+use fabkube_model::command;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::network::Network;
+use fabkube_model::network::agent::{Flow, missing_image};
+use fabkube_model::project::Project;
+use fabkube_model::words::names_or;
+
+/// The network, and the objects of a flow, with the administrators' Secrets unless `apply` creates
+/// these anyway. A flow generates no keys and no blocks, because the network already has them.
+pub fn flow(
+    project: &Project,
+    flow: &Flow,
+    templates: &Templates,
+    problems: &mut Problems,
+) -> Result<(Network, Vec<Manifest>), Stop> {
+    let network = crate::pipeline::network(project, problems)?;
+    check_chaincodes(&network, flow, problems);
+    let Some(image) = network.agents.image.clone() else {
+        problems.push(missing_image("a flow", &command::apply()));
+        return Err(Stop::Reported);
+    };
+    problems.stop_on_errors()?;
+
+    let mut options = Options::new(project, Mode::Frozen);
+    if network
+        .orgs
+        .iter()
+        .any(|org| !org.secrets_for_jobs().is_empty())
+    {
+        options.private_keys = PrivateKeys::Required;
+    }
+    let Build {
+        generated,
+        content,
+        mut objects,
+        ..
+    } = build_despite_faults(options, network, templates, problems)?;
+    lock_file::warn_of_ca_rotation(&generated.stores.old_lock, problems);
+
+    let bundle = content.bundle_text(&generated, &objects, problems)?;
+    let checksum = digest(bundle.as_bytes());
+    let network = generated.network;
+    let renderer = Renderer::new(&network, &generated.material, templates)?;
+    objects.retain(|object| object.is_for_jobs && object.manifest.template.starts_with("org/"));
+    for agent in network.flows(flow, &image) {
+        objects
+            .extend(renderer.scope(&renderer.scopes.agent(&agent, &bundle, &checksum), problems));
+    }
+    render::check_unique(&objects, problems);
+    let manifests = render::print(objects, SecretsMode::Include, &network, problems)?;
+    Ok((network, manifests))
+}
+
+fn check_chaincodes(network: &Network, flow: &Flow, problems: &mut Problems) {
+    let mut known: Vec<_> = network
+        .chaincodes
+        .iter()
+        .map(|chaincode| &*chaincode.name)
+        .collect();
+    known.dedup();
+    for name in flow
+        .chaincodes
+        .iter()
+        .flatten()
+        .filter(|name| !known.contains(&name.as_str()))
+    {
+        let problem = Problem::new(Code::UnknownName, format!("unknown chaincode `{name}`"));
+        let help = names_or(
+            "choose from",
+            &known,
+            "the network has none: add one to network.yaml",
+        );
+        problems.push(
+            problem
+                .at(&Place::option(&format!("--chaincode {name}")))
+                .help(help),
+        );
+    }
+}

@@ -1,0 +1,127 @@
+//! Install packages of chaincodes. Generates no keys. If peers use TLS with a chaincode, the org's
+//! TLS CA must exist, because the package contains its certificate.
+
+use crate::chaincode::{self, Package};
+use crate::crypto::TlsChains;
+use crate::pipeline::generate::stored_material;
+use crate::pipeline::network;
+use fabkube_model::diag::{Code, Place, Problems, Stop};
+use fabkube_model::network::{Chaincode, Install, Network, names};
+use fabkube_model::project::Project;
+use fabkube_model::words::names_or;
+
+/// Selects install packages.
+#[derive(Clone, Copy, Debug)]
+pub struct WantedPackages<'a> {
+    /// The name of a chaincode, or its name and version like in its label: `basic_1.0`.
+    pub chaincode: &'a str,
+    /// The org, by its name in crypto-config.yaml, its Domain or its MSP ID. By default, all orgs
+    /// that install the chaincode.
+    pub org: Option<&'a str>,
+}
+
+/// The package that one org installs.
+#[derive(Clone, Debug)]
+pub struct OrgPackage {
+    pub msp_id: String,
+    pub package: Package,
+}
+
+/// The packages of a chaincode, one for each selected org, in the user's order.
+pub fn packages(
+    project: &Project,
+    wanted: WantedPackages<'_>,
+    problems: &mut Problems,
+) -> Result<Vec<OrgPackage>, Stop> {
+    let network = network(project, problems)?;
+    let chaincode = the_one(&network, wanted.chaincode, problems)?;
+    let installs = installs(&network, chaincode, wanted.org, problems)?;
+
+    let mut chains = TlsChains::new();
+    if installs.iter().any(|install| install.content.has_tls()) {
+        let material = stored_material(project, &network.clone().part_in_blocks(), problems)?;
+        chains = material.public().tls_chains(&network);
+    }
+
+    let mut packages = Vec::new();
+    for install in installs {
+        let org = network.org(install.org);
+        let package = chaincode::pack(chaincode, install, &chains, problems)?;
+        packages.extend(package.map(|package| OrgPackage {
+            msp_id: org.msp_id.clone(),
+            package,
+        }));
+    }
+    problems.stop_on_errors()?;
+    Ok(packages)
+}
+
+fn the_one<'n>(
+    network: &'n Network,
+    name: &str,
+    problems: &mut Problems,
+) -> Result<&'n Chaincode, Stop> {
+    let label = |chaincode: &Chaincode| names::package_label(&chaincode.name, &chaincode.version);
+    let found: Vec<&Chaincode> = network
+        .chaincodes
+        .iter()
+        .filter(|chaincode| chaincode.name == name || label(chaincode) == name)
+        .collect();
+    let (message, among) = match found.as_slice() {
+        [one] => return Ok(one),
+        [] => (
+            format!("unknown chaincode `{name}`"),
+            network.chaincodes.iter().collect(),
+        ),
+        _ => (
+            format!("there are several versions of chaincode `{name}`"),
+            found,
+        ),
+    };
+    let labels: Vec<String> = among.into_iter().map(label).collect();
+    let help = if labels.is_empty() {
+        "add it to network.yaml: `network: {chaincodes: [{name: basic, …}]}`".to_owned()
+    } else {
+        format!("use one of `{}`", labels.join("`, `"))
+    };
+    let place = Place::option(name);
+    problems.report_at(Code::ChaincodeNotSelected, &place, message, help);
+    Err(Stop::Reported)
+}
+
+/// How the selected orgs install a chaincode.
+fn installs<'c>(
+    network: &Network,
+    chaincode: &'c Chaincode,
+    wanted: Option<&str>,
+    problems: &mut Problems,
+) -> Result<Vec<&'c Install>, Stop> {
+    let is_wanted =
+        |install: &&Install| wanted.is_none_or(|name| network.org(install.org).is_called(name));
+    let found: Vec<&Install> = chaincode.installs.iter().filter(is_wanted).collect();
+    if !found.is_empty() {
+        return Ok(found);
+    }
+    // This error replaces the warning that nobody installs the chaincode.
+    problems.retain(|problem| {
+        problem.code != Code::UnusedChaincode || !problem.places.contains(&chaincode.place)
+    });
+    let message = match wanted {
+        Some(org) => format!("`{org}` does not install chaincode `{}`", chaincode.name),
+        None => format!("no org installs chaincode `{}`", chaincode.name),
+    };
+    let names: Vec<&str> = chaincode
+        .installs
+        .iter()
+        .map(|install| network.org(install.org).short_name.as_str())
+        .collect();
+    let help = names_or(
+        "use `--org` with one of",
+        &names,
+        "add a channel or an org with peers to the chaincode: `channels: [mychannel]` or \
+         `orgs: [Org1]`; if it already has one, remove `runtime: none` from network.yaml or \
+         values.yaml",
+    );
+    problems.report_at(Code::ChaincodeNotSelected, &chaincode.place, message, help);
+    Err(Stop::Reported)
+}

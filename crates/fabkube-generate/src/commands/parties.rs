@@ -1,0 +1,122 @@
+//! Exchanges files between the members of a consortium: exports what others need, and imports what
+//! they send.
+
+use crate::channel;
+use crate::party::{self, Export, ExportOptions, Import, LocalState, PartyFile};
+use crate::pipeline::save::lock_file;
+use crate::pipeline::{Options, generate, load};
+use fabkube_model::diag::{Place, Problems, Progress, Silent, Stop};
+use fabkube_model::fs;
+use fabkube_model::lock::{Lock, LockPolicy};
+use fabkube_model::network::Stage;
+use fabkube_model::project::Project;
+use fabkube_model::store::Store;
+use std::collections::BTreeMap;
+
+/// The file that other members need about the project's orgs, or about one org. Generates missing
+/// keys, but no blocks.
+pub fn export(
+    project: &Project,
+    asked: ExportOptions<'_>,
+    problems: &mut Problems,
+) -> Result<Export, Stop> {
+    // Other members may not have sent their certificates yet, so channels are not checked.
+    let network = load::network_for(project, Stage::Keys, problems)?;
+    let options = Options::generating(project, &Silent);
+    let (material, mut stores) = generate::keys(options, &network, Stage::Keys, problems)?;
+    let blocks = channel::blocks(&network, &stores.blocks)?;
+    let export = party::export(&network, material.public(), &blocks, asked, problems)?;
+    lock_file::allot_ports(options, &network, &mut stores, problems);
+    if stores.additions.is_empty() {
+        stores.prepare_saving(problems)?;
+    } else {
+        stores.save(problems)?;
+    }
+    Ok(export)
+}
+
+/// The imported content, and the files that were created from it.
+pub struct Imported {
+    pub import: Import,
+    pub generated: Vec<String>,
+    /// YAML to copy into configtx.yaml.
+    pub entries: String,
+    /// Whether companies outside the cluster can reach any of our nodes.
+    pub is_exposed: bool,
+}
+
+/// Imports the files of other members. Imports nothing if there is an error. See
+/// [`LocalState::trusted`].
+pub fn import(
+    project: &Project,
+    files: &[PartyFile],
+    trusted: &[String],
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<Imported, Stop> {
+    let inputs = fabkube_model::input::load(project, problems)?;
+    let keys = Store::open(&project.crypto_store())?;
+    let blocks = Store::open(&project.artifacts_store())?;
+    // Before reading the lock file, because another run may be writing it.
+    let _dir_lock = keys.lock_exclusive(progress)?;
+    let mut known = lock_file::load(project, problems)?;
+    let network = |lock: &Lock, problems: &mut Problems| {
+        fabkube_model::network::resolve(&inputs, lock, Stage::Keys, problems)
+    };
+    // Without the known external nodes, because the imported files may correct them.
+    let before = network(
+        &Lock {
+            external_nodes: BTreeMap::new(),
+            ..known.clone()
+        },
+        problems,
+    )?;
+    let mut import = party::read(
+        files,
+        LocalState {
+            network: &before,
+            lock: &known,
+            keys: &keys,
+            blocks: &blocks,
+            trusted,
+        },
+        problems,
+    )?;
+    let former = known.clone();
+    import.remember(&mut known);
+    // Checks that the external nodes can be reached, before anything is written.
+    let mut found = Problems::new();
+    let resolved = network(&known, &mut found);
+    problems.extend(found.iter().cloned().map(|mut problem| {
+        if problem.places == [fabkube_model::lock::place()] {
+            problem.places = files.iter().map(|given| Place::file(&given.file)).collect();
+        }
+        problem
+    }));
+    crate::pipeline::load::environments::check_isolation(
+        project,
+        &resolved?,
+        &known,
+        LockPolicy::Use,
+        problems,
+    )?;
+    problems.stop_on_errors()?;
+    fs::named::check_writable(&project.lock_file())?;
+    let configtx = match &inputs.configtx {
+        Some(configtx) => fs::named::read(&project.named(&configtx.file))?.unwrap_or_default(),
+        None => Vec::new(),
+    };
+    let entries = import.for_configtx(&String::from_utf8_lossy(&configtx));
+    let generated = import.store(&keys, &blocks)?;
+    crate::crypto::ignore_existing_keys(&keys);
+    if known != former {
+        known.save(&project.lock_file())?;
+    }
+    let is_exposed = before.nodes().any(|node| node.exposure.is_some());
+    Ok(Imported {
+        import,
+        generated,
+        entries,
+        is_exposed,
+    })
+}

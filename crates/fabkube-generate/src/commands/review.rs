@@ -1,0 +1,75 @@
+//! Commands that build a network only to look at it. They open no private key, and save nothing.
+
+use crate::pipeline::{Generated, Options, build, network};
+use crate::render::{Manifest, SecretsMode, Templates};
+use crate::{crypto, output};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::fs;
+use fabkube_model::network::Content;
+use fabkube_model::project::Project;
+use fabkube_model::store::Store;
+use std::collections::BTreeSet;
+
+/// Reports what `render` would, and whether a clone has the sealed keys to deploy. Returns the
+/// redacted manifests.
+pub fn check(
+    project: &Project,
+    templates: &Templates,
+    problems: &mut Problems,
+) -> Result<Vec<Manifest>, Stop> {
+    let network = network(project, problems)?;
+    let build = build(Options::for_review(project), network, templates, problems)?;
+    let (
+        Generated {
+            network, stores, ..
+        },
+        manifests,
+    ) = build.into_manifests(SecretsMode::Redact, problems)?;
+
+    // `--frozen` does not even add the copies of certificates in MSP folders.
+    let mut copies = stores.keys.staged_paths();
+    copies.retain(|path| fs::is_in_key_tree(path));
+    let copies = copies.iter().map(|path| fs::slashed(path)).collect();
+    let new = stores.additions;
+    let ungenerated = [new.keys, new.blocks, new.ports, copies].concat();
+    let on_disk = Store::open(&project.crypto_store())?;
+    crypto::warn_of_undeployable(&network, &on_disk, &ungenerated, problems)?;
+    crypto::warn_of_keys_in_replaced(&on_disk, problems)?;
+    problems.stop_on_errors()?;
+    Ok(manifests)
+}
+
+/// All images of a network and of its Jobs, sorted and without duplicates.
+pub fn images(
+    project: &Project,
+    templates: &Templates,
+    problems: &mut Problems,
+) -> Result<BTreeSet<String>, Stop> {
+    let network = network(project, problems)?;
+    let build = crate::pipeline::build_despite_faults(
+        Options::for_review(project),
+        network,
+        templates,
+        problems,
+    )?;
+    let (Generated { network, .. }, manifests) =
+        build.into_manifests(SecretsMode::Omit, problems)?;
+    let mut images = output::images(&manifests);
+
+    // Peers start these themselves, so they are in no pod of the manifests.
+    images.extend(
+        network
+            .nodes()
+            .flat_map(|node| node.build_images.values().cloned()),
+    );
+    for install in network.chaincodes.iter().flat_map(|of| &of.installs) {
+        if let Content::Job { image, digest, .. } = &install.content {
+            images.insert(format!("{image}@{digest}"));
+        }
+    }
+    for build in network.builds() {
+        images.extend(build.base_images());
+    }
+    images.extend(network.agents.image.map(|image| image.reference));
+    Ok(images)
+}

@@ -1,0 +1,126 @@
+//! Transactions that create channels or set anchor peers. They need no keys.
+
+use super::genesis::one;
+use crate::channel::{self, ArtifactFile};
+use crate::pipeline::load;
+use crate::pipeline::save::lock_file::needs_ports;
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::fs::Mode;
+use fabkube_model::network::{Channel, CreatedBy, Network, Stage};
+use fabkube_model::project::Project;
+use fabkube_model::store::Store;
+use std::path::Path;
+
+/// The transaction that creates the only channel of this kind.
+pub fn channel_transaction(
+    project: &Project,
+    problems: &mut Problems,
+) -> Result<ArtifactFile, Stop> {
+    let network = load::network_for(project, Stage::Channels, problems)?;
+    creation(one_created(&network, project, problems)?)
+}
+
+/// The only channel that is created by a transaction.
+fn one_created<'a>(
+    network: &'a Network,
+    project: &Project,
+    problems: &mut Problems,
+) -> Result<&'a Channel, Stop> {
+    one(
+        &created_channels(network, project),
+        "is created by a transaction",
+        "channel genesis",
+        network,
+        problems,
+    )
+}
+
+fn creation(channel: &Channel) -> Result<ArtifactFile, Stop> {
+    Ok(ArtifactFile {
+        file: channel.transaction_file(),
+        bytes: channel::channel_creation(channel)?,
+    })
+}
+
+/// Stores the missing transactions that create the channels of a project. Returns the new files.
+pub fn store_channel_transactions(
+    project: &Project,
+    problems: &mut Problems,
+) -> Result<Vec<String>, Stop> {
+    let network = load::network_for(project, Stage::Channels, problems)?;
+    let channels = created_channels(&network, project);
+    if channels.is_empty() {
+        return one_created(&network, project, problems).map(|_| Vec::new());
+    }
+    let store = Store::open(&project.artifacts_store())?;
+    let mut missing = Vec::new();
+    for channel in channels {
+        if !store.has(Path::new(&channel.transaction_file()))? {
+            missing.push(creation(channel)?);
+        }
+    }
+    store_artifacts(project, &missing)
+}
+
+/// Adds files to the folder of artifacts. Fails if one exists.
+pub fn store_artifacts(project: &Project, files: &[ArtifactFile]) -> Result<Vec<String>, Stop> {
+    let store = Store::open(&project.artifacts_store())?;
+    let mut generated = Vec::new();
+    for ArtifactFile { file, bytes } in files {
+        store.add(Path::new(file), bytes, Mode::Public)?;
+        generated.push(store.path(Path::new(file)).display().to_string());
+    }
+    if !generated.is_empty() {
+        store.keep()?;
+    }
+    Ok(generated)
+}
+
+/// The transaction that sets the anchor peers of an org. The channel must have been created by a
+/// transaction.
+pub fn anchors_transaction(
+    project: &Project,
+    org: &str,
+    problems: &mut Problems,
+) -> Result<ArtifactFile, Stop> {
+    let network = load::network_for(project, Stage::Channels, problems)?;
+    needs_ports(project, &network, problems)?;
+    let store = Store::open(&project.artifacts_store())?;
+    let with_application = network
+        .channels
+        .iter()
+        .filter(|channel| channel.config.application.is_some());
+    let channel = one(
+        &with_application.collect::<Vec<_>>(),
+        "has an Application section",
+        "channel genesis",
+        &network,
+        problems,
+    )?;
+    let was_created = channel.created_by == CreatedBy::Transaction
+        || store.has(Path::new(&channel.transaction_file()))?;
+    channel::anchor_peers(
+        channel,
+        &channel::AnchorsOf {
+            network: &network,
+            org,
+            hosts: project.hosts,
+            was_created,
+        },
+        problems,
+    )
+}
+
+/// The channels that are created through a system channel. As in configtxgen, this includes a
+/// channel from the command line if its profile has the necessary sections.
+fn created_channels<'a>(network: &'a Network, project: &Project) -> Vec<&'a Channel> {
+    let is_named = project
+        .channel
+        .as_ref()
+        .is_some_and(|choice| choice.profile.is_some());
+    let is_created = |channel: &&Channel| {
+        let could_be = channel.config.consortium.is_some() && channel.config.application.is_some();
+        channel.created_by == CreatedBy::Transaction || (is_named && could_be)
+    };
+    network.channels.iter().filter(is_created).collect()
+}

@@ -1,0 +1,300 @@
+//! Turns the files into what the engine needs, for `apply` and for agents.
+
+use crate::chaincode::{self, Package};
+use crate::channel::{self, AddressForm, Encoding, Faults, Signable, Wanted};
+use crate::crypto::{Material, OwnCertificates, RetiredCa, Revocations, Wallet};
+use crate::desired::{Bundle, Desired, Key, Payload, WorkloadSettings, digest};
+use crate::pipeline::Generated;
+use crate::render::{Manifest, Object};
+use fabkube_model::diag::{Problem, Problems, Severity, Stop};
+use fabkube_model::guard;
+use fabkube_model::network::{CreatedBy, Network, OrgId};
+use std::collections::BTreeMap;
+
+/// The channels and chaincodes of a network, in Fabric's formats.
+pub(crate) struct BundleContent {
+    /// From public files only.
+    pub desired: Desired,
+    pub payload: Payload,
+    pub packages: Vec<Packed>,
+    /// Its errors say why packages are missing.
+    pub packing_problems: Problems,
+}
+
+/// The package that an org installs for a version of a chaincode.
+pub(crate) struct Packed {
+    pub chaincode: String,
+    pub version: String,
+    pub org: OrgId,
+    pub package: Package,
+}
+
+impl BundleContent {
+    pub(crate) fn new(generated: &Generated, problems: &mut Problems) -> Result<Self, Stop> {
+        let mut packing_problems = Problems::new();
+        let packages = pack(generated, &mut packing_problems)?;
+        let payload = Payload {
+            configs: configs(&generated.network, &generated.material, problems)?,
+            genesis_artifacts: genesis_artifacts(generated, problems)?,
+            packages: packages
+                .iter()
+                .map(|Packed { package, .. }| (package.id.clone(), package.bytes.clone()))
+                .collect(),
+        };
+        let desired = desired(generated, &public_wallets(generated), &packages);
+        Ok(Self {
+            desired,
+
+            payload,
+            packages,
+            packing_problems,
+        })
+    }
+
+    /// See [`crate::pipeline::Build::bundle`].
+    pub(crate) fn bundle(
+        &self,
+        generated: &Generated,
+        wallets: &[Wallet],
+        problems: &mut Problems,
+    ) -> Result<Bundle, Stop> {
+        // The warnings of `build` are errors for whoever installs the packages.
+        let of_packing = &self.packing_problems;
+        problems.retain(|known| {
+            of_packing
+                .iter()
+                .all(|problem| problem.message != known.message)
+        });
+        problems.append(of_packing.clone());
+        problems.stop_on_errors()?;
+        Ok(Bundle {
+            desired: desired(generated, wallets, &self.packages),
+            payload: self.payload.clone(),
+        })
+    }
+
+    /// The bundle of agents. It depends only on public files.
+    pub(crate) fn bundle_text(
+        &self,
+        generated: &Generated,
+        objects: &[Object],
+        problems: &mut Problems,
+    ) -> Result<String, Stop> {
+        let network = &generated.network;
+        let public = generated.material.public();
+        let wallets = public_wallets(generated);
+        let mut bundle = self.bundle(generated, &wallets, problems)?;
+        let workloads: Vec<_> = objects
+            .iter()
+            .filter(|object| object.manifest.is_workload())
+            .map(Object::with_checksum)
+            .collect();
+        add_checksums(&workloads, &mut bundle.desired);
+        for (org, wanted) in network.orgs.iter().zip(&mut bundle.desired.orgs) {
+            wanted.tls_roots = String::from_utf8_lossy(&wallets[org.id.index()].tls_roots).into();
+            let admin = public
+                .org(org.id)
+                .admin(org)
+                .map(|admin| &admin.certificate.pem);
+            wanted.admin_certificate = admin.map(|pem| digest(pem)).unwrap_or_default();
+        }
+
+        let network = serde_json::to_vec(&bundle.desired).unwrap_or_default();
+        let configs = bundle.payload.configs.values().map(Wanted::to_bytes);
+        let genesis_artifacts = bundle.payload.genesis_artifacts.values().cloned();
+        let mut parts = configs.chain(genesis_artifacts).chain([network]);
+        if parts.any(|part| guard::holds_key(&part)) {
+            return Err(Problem::private_key("the files of the operator").into());
+        }
+        Ok(bundle.into_text())
+    }
+}
+
+/// Packs all chaincodes that peers install, and reports those that cannot be packed.
+fn pack(generated: &Generated, problems: &mut Problems) -> Result<Vec<Packed>, Stop> {
+    let mut all = Vec::new();
+    for chaincode in generated.network.installed_chaincodes() {
+        for install in &chaincode.installs {
+            let package = chaincode::pack(chaincode, install, &generated.tls_chains, problems)?;
+            all.extend(package.map(|package| Packed {
+                chaincode: chaincode.name.clone(),
+                version: chaincode.version.clone(),
+                org: install.org,
+                package,
+            }));
+        }
+    }
+    Ok(all)
+}
+
+fn desired(generated: &Generated, wallets: &[Wallet], packages: &[Packed]) -> Desired {
+    let network = &generated.network;
+    let mut desired = Desired::new(network, wallets);
+    desired.first_blocks = generated.stores.new_lock.first_blocks();
+    add_keys(generated, &mut desired);
+    add_packages(network, packages, &mut desired);
+    desired.backup_key = generated
+        .material
+        .backup_secret()
+        .map(|secret| secret.recipient.clone());
+    let system_channel = &generated.stores.old_lock.system_channel;
+    if !system_channel.is_empty() && network.channel(system_channel).is_none() {
+        desired.former_system_channel = Some(system_channel.clone());
+    }
+    desired
+}
+
+/// Tries each channel and its chaincodes with the project's identities.
+pub(crate) fn faults(
+    network: &Network,
+    material: &Material,
+    configs: &BTreeMap<String, Wanted>,
+) -> BTreeMap<String, Faults> {
+    let certificates = OwnCertificates::new(material.public());
+    let mut all = BTreeMap::new();
+    for channel in &network.channels {
+        let faults = configs[&channel.name].faults(network, channel, &certificates);
+        all.insert(channel.name.clone(), faults);
+    }
+    all
+}
+
+/// Adds the keys that nodes should run with, and the revocations of each org.
+fn add_keys(generated: &Generated, desired: &mut Desired) {
+    let network = &generated.network;
+    for (node, wanted) in network.nodes().zip(&mut desired.nodes) {
+        let public = generated.material.public().node(node.id);
+        wanted.tls_key = Some(public.tls.certificate.key_fingerprint.clone());
+        wanted
+            .signing_key
+            .clone_from(&public.certificate.key_fingerprint);
+        let org = generated.material.public().org(node.id.org());
+        wanted.has_revoked_key = org.revoked_nodes.contains(&node.common_name);
+        wanted.secrets = [
+            (node.secrets.msp.clone(), digest(&public.certificate.pem)),
+            (node.secrets.tls.clone(), digest(&public.tls.served_chain())),
+        ]
+        .into();
+    }
+    for (org, wanted) in network.orgs.iter().zip(&mut desired.orgs) {
+        let public = generated.material.public().org(org.id);
+        // Those of a dropped CA are not undone.
+        let former: Vec<_> = public.former.iter().map(RetiredCa::revocations).collect();
+        let all = former.iter().chain([&public.revocations]);
+        wanted.revoked = all.flat_map(Revocations::names).collect();
+        wanted.is_locked_out = public
+            .admin(org)
+            .is_some_and(|admin| public.revocations.has(&admin.certificate));
+    }
+}
+
+fn public_wallets(generated: &Generated) -> Vec<Wallet> {
+    generated
+        .material
+        .public()
+        .orgs
+        .iter()
+        .map(Wallet::public)
+        .collect()
+}
+
+/// Adds what shows whether others have applied the manifests.
+pub fn add_checksums(objects: &[Manifest], desired: &mut Desired) {
+    let mut manifests = BTreeMap::new();
+    for object in objects.iter().filter(|object| object.is_workload()) {
+        let key = Key {
+            namespace: object.namespace.clone().unwrap_or_default(),
+            name: object.name.clone(),
+        };
+        manifests.insert(key, object);
+    }
+    for workload in &mut desired.workloads {
+        // The manifests of operators contain the checksum of the bundle instead.
+        if !workload.is_operator()
+            && let Some(object) = manifests.get(&workload.key)
+        {
+            workload.settings = WorkloadSettings::of_manifest(&object.value()).digests();
+        }
+    }
+}
+
+/// The configuration of each channel in the files.
+pub(crate) fn configs(
+    network: &Network,
+    material: &Material,
+    problems: &mut Problems,
+) -> Result<BTreeMap<String, Wanted>, Stop> {
+    // Other messages guess what a running channel has. A plan knows it.
+    let mut found = Problems::new();
+    let configs = encode_configs(network, material, &mut found);
+    found.retain(|problem| problem.severity == Severity::Error);
+    problems.append(found);
+    configs
+}
+
+fn encode_configs(
+    network: &Network,
+    material: &Material,
+    problems: &mut Problems,
+) -> Result<BTreeMap<String, Wanted>, Stop> {
+    let local = channel::local_parts(network.channels_with_anchor_peers(), None, problems)?;
+    let encoding = Encoding::new(network, material.public(), AddressForm::Deployed);
+    let mut all = channel::wanted(encoding, local, problems)?;
+    let mut channels = network.channels.iter();
+    if let Some(index) = channels.position(|channel| channel.created_by == CreatedBy::SystemBlock) {
+        let system = all[index].clone();
+        for config in &mut all {
+            config.inherit(&system);
+        }
+    }
+    Ok(all
+        .into_iter()
+        .map(|config| (config.channel().to_owned(), config))
+        .collect())
+}
+
+/// See [`Payload::genesis_artifacts`].
+fn genesis_artifacts(
+    generated: &Generated,
+    problems: &mut Problems,
+) -> Result<BTreeMap<String, Vec<u8>>, Stop> {
+    let mut all = BTreeMap::new();
+    for channel in &generated.network.channels {
+        let mut blocks = generated.artifacts.blocks.iter();
+        let bytes = if let Some(block) = blocks.find(|block| block.channel == channel.name) {
+            block.bytes.clone()
+        } else {
+            let creation = channel::channel_creation(channel)?;
+            Signable::from_bytes(&creation, channel.place.clone(), problems)?.into_update()
+        };
+        all.insert(channel.name.clone(), bytes);
+    }
+    Ok(all)
+}
+
+/// Adds the IDs of packages to the peers and the definitions.
+fn add_packages(network: &Network, packages: &[Packed], desired: &mut Desired) {
+    for Packed {
+        chaincode,
+        version,
+        org,
+        package,
+    } in packages
+    {
+        let name = &desired.orgs[org.index()].name;
+        for peer in desired.nodes.iter_mut().filter(|node| node.org == *name) {
+            peer.packages.push(package.id.clone());
+        }
+        for defined in desired
+            .channels
+            .iter_mut()
+            .flat_map(|channel| &mut channel.chaincodes)
+        {
+            if defined.name == *chaincode && defined.definition.version == *version {
+                defined
+                    .packages
+                    .insert(network.org(*org).msp_id.clone(), package.id.clone());
+            }
+        }
+    }
+}

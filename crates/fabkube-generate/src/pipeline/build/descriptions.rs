@@ -1,0 +1,248 @@
+//! The ConfigMaps that describe channels and chaincodes in words. Nothing reads them: they put each
+//! edit into the diff of the manifests.
+
+use super::bundle::{BundleContent, Packed};
+use crate::channel::{ChannelBlock, first_block};
+use crate::desired;
+use crate::pipeline::Generated;
+use crate::render::Descriptions;
+use fabkube_model::diag::Stop;
+use fabkube_model::input::choices::JoinBy;
+use fabkube_model::network::{Defined, Endorsement, Network, Role, defined, names};
+use fabkube_model::yaml::{self, Mapping, Value};
+use sha2::{Digest, Sha256};
+use std::collections::{BTreeMap, BTreeSet};
+
+impl BundleContent {
+    /// A file of YAML for each channel, each genesis block and each chaincode.
+    pub(crate) fn descriptions(&self, generated: &Generated) -> Result<Descriptions, Stop> {
+        let network = &generated.network;
+        let mut config_maps = BTreeMap::<_, BTreeMap<_, _>>::new();
+        let mut add = |kind: &str, name: &str, suffix: &str, content: Value| {
+            // Names that differ only in a dot or in case share a ConfigMap.
+            let config_map = format!("{}-{kind}-{}-{suffix}", network.name, names::slug(name));
+            let text = without_lookalikes(&yaml::to_text(&content));
+            let files = config_maps.entry(config_map).or_default();
+            files.insert(format!("{name}.yaml"), text);
+        };
+        for channel in &self.desired.channels {
+            let name = &channel.name;
+            let mut blocks = generated.artifacts.blocks.iter();
+            let block = blocks.find(|block| block.channel == *name);
+            let mut content = self.channel(channel, block);
+            if let Some(block) = block {
+                let first = first_block(&block.bytes).map_err(Stop::Internal)?;
+                match &block.newest {
+                    None => content.extend(first.other_rights_than(&self.payload.configs[name])),
+                    Some(newest) if newest.content.number > 0 => {
+                        add("channel", name, "newest", newest.content.in_words().into());
+                    }
+                    Some(_) => {}
+                }
+                add("channel", name, "block", first.in_words().into());
+            }
+            add("channel", name, "config", content.into());
+        }
+        let chaincodes: BTreeSet<_> = network
+            .installed_chaincodes()
+            .map(|chaincode| &chaincode.name)
+            .collect();
+        for name in chaincodes {
+            add(
+                "chaincode",
+                name,
+                "config",
+                self.chaincode(network, name).into(),
+            );
+        }
+
+        if let Some(key) = &self.desired.backup_key {
+            let files = [("whoCanReadBackups".to_owned(), key.clone())];
+            config_maps.insert(format!("{}-backup-config", network.name), files.into());
+        }
+        for ca in network.orgs.iter().flat_map(|org| &org.fabric_ca) {
+            if ca
+                .config
+                .as_mapping()
+                .is_some_and(|config| !config.is_empty())
+            {
+                let files = config_maps
+                    .entry(format!("{}-ca-config", network.name))
+                    .or_default();
+                let mut config = ca.config.clone();
+                hide_passwords(&mut config);
+                files.insert(
+                    format!("{}.{}.yaml", ca.name, ca.namespace),
+                    yaml::to_text(&config),
+                );
+            }
+        }
+        Ok(Descriptions {
+            namespace: network
+                .orgs
+                .first()
+                .map(|org| org.namespace.clone())
+                .unwrap_or_default(),
+            labels: names::labels(&network.name, "fabric", names::DESCRIPTION, None),
+            config_maps,
+        })
+    }
+
+    fn channel(&self, channel: &desired::Channel, block: Option<&ChannelBlock>) -> Mapping {
+        // All peers of an org join together, so a new one changes nothing here.
+        let mut members: Vec<_> = self
+            .desired
+            .members(channel)
+            .map(|node| match node.role {
+                Role::Orderer => node.common_name.clone(),
+                Role::Peer => format!("the peers of {}", node.msp_id),
+            })
+            .collect();
+        members.dedup();
+        let mut content = map([
+            (
+                "FirstBlock",
+                block
+                    .map_or("created by the orderers", |block| &block.sha256)
+                    .into(),
+            ),
+            ("JoinedBy", members.into()),
+            (
+                "Channel",
+                self.payload.configs[&channel.name].in_words().into(),
+            ),
+        ]);
+        let by_snapshot: Vec<_> = self
+            .desired
+            .members(channel)
+            .filter(|node| node.join_by == JoinBy::Snapshot)
+            .map(|node| node.common_name.clone())
+            .collect();
+        if !by_snapshot.is_empty() {
+            content.insert("JoinedFromSnapshotBy".into(), by_snapshot.into());
+        }
+        content
+    }
+
+    fn chaincode(&self, network: &Network, name: &str) -> Mapping {
+        let versions: Vec<_> = network
+            .installed_chaincodes()
+            .filter(|chaincode| chaincode.name == name)
+            .collect();
+        let channels: Mapping = defined(&versions, None)
+            .into_iter()
+            .map(|defined| {
+                (
+                    defined.of.name.as_str().into(),
+                    definition(network, defined).into(),
+                )
+            })
+            .collect();
+        let packages = self
+            .packages
+            .iter()
+            .filter(|packed| packed.chaincode == name)
+            .map(|Packed { org, package, .. }| {
+                let digest = hex::encode(Sha256::digest(&package.bytes));
+                format!(
+                    "{} installs {} (sha256:{digest})",
+                    network.org(*org).msp_id,
+                    package.label
+                )
+            });
+        map([
+            ("channels", channels.into()),
+            ("packages", packages.collect()),
+        ])
+    }
+}
+
+/// The settings of a Fabric CA are in a Secret, which reviewers cannot read, because these fields
+/// can contain passwords (fabric-ca `cmd/fabric-ca-server/config.go`).
+fn hide_passwords(settings: &mut Value) {
+    const PRIVATE: [&str; 6] = ["pass", "pin", "secret", "datasource", "url", "auth"];
+    match settings {
+        Value::Sequence(items) => items.iter_mut().for_each(hide_passwords),
+        Value::Mapping(fields) => {
+            for (key, value) in fields {
+                let key = key.as_str().unwrap_or_default().to_lowercase();
+                if PRIVATE.iter().any(|word| key.contains(word)) {
+                    *value = "(hidden)".into();
+                }
+                hide_passwords(value);
+            }
+        }
+        _ => {}
+    }
+}
+
+fn definition(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Mapping {
+    let policy = match &of.endorsement {
+        None => "the default of the channel".to_owned(),
+        Some(Endorsement::Signature(policy)) => policy.to_string(),
+        Some(Endorsement::Channel(path)) => path.clone(),
+    };
+    let plugins = &chaincode.plugins;
+    map([
+        ("version", chaincode.version.as_str().into()),
+        (
+            "sequence",
+            chaincode
+                .sequence
+                .map_or("counted by fabkube".into(), Value::from),
+        ),
+        ("endorsementPolicy", policy.into()),
+        (
+            "runBy",
+            of.orgs
+                .iter()
+                .map(|org| network.org(*org).msp_id.as_str())
+                .collect(),
+        ),
+        ("initRequired", chaincode.init_required.into()),
+        ("initArguments", chaincode.init_arguments.clone().into()),
+        (
+            "upgradeArguments",
+            chaincode
+                .upgrade_arguments
+                .clone()
+                .map_or(Value::Null, Value::from),
+        ),
+        (
+            "endorsementPlugin",
+            plugins.endorsement.as_deref().unwrap_or("escc").into(),
+        ),
+        (
+            "validationPlugin",
+            plugins.validation.as_deref().unwrap_or("vscc").into(),
+        ),
+        (
+            "collections",
+            chaincode
+                .collections
+                .iter()
+                .map(|collection| collection.definition.clone())
+                .collect(),
+        ),
+    ])
+}
+
+fn map(entries: impl IntoIterator<Item = (&'static str, Value)>) -> Mapping {
+    entries
+        .into_iter()
+        .map(|(key, value)| (key.into(), value))
+        .collect()
+}
+
+/// Spells out characters beyond ASCII, which can be invisible or make one name look like another.
+fn without_lookalikes(text: &str) -> String {
+    let mut plain = String::with_capacity(text.len());
+    for character in text.chars() {
+        if character.is_ascii() || character == '…' {
+            plain.push(character);
+        } else {
+            plain += &format!("<U+{:04X}>", u32::from(character));
+        }
+    }
+    plain
+}

@@ -1,0 +1,202 @@
+//! Notices edits that make the files differ from a saved genesis block, and that the pipe cannot
+//! deploy. A running channel differs from its block permanently, so the lock file records each edit,
+//! and only the render that records it reports it.
+
+use super::bundle::BundleContent;
+use super::jobs::PreparedChannel;
+use crate::channel::{self, Comparison, Current, Setting};
+use crate::desired::{digest, plain};
+use crate::pipeline::Generated;
+use fabkube_model::advice::Advice;
+use fabkube_model::diag::{Code, Problem, Problems, start_again_or};
+use fabkube_model::lock::{ChannelEdits, Lock};
+use fabkube_model::network::{Channel, CreatedBy};
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The [`part_name`] of Fabric's value `ConsensusType`.
+const CONSENSUS_TYPE: &str = "the consensus type or its options";
+
+/// The edits of each channel that has any, by channel name, as the lock file records them. `lock`
+/// is the lock file before this run.
+pub(crate) fn find(
+    channels: &[PreparedChannel<'_>],
+    lock: &Lock,
+) -> BTreeMap<String, ChannelEdits> {
+    let mut all = BTreeMap::new();
+    for prepared in channels {
+        let channel = prepared.channel;
+        if channel.followed.is_some() {
+            continue;
+        }
+        if channel.created_by == CreatedBy::Transaction {
+            // Only a channel that began without a system channel has a block in the lock file.
+            if lock.channels.contains_key(&channel.name) {
+                let edit = ("the system channel".to_owned(), "added".to_owned());
+                all.insert(channel.name.clone(), [edit].into());
+            }
+            continue;
+        }
+        let refused = prepared.refused_edits();
+        let mut edits = ChannelEdits::new();
+        for (subject, value) in &refused {
+            let group = subject.split(' ').next().unwrap_or_default();
+            // The settings of a removed org are not edits of their own.
+            if *subject == group || !refused.contains_key(group) {
+                let combined = edits.entry(part_name(subject)).or_default();
+                *combined = digest(format!("{combined} {subject} {value}").as_bytes());
+            }
+        }
+        if !edits.is_empty() {
+            all.insert(channel.name.clone(), edits);
+        }
+    }
+    all
+}
+
+/// The name of a setting for users. They do not know consenters by their keys, so all have one name.
+fn part_name(subject: &str) -> String {
+    if subject.starts_with("/Channel/Orderer consenter ") {
+        "the consenters".to_owned()
+    } else if subject == "/Channel/Orderer ConsensusType" {
+        CONSENSUS_TYPE.to_owned()
+    } else {
+        plain(subject)
+    }
+}
+
+/// How a running network gets an edit. The later variants take precedence in a message.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Remedy {
+    Apply,
+    /// One change of the consensus type.
+    Migrate,
+    /// A change from Solo or Kafka to BFT.
+    MigrateTwice,
+    /// No update can make the change.
+    Undo,
+}
+
+impl Remedy {
+    /// `comparison` is that of the block with the files; `None` if no update leads to them.
+    fn of(comparison: Option<&Comparison>) -> Self {
+        let Some(comparison) = comparison else {
+            return Self::Undo;
+        };
+        let Some((old, new)) = comparison.consensus_change() else {
+            return Self::Apply;
+        };
+        match channel::migrations(old, new) {
+            Some(1) => Self::Migrate,
+            _ => Self::MigrateTwice,
+        }
+    }
+
+    fn advice(self) -> Advice {
+        match self {
+            Self::Apply => advice!("run {}", command::apply()),
+            Self::Migrate => advice!(
+                "migrate with {} (`fabkube explain upgrade`)",
+                command::apply()
+            ),
+            Self::MigrateTwice => {
+                "migrate to Raft first, and then to BFT (`fabkube explain upgrade`)".into()
+            }
+            Self::Undo => "undo this edit".into(),
+        }
+    }
+}
+
+/// The note about the edits that the new lock file has and the old one lacks; `None` if the pipe
+/// can deploy all of them.
+pub(crate) fn note(generated: &Generated, content: &BundleContent) -> Option<Problem> {
+    let Generated {
+        network, stores, ..
+    } = generated;
+    let runs_scripts = network.agents.has_jobs && network.agents.image.is_none();
+
+    let mut channels = Vec::new();
+    let mut parts = BTreeSet::new();
+    let mut remedy = Remedy::Apply;
+    for (name, edits) in &stores.new_lock.edits_since_genesis {
+        let channel = network.channel(name)?;
+        let recorded = stores.old_lock.edits_since_genesis.get(name);
+        let mut new_edits = edits.clone();
+        new_edits.retain(|part, value| recorded.and_then(|known| known.get(part)) != Some(value));
+        if new_edits.is_empty() {
+            continue;
+        }
+
+        let comparison = compare(channel, content);
+        // A Job with fabkube's image makes every change that needs no consent.
+        if !runs_scripts && let Some(comparison) = &comparison {
+            let destructive = destructive_parts(comparison);
+            new_edits.retain(|part, _| destructive.contains(part));
+        }
+        if new_edits.is_empty() {
+            continue;
+        }
+        let own_remedy = Remedy::of(comparison.as_ref());
+        // A channel that has migrated long ago still has the old type in its block.
+        if own_remedy == Remedy::Undo || new_edits.contains_key(CONSENSUS_TYPE) {
+            remedy = remedy.max(own_remedy);
+        }
+        channels.push(channel);
+        parts.extend(new_edits.into_keys());
+    }
+    if channels.is_empty() {
+        return None;
+    }
+
+    let names = channels.iter().map(|channel| format!("`{}`", channel.name));
+    // Consenters come first, because their edit explains that of the addresses.
+    let message = format!(
+        "your files no longer match the genesis block of {}, and `kubectl apply` cannot deploy \
+         the difference: {}",
+        first_few(3, names),
+        first_few(2, parts.iter().rev())
+    );
+    // `render --new-network` keeps the blocks that other companies share.
+    let is_shared = |channel: &&Channel| channel::shared_with(channel).is_some();
+    let mut help = if channels.iter().all(is_shared) {
+        advice!(
+            "if no company has run the channel, start again: {}\nto keep the channel, {}",
+            command::fabkube("crypto generate --new-network"),
+            remedy.advice()
+        )
+    } else {
+        start_again_or(remedy.advice())
+    };
+    // Orderers read the genesis block of a system channel when they start, and then keep it.
+    if network.system_channel().is_some() {
+        help += advice!(
+            "\nto start again after `kubectl apply`, first delete all ledgers: {}",
+            command::on_cluster("destroy --delete-volumes")
+        );
+    }
+    Some(Problem::new(Code::BlockDiffers, message).help(help))
+}
+
+/// A channel's genesis block beside its files; `None` if no update leads from one to the other.
+fn compare(channel: &Channel, content: &BundleContent) -> Option<Comparison> {
+    let block = &content.payload.genesis_artifacts[&channel.name];
+    let block = Current::from_bytes(block, channel.place.clone(), &mut Problems::new()).ok()?;
+    block.compare(&content.payload.configs[&channel.name]).ok()
+}
+
+/// The [`part_name`]s of the changes that need a person's consent.
+fn destructive_parts(comparison: &Comparison) -> BTreeSet<String> {
+    let mut parts = BTreeSet::new();
+    for key in comparison.running.keys().chain(comparison.wanted.keys()) {
+        let old = comparison.running.get(key);
+        let new = comparison.wanted.get(key);
+        if !Setting::hazards(key, old, new).is_empty() {
+            parts.insert(part_name(&key.to_string()));
+        }
+    }
+    if comparison.consensus_change().is_some() {
+        parts.insert(CONSENSUS_TYPE.to_owned());
+    }
+    parts
+}

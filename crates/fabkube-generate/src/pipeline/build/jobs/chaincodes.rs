@@ -1,0 +1,203 @@
+//! The chaincodes of network.json: their definitions, and who approves and commits them.
+
+use super::endorsers::{Endpoint, endorsers, with_nodes};
+use crate::channel::definition_json;
+use crate::desired::{self, version_subject};
+use crate::pipeline::build::bundle::Packed;
+use fabkube_model::network::{
+    Chaincode, Channel, Defined, Endorsement, Lifecycle, Network, Org, addresses, defined, names,
+};
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+/// Why a Job makes no edits in a channel with partners.
+pub(super) const SHARED: &str = "other companies are in the channel";
+
+/// A chaincode in one channel, for the Job of one namespace.
+#[derive(Serialize)]
+pub(super) struct ChaincodeEntry<'a> {
+    name: &'a str,
+    /// See [`definition_json`].
+    definition: Value,
+    /// The lowest one that the files accept.
+    sequence: u64,
+    /// The subject that the record has if this version has run.
+    history: String,
+    /// Why the Job must not change its definition.
+    risk: Option<&'static str>,
+    /// Whether peers cannot confirm a change within one version.
+    needs_new_version: bool,
+    /// The definition as options of `peer`, without the collections.
+    options: Vec<String>,
+    /// The file with its collections.
+    collections: Option<String>,
+    /// The arguments of its first call, as `peer` takes them.
+    init: String,
+    /// Those for a version that finds data, if it may be called.
+    upgrade: Option<String>,
+    /// The orgs of this namespace that approve it, even if they do not run it.
+    orgs: Vec<&'a str>,
+    /// The ID of each org's package.
+    packages: BTreeMap<&'a str, &'a String>,
+    /// `host:port` of their servers.
+    servers: Vec<String>,
+    /// The MSP IDs of all of the project's orgs that approve it.
+    approvers: Vec<&'a str>,
+    /// Whether this Job commits or instantiates it. The others wait.
+    is_sent_here: bool,
+    /// Groups of peers that can endorse the commit.
+    committers: Vec<Vec<Endpoint>>,
+    /// An org of this namespace whose peers run it.
+    runner: Option<&'a str>,
+    /// Groups of peers that can endorse the first call, if this Job makes it.
+    initializers: Vec<Vec<Endpoint>>,
+}
+
+/// The chaincodes of a channel, in the order of the files.
+pub(super) fn entries<'a>(
+    network: &'a Network,
+    channel: &'a Channel,
+    desired: &'a desired::Channel,
+    namespace: &str,
+) -> Vec<ChaincodeEntry<'a>> {
+    let installed: Vec<_> = network.installed_chaincodes().collect();
+    defined(&installed, Some(&channel.name))
+        .into_iter()
+        .filter_map(|defined| entry(network, channel, desired, defined, namespace))
+        .collect()
+}
+
+/// `None` if the channel cannot define it.
+fn entry<'a>(
+    network: &'a Network,
+    channel: &'a Channel,
+    desired: &'a desired::Channel,
+    defined: Defined<'a>,
+    namespace: &str,
+) -> Option<ChaincodeEntry<'a>> {
+    let Defined { chaincode, of } = defined;
+    let wanted = desired
+        .chaincodes
+        .iter()
+        .find(|wanted| wanted.name == chaincode.name)?;
+    let application = channel.config.application.as_ref()?;
+
+    let running: Vec<_> = with_nodes(network, &of.orgs).collect();
+    let (approving, sequence) = match chaincode.lifecycle {
+        Lifecycle::Definition => (
+            with_nodes(network, &channel.members).collect(),
+            chaincode.sequence,
+        ),
+        Lifecycle::Instantiation => (running.clone(), None),
+    };
+    let is_here = |org: &&Org| org.namespace == namespace;
+    let own: Vec<_> = approving.iter().copied().filter(is_here).collect();
+
+    // The files do not have the policies of a followed channel.
+    let knows_policies = channel.followed.is_none();
+    let mut committers = Vec::new();
+    if knows_policies {
+        committers = endorsers(&application.commit_rule(), &approving, application);
+    }
+    let mut initializers = Vec::new();
+    if knows_policies
+        && chaincode.init_required
+        && running.first().is_some_and(is_here)
+        && let Some(policy) = application.endorsement(of.endorsement.as_ref())
+    {
+        initializers = endorsers(&application.rule(policy), &running, application);
+    }
+
+    Some(ChaincodeEntry {
+        name: &chaincode.name,
+        definition: definition_json(&wanted.definition, chaincode.lifecycle),
+        sequence: sequence.unwrap_or(0),
+        history: version_subject(&chaincode.name, &chaincode.version),
+        risk: (!desired.others.is_empty()).then_some(SHARED),
+        needs_new_version: !network.fabric_version.features().query_approved,
+        options: options(defined, wanted),
+        collections: (!chaincode.collections.is_empty()).then(|| collections_file(chaincode)),
+        init: input(&chaincode.init_arguments),
+        upgrade: chaincode.upgrade_arguments.as_deref().map(input),
+        orgs: own.iter().map(|org| &*org.name).collect(),
+        packages: own
+            .iter()
+            .filter_map(|org| Some((&*org.name, wanted.packages.get(&org.msp_id)?)))
+            .collect(),
+        servers: servers(network, chaincode, &own),
+        approvers: approving.iter().map(|org| &*org.msp_id).collect(),
+        is_sent_here: approving.first().is_some_and(is_here),
+        committers,
+        runner: running.iter().copied().find(is_here).map(|org| &*org.name),
+        initializers,
+    })
+}
+
+fn input(arguments: &[String]) -> String {
+    json!({"Args": arguments}).to_string()
+}
+
+fn options(Defined { chaincode, of }: Defined<'_>, wanted: &desired::Chaincode) -> Vec<String> {
+    let definition = &wanted.definition;
+    let mut all = vec![
+        format!("--name={}", chaincode.name),
+        format!("--version={}", chaincode.version),
+        format!("-E={}", definition.endorsement_plugin),
+        format!("-V={}", definition.validation_plugin),
+    ];
+    if chaincode.lifecycle == Lifecycle::Instantiation {
+        all.extend(
+            wanted
+                .language
+                .map(|language| format!("--lang={}", language.as_str())),
+        );
+        if let Some(Endorsement::Signature(policy)) = &of.endorsement {
+            all.push(format!("--policy={policy}"));
+        }
+        return all;
+    }
+
+    all.push(format!("--init-required={}", chaincode.init_required));
+    all.extend(
+        of.endorsement
+            .as_ref()
+            .map(|endorsement| match endorsement {
+                Endorsement::Signature(policy) => format!("--signature-policy={policy}"),
+                Endorsement::Channel(path) => format!("--channel-config-policy={path}"),
+            }),
+    );
+    all
+}
+
+fn servers(network: &Network, chaincode: &Chaincode, orgs: &[&Org]) -> Vec<String> {
+    let mut all = Vec::new();
+    for server in orgs.iter().flat_map(|org| &org.chaincodes) {
+        if server.chaincode == chaincode.name
+            && server.version == chaincode.version
+            && server.replicas > 0
+        {
+            let host =
+                addresses::service_fqdn(&server.name, &server.namespace, &network.cluster_domain);
+            all.push(format!("{host}:{}", server.port));
+        }
+    }
+    all
+}
+
+/// The file with a chaincode's collections, in Fabric's format.
+pub(super) fn collections_file(chaincode: &Chaincode) -> String {
+    let label = names::package_label(&chaincode.name, &chaincode.version);
+    file_name(&format!("{label}.collections.json"))
+}
+
+/// The file with an org's package.
+pub(super) fn package_file(org: &Org, packed: &Packed) -> String {
+    file_name(&packed.package.file(&org.name))
+}
+
+/// A valid file name for a ConfigMap: versions may contain `+`, but none differ only in that
+/// (`FK0802`).
+fn file_name(name: &str) -> String {
+    name.replace('+', "_")
+}

@@ -1,0 +1,254 @@
+//! network.json: everything that the scripts in `templates/job` know about the files.
+
+use super::chaincodes::package_file;
+use super::channels::ChannelEntry;
+use crate::desired::Desired;
+use crate::pipeline::Generated;
+use crate::pipeline::build::bundle::BundleContent;
+use crate::render::Object;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use fabkube_model::network::agent::{Agent, admin_folder};
+use fabkube_model::network::{
+    JoinBy, Labels, Lifecycle, Listener, Network, Org, OrgRoot, Role, ServicePort, Tls, names,
+};
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The document of one namespace's Job.
+#[derive(Serialize)]
+pub(super) struct Document<'a> {
+    /// Why the Job fails at once.
+    obstacle: Option<String>,
+    /// Whether a chaincode could not be packed. The Job then fails once the channels are set up.
+    lacks_package: bool,
+    cluster_domain: &'a str,
+    /// Those with nodes.
+    namespaces: Vec<&'a str>,
+    /// The namespaces whose Leases it takes. That of the first keeps all other Jobs out.
+    leases: BTreeSet<&'a str>,
+    record_labels: Labels,
+    record_annotations: BTreeMap<&'static str, &'static str>,
+    /// The checksum of the certificates in the nodes' Secrets.
+    certificates: String,
+    /// Whether chaincodes have the lifecycle of Fabric 1.4.
+    instantiates: bool,
+    /// Whether peers can still show the chaincodes that Fabric 1.4 has instantiated.
+    lists_instantiated: bool,
+    /// URLs that show whether a channel is in use: the metrics of each org's first node.
+    metrics: Vec<String>,
+    /// Of the whole project.
+    msp_ids: Vec<&'a str>,
+    /// Of the whole project, orderers first.
+    nodes: Vec<NodeEntry<'a>>,
+    /// See [`crate::desired::Mark::blocks`].
+    first_blocks: &'a BTreeSet<String>,
+    /// [`crate::desired::Mark::authorities`] for the ledgers of this namespace, by claim.
+    claims: BTreeMap<String, BTreeSet<String>>,
+    /// The TLS keys of this namespace's consenters, by name, for curl's `--pinnedpubkey`.
+    consenter_keys: BTreeMap<&'a str, String>,
+    /// Those of this namespace, by name.
+    orgs: BTreeMap<&'a str, OrgEntry<'a>>,
+    pub channels: Vec<ChannelEntry<'a>>,
+}
+
+#[derive(Serialize)]
+struct NodeEntry<'a> {
+    namespace: &'a str,
+    name: &'a str,
+    role: &'static str,
+    org: &'a str,
+    /// `host:port`.
+    address: &'a str,
+    /// The same for the admin endpoint of an orderer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    admin: Option<String>,
+    /// Whether it takes a snapshot of another peer, which only `apply` can copy.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    joins_by_snapshot: bool,
+    /// The file with the TLS root certificates of its org.
+    root: String,
+    /// Of its StatefulSet, if that is in the Job's namespace.
+    checksum: Option<&'a String>,
+}
+
+#[derive(Serialize)]
+struct OrgEntry<'a> {
+    msp_id: &'a str,
+    /// It has the `msp` and `tls` of the administrator.
+    folder: String,
+    /// The file with the TLS root certificates.
+    root: String,
+    /// `NAME=value`: with these, `peer` acts as the administrator, at the first node.
+    environment: Vec<String>,
+    /// The options that `peer` needs in addition for orderers.
+    tls_options: Vec<String>,
+    /// `host:port` of each.
+    peers: Vec<&'a str>,
+    packages: Vec<PackageEntry<'a>>,
+}
+
+#[derive(Serialize)]
+struct PackageEntry<'a> {
+    id: &'a str,
+    file: String,
+}
+
+impl<'a> Document<'a> {
+    /// Without channels. `objects` have the StatefulSets of the nodes.
+    pub(super) fn new(
+        generated: &'a Generated,
+        content: &'a BundleContent,
+        job: &'a Agent,
+        objects: &'a [Object],
+        certificates: String,
+    ) -> Self {
+        let network = &generated.network;
+        let namespace = &*job.workload.namespace;
+        let namespaces = network.org_namespaces();
+        let orgs = job.admins.iter().map(|org| network.org(*org));
+        Self {
+            obstacle: obstacle(generated),
+            lacks_package: content.packing_problems.has_errors(),
+            cluster_domain: &network.cluster_domain,
+            leases: [namespaces.first().copied().unwrap_or(namespace), namespace].into(),
+            namespaces,
+            record_labels: names::labels(&network.name, "fabkube", names::RECORD, None),
+            record_annotations: names::KEEP.into(),
+            certificates,
+            instantiates: network
+                .installed_chaincodes()
+                .any(|chaincode| chaincode.lifecycle == Lifecycle::Instantiation),
+            lists_instantiated: network.fabric_version.features().lists_instantiated,
+            metrics: metrics(network),
+            msp_ids: network.orgs.iter().map(|org| &*org.msp_id).collect(),
+            nodes: nodes(network, namespace, objects),
+            first_blocks: &content.desired.first_blocks,
+            claims: claims(&content.desired, namespace),
+            consenter_keys: consenter_keys(&content.desired, namespace),
+            orgs: orgs
+                .map(|org| (&*org.name, org_entry(network, org, content)))
+                .collect(),
+            channels: Vec::new(),
+        }
+    }
+}
+
+fn obstacle(generated: &Generated) -> Option<String> {
+    let org = generated.stores.old_lock.replacing.keys().next()?;
+    Some(format!(
+        "a CA of {org} is being replaced: run `fabkube apply`"
+    ))
+}
+
+fn claims(desired: &Desired, namespace: &str) -> BTreeMap<String, BTreeSet<String>> {
+    desired
+        .nodes
+        .iter()
+        .filter(|node| node.key.namespace == namespace)
+        .filter_map(|node| Some((node.key.claim("data").name, desired.mark(node)?.authorities)))
+        .collect()
+}
+
+fn consenter_keys<'a>(desired: &'a Desired, namespace: &str) -> BTreeMap<&'a str, String> {
+    desired
+        .channels
+        .iter()
+        .flat_map(|channel| &channel.consenters)
+        .filter(|key| key.namespace == namespace)
+        .filter_map(|key| {
+            let fingerprint = desired.node(key)?.tls_key.as_ref()?;
+            let hash = hex::decode(fingerprint.trim_start_matches("sha256:")).ok()?;
+            let pin = format!("sha256//{}", BASE64_STANDARD.encode(hash));
+            Some((&*key.name, pin))
+        })
+        .collect()
+}
+
+fn metrics(network: &Network) -> Vec<String> {
+    let mut urls = Vec::new();
+    for node in network.orgs.iter().filter_map(Org::bootstrap) {
+        if node.operations.is_public()
+            && let Some(port) = ServicePort::to(Listener::Operations, &node.service_ports)
+        {
+            let host = network.service_fqdn(node);
+            urls.push(format!("http://{host}:{port}/metrics"));
+        }
+    }
+    urls
+}
+
+fn nodes<'a>(network: &'a Network, namespace: &str, objects: &'a [Object]) -> Vec<NodeEntry<'a>> {
+    let checksums: BTreeMap<_, _> = objects
+        .iter()
+        .filter(|Object { manifest, .. }| {
+            manifest.kind == "StatefulSet" && manifest.namespace.as_deref() == Some(namespace)
+        })
+        .map(|object| (&object.manifest.name, &object.checksum))
+        .collect();
+
+    let has_snapshots = network.fabric_version.features().snapshots;
+    let mut nodes: Vec<_> = network.nodes().collect();
+    nodes.sort_by_key(|node| node.role != Role::Orderer);
+    nodes
+        .into_iter()
+        .map(|node| NodeEntry {
+            namespace: &node.namespace,
+            name: &node.name,
+            role: node.role.as_str(),
+            org: &network.org(node.id.org()).name,
+            address: &node.address,
+            admin: ServicePort::to(Listener::Admin, &node.service_ports)
+                .map(|port| format!("{}:{port}", node.host)),
+            joins_by_snapshot: node.join_by == JoinBy::Snapshot && has_snapshots,
+            root: OrgRoot::of(network.org(node.id.org())).file,
+            checksum: if node.namespace == namespace {
+                checksums.get(&node.name).copied()
+            } else {
+                None
+            },
+        })
+        .collect()
+}
+
+fn org_entry<'a>(network: &Network, org: &'a Org, content: &'a BundleContent) -> OrgEntry<'a> {
+    let folder = admin_folder(org);
+    let has_tls = network.tls == Tls::On;
+    let peers = org.nodes.iter().filter(|node| node.role == Role::Peer);
+    let packages = content
+        .packages
+        .iter()
+        .filter(|packed| packed.org == org.id);
+
+    OrgEntry {
+        msp_id: &org.msp_id,
+        root: OrgRoot::of(org).file,
+        // Nodes without mutual TLS ignore the client's certificate.
+        environment: vec![
+            format!(
+                "CORE_PEER_ADDRESS={}",
+                org.nodes.first().map_or("none:0", |node| &node.address)
+            ),
+            format!("CORE_PEER_LOCALMSPID={}", org.msp_id),
+            format!("CORE_PEER_MSPCONFIGPATH={folder}/msp"),
+            format!("CORE_PEER_TLS_ENABLED={has_tls}"),
+            format!("CORE_PEER_TLS_CLIENTAUTHREQUIRED={has_tls}"),
+            format!("CORE_PEER_TLS_ROOTCERT_FILE={folder}/tls/ca.crt"),
+            format!("CORE_PEER_TLS_CLIENTCERT_FILE={folder}/tls/tls.crt"),
+            format!("CORE_PEER_TLS_CLIENTKEY_FILE={folder}/tls/tls.key"),
+        ],
+        tls_options: vec![
+            format!("--tls={has_tls}"),
+            format!("--clientauth={has_tls}"),
+            format!("--certfile={folder}/tls/tls.crt"),
+            format!("--keyfile={folder}/tls/tls.key"),
+        ],
+        peers: peers.map(|node| &*node.address).collect(),
+        packages: packages
+            .map(|packed| PackageEntry {
+                id: &packed.package.id,
+                file: package_file(org, packed),
+            })
+            .collect(),
+        folder,
+    }
+}

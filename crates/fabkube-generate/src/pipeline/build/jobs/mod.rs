@@ -1,0 +1,90 @@
+//! The Jobs that carry out the manifests after `kubectl apply`.
+
+mod chaincodes;
+mod channels;
+mod document;
+mod endorsers;
+mod files;
+
+pub(super) use channels::PreparedChannel;
+
+use super::bundle::BundleContent;
+use crate::desired::digest;
+use crate::pipeline::Generated;
+use crate::render::{Object, Renderer, Scope, Scripts, Templates};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::agent::Agent;
+use fabkube_model::network::names;
+use files::ScriptFiles;
+use sha2::{Digest, Sha256};
+
+pub(super) struct JobRenderer<'a> {
+    pub generated: &'a Generated,
+    pub renderer: &'a Renderer<'a>,
+    /// All other objects of the network.
+    pub objects: &'a [Object],
+    pub templates: &'a Templates,
+    pub channels: &'a [PreparedChannel<'a>],
+}
+
+impl JobRenderer<'_> {
+    /// The Job of each namespace, with its other objects. `bundle` is for Jobs that run fabkube.
+    pub(super) fn render_all(
+        &self,
+        content: &BundleContent,
+        bundle: &str,
+        problems: &mut Problems,
+    ) -> Result<Vec<Object>, Stop> {
+        let network = &self.generated.network;
+        let files = match network.agents.image {
+            Some(_) => None,
+            None => Some(ScriptFiles::new(self, content, problems)?),
+        };
+        let checksum = digest(bundle.as_bytes());
+        let mut objects = Vec::new();
+        for job in network.jobs() {
+            let scripts = files.as_ref().map(|files| files.of_job(&job, self.objects));
+            let scope = self.renderer.scopes.agent(&job, bundle, &checksum);
+            objects.extend(self.render(job, &scope, &scripts.unwrap_or_default(), problems));
+        }
+        for object in &mut objects {
+            object.is_for_jobs = true;
+        }
+        Ok(objects)
+    }
+
+    /// A Job cannot change, so its name ends with a digest of the manifests that it carries out:
+    /// applying the same ones again does nothing, and changed ones run.
+    fn render(
+        &self,
+        mut job: Agent,
+        of_agent: &Scope,
+        scripts: &Scripts,
+        problems: &mut Problems,
+    ) -> Vec<Object> {
+        let Self { renderer, .. } = self;
+        let network = &self.generated.network;
+        let mut objects = renderer.scope(of_agent, problems);
+        // The draft's name has the same form, so that the same patches match it. The second call
+        // reports the same problems.
+        job.workload.name = names::job(&network.name, "job", &"0".repeat(10));
+        let draft = renderer
+            .scopes
+            .job(&job, of_agent, &scripts.without_contents());
+        let draft = renderer.scope(&draft, &mut Problems::new());
+
+        // Pods have checksums of their Secrets. Other namespaces count, because a mistake there can
+        // fail this Job, which has to run again after the correction.
+        let of_network = self.objects.iter();
+        let of_network = of_network.filter(|object| !object.manifest.is_secret());
+        let mut hash = Sha256::new_with_prefix(&scripts.checksum);
+        for object in of_network.chain(&objects).chain(&draft) {
+            hash.update(&object.checksum);
+        }
+        let digest = hex::encode(&hash.finalize()[..5]);
+        job.workload.name = names::job(&network.name, "job", &digest);
+
+        objects.extend(renderer.scope(&renderer.scopes.job(&job, of_agent, scripts), problems));
+        objects
+    }
+}

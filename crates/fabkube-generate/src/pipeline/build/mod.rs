@@ -1,0 +1,207 @@
+//! Builds everything that a network deploys, in one pass and in memory.
+
+pub(crate) mod bundle;
+mod descriptions;
+mod genesis_edits;
+mod jobs;
+
+use crate::channel::Faults;
+use crate::crypto::{self, Wallet};
+use crate::desired::{Bundle, digest};
+use crate::pipeline::save::{ignored, input_files, lock_file};
+use crate::pipeline::{Generated, Options, generate};
+use crate::render::{self, Manifest, Object, Renderer, SecretsMode, Templates};
+use bundle::BundleContent;
+use fabkube_model::diag::{Problem, Problems, Severity, Stop};
+use fabkube_model::network::Network;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The result of [`build`]. To keep it, save [`Generated::stores`].
+pub struct Build {
+    pub generated: Generated,
+    /// By channel.
+    pub faults: BTreeMap<String, Faults>,
+    pub(crate) content: BundleContent,
+    pub(crate) objects: Vec<Object>,
+}
+
+/// Builds the keys, the blocks, the lock file and all objects of a network. Reports all problems,
+/// including what would not work after a deployment. Writes nothing.
+pub fn build(
+    options: Options<'_>,
+    network: Network,
+    templates: &Templates,
+    problems: &mut Problems,
+) -> Result<Build, Stop> {
+    // With `--deny-warnings`, warnings stop the run only after all stages have reported theirs.
+    let mut found = Problems::new();
+    let build = build_despite_faults(options, network, templates, &mut found);
+    problems.append(found);
+    let mut build = build?;
+
+    let Generated {
+        network, stores, ..
+    } = &mut build.generated;
+    input_files::record(options.project, network, templates, stores)?;
+    lock_file::warn_of_ca_rotation(&stores.old_lock, problems);
+    for channel in &network.channels {
+        problems.extend(build.faults[&channel.name].problems.iter().cloned());
+    }
+    // Nodes and channels can be deployed without the sources of chaincodes.
+    for problem in build.content.packing_problems.iter() {
+        problems.push(Problem {
+            severity: problem.severity.max(Severity::Warning),
+            ..problem.clone()
+        });
+    }
+    problems.extend(network.source_warnings());
+    ignored::warn_of_ignored(options.project, network, templates, problems)?;
+    crypto::warn_of_keys_counted_twice(network, &stores.keys, problems)?;
+    crypto::note_orphans(network, &stores.keys, problems)?;
+    problems.stop_on_errors()?;
+    Ok(build)
+}
+
+/// Like [`build`], for backups and repairs, which must also work for a network with faults.
+pub fn build_despite_faults(
+    options: Options<'_>,
+    network: Network,
+    templates: &Templates,
+    problems: &mut Problems,
+) -> Result<Build, Stop> {
+    let mut generated = generate(options, network, problems)?;
+    let Generated {
+        network, material, ..
+    } = &generated;
+    let renderer = Renderer::new(network, material, templates)?;
+
+    let mut of_templates = Problems::new();
+    let (channels, mut objects) = rayon::join(
+        || {
+            let content = BundleContent::new(&generated, problems)?;
+            let faults = bundle::faults(network, material, &content.payload.configs);
+            let descriptions = renderer
+                .scopes
+                .detached()
+                .descriptions(&content.descriptions(&generated)?);
+            let descriptions = renderer.scope(&descriptions, problems);
+            Ok::<_, Stop>((content, faults, descriptions))
+        },
+        || {
+            renderer.network(
+                &generated.artifacts,
+                &generated.package_ids,
+                &mut of_templates,
+            )
+        },
+    );
+    problems.append(of_templates);
+    let (content, faults, descriptions) = channels?;
+    problems.stop_on_errors()?;
+    mark_secrets_for_jobs(network, &mut objects);
+    objects.extend(descriptions);
+
+    let mut agents = network.operators();
+    agents.extend(network.scheduled_backup());
+    let mut bundle = String::new();
+    if !agents.is_empty() || network.agents.has_jobs && network.agents.image.is_some() {
+        bundle = content.bundle_text(&generated, &objects, problems)?;
+    }
+    let checksum = digest(bundle.as_bytes());
+    for agent in &agents {
+        objects.extend(renderer.scope(&renderer.scopes.agent(agent, &bundle, &checksum), problems));
+    }
+    let channels = jobs::PreparedChannel::all(&generated, &content, &faults)?;
+    if network.agents.has_jobs {
+        let jobs = jobs::JobRenderer {
+            generated: &generated,
+            renderer: &renderer,
+            objects: &objects,
+            templates,
+            channels: &channels,
+        };
+        objects.extend(jobs.render_all(&content, &bundle, problems)?);
+    }
+
+    renderer.finish(&mut objects, problems);
+    problems.stop_on_errors()?;
+    let edits = genesis_edits::find(&channels, &generated.stores.old_lock);
+    generated.stores.new_lock.edits_since_genesis = edits;
+    Ok(Build {
+        generated,
+        faults,
+        content,
+        objects,
+    })
+}
+
+fn mark_secrets_for_jobs(network: &Network, objects: &mut [Object]) {
+    let mut secrets = BTreeSet::new();
+    for org in &network.orgs {
+        secrets.extend(
+            org.secrets_for_jobs()
+                .into_iter()
+                .map(|name| (Some(&org.namespace), name)),
+        );
+    }
+    for Object {
+        manifest,
+        is_for_jobs,
+        ..
+    } in objects
+    {
+        *is_for_jobs = manifest.is_secret()
+            && secrets.contains(&(manifest.namespace.as_ref(), &manifest.name));
+    }
+}
+
+impl Build {
+    /// The note for a render that records edits since a genesis block which the pipe cannot deploy.
+    pub fn note_on_genesis_edits(&self) -> Option<Problem> {
+        genesis_edits::note(&self.generated, &self.content)
+    }
+
+    /// What `render` prints: all objects, or those of `apply` if the network has no Jobs.
+    pub fn into_manifests(
+        mut self,
+        secrets: SecretsMode,
+        problems: &mut Problems,
+    ) -> Result<(Generated, Vec<Manifest>), Stop> {
+        let network = &self.generated.network;
+
+        self.objects
+            .retain(|object| network.agents.has_jobs || !object.is_for_jobs);
+        let manifests = render::print(self.objects, secrets, network, problems)?;
+        Ok((self.generated, manifests))
+    }
+
+    /// The names of the Jobs, which end with a digest of the manifests.
+    pub fn job_names(&self) -> impl Iterator<Item = &str> {
+        let jobs = self
+            .objects
+            .iter()
+            .filter(|object| object.manifest.kind == "Job");
+        jobs.map(|job| job.manifest.name.as_str())
+    }
+
+    /// What `apply` creates: all objects but the Jobs and their Secrets.
+    pub fn manifests_without_jobs(
+        &self,
+        secrets: SecretsMode,
+        problems: &mut Problems,
+    ) -> Result<Vec<Manifest>, Stop> {
+        let objects = self.objects.iter().filter(|object| !object.is_for_jobs);
+        render::print(
+            objects.cloned().collect(),
+            secrets,
+            &self.generated.network,
+            problems,
+        )
+    }
+
+    /// The desired network, and everything that actions send. `wallets` are in the order of the
+    /// network's orgs. Fails if a chaincode cannot be packed.
+    pub fn bundle(&self, wallets: &[Wallet], problems: &mut Problems) -> Result<Bundle, Stop> {
+        self.content.bundle(&self.generated, wallets, problems)
+    }
+}

@@ -1,0 +1,216 @@
+//! Reads the keys and blocks of a network, and generates the missing ones in memory.
+
+mod namespace;
+mod new_network;
+
+use crate::chaincode::{self, PackageIds};
+use crate::channel::{self, AddressForm, Artifacts, History};
+use crate::crypto::{self, Material, TlsChains};
+use crate::pipeline::save::{input_files, lock_file};
+use crate::pipeline::{KeyLifetime, Mode, Options, Stores};
+use fabkube_model::diag::{Code, Problem, Problems, Silent, Stop};
+use fabkube_model::network::{Network, Stage};
+use fabkube_model::project::Project;
+use fabkube_model::store::Store;
+
+/// A network with its keys, blocks and package IDs.
+pub struct Generated {
+    pub network: Network,
+    pub material: Material,
+    pub artifacts: Artifacts,
+    pub tls_chains: TlsChains,
+    pub package_ids: PackageIds,
+    pub stores: Stores,
+}
+
+/// Generates all that the manifests of a network contain.
+pub fn generate(
+    options: Options<'_>,
+    network: Network,
+    problems: &mut Problems,
+) -> Result<Generated, Stop> {
+    let mut stores = Stores::open(options, problems)?;
+    input_files::warn_of_missing(options.project, &stores.old_lock, problems)?;
+    chaincode::preflight(&network, problems)?;
+    new_network::prepare(options, &network, Stage::Deployment, &mut stores)?;
+    let generated = namespace::check_blocks(options.project, &network, &stores.blocks)
+        .and_then(|()| keys_and_blocks(options, &network, &mut stores, problems));
+    let (material, artifacts) =
+        generated.map_err(|stop| new_network::advise(options, stop, problems))?;
+
+    let tls_chains = material.public().tls_chains(&network);
+    let package_ids = chaincode::ids(&network, &tls_chains, problems)?;
+    network.check_renamed(&stores.old_lock, problems);
+    network.remember_nodes(&mut stores.new_lock);
+    artifacts.orderers.remember(&mut stores.new_lock);
+    lock_file::remember_guesses(&network, &mut stores.new_lock);
+    package_ids.remember(&network, &mut stores.new_lock);
+    Ok(Generated {
+        network,
+        material,
+        artifacts,
+        tls_chains,
+        package_ids,
+        stores,
+    })
+}
+
+/// Generates the keys of a network, and the genesis block of each channel.
+pub(crate) fn keys_and_blocks(
+    options: Options<'_>,
+    network: &Network,
+    stores: &mut Stores,
+    problems: &mut Problems,
+) -> Result<(Material, Artifacts), Stop> {
+    channel::preflight(network, &stores.keys, options.project.hosts, problems)?;
+    let history = channel::history(network, &stores.blocks, &stores.old_lock, problems)?;
+    channel::check_migration(
+        network,
+        &history,
+        &stores.blocks,
+        &stores.old_lock,
+        problems,
+    )?;
+    if options.mode == Mode::Frozen {
+        history.require_all(network, &stores.blocks, problems);
+    }
+    // Missing certificates of other members come first.
+    let lacks_member =
+        |problem: &Problem| matches!(problem.code, Code::MissingMsp | Code::MissingCertificate);
+    if !options.creates_shared_channels && !problems.iter().any(lacks_member) {
+        channel::check_founders(network, &history, problems);
+    }
+
+    let request = Request {
+        options,
+        network,
+        stage: Stage::Channels,
+    };
+    let material = provision(request, &history, stores, problems)?;
+    let artifacts = channel::encode(
+        network,
+        material.public(),
+        history,
+        &stores.blocks,
+        problems,
+    )?;
+    artifacts.remember(&mut stores.new_lock);
+    stores.additions.blocks.clone_from(&artifacts.made);
+    Ok((material, artifacts))
+}
+
+/// Generates only keys. `stage` is the one that the network was resolved for.
+pub(crate) fn keys(
+    options: Options<'_>,
+    network: &Network,
+    stage: Stage,
+    problems: &mut Problems,
+) -> Result<(Material, Stores), Stop> {
+    let mut stores = Stores::open(options, problems)?;
+    new_network::prepare(options, network, stage, &mut stores)?;
+    // Keys can be generated before the other members of a channel have sent their certificates.
+    if stage > Stage::Keys {
+        channel::preflight(network, &stores.keys, options.project.hosts, problems)?;
+    }
+    let history = channel::history(network, &stores.blocks, &stores.old_lock, problems)?;
+    let request = Request {
+        options,
+        network,
+        stage,
+    };
+    let material = provision(request, &history, &mut stores, problems)?;
+    history.remember(network, &mut stores.new_lock);
+    Ok((material, stores))
+}
+
+/// The network whose keys are needed, and the stage that it was resolved for.
+#[derive(Clone, Copy)]
+struct Request<'a> {
+    options: Options<'a>,
+    network: &'a Network,
+    stage: Stage,
+}
+
+/// Generates missing keys, unless the lock file or a stored block shows that they exist elsewhere.
+fn provision(
+    request: Request<'_>,
+    history: &History,
+    stores: &mut Stores,
+    problems: &mut Problems,
+) -> Result<Material, Stop> {
+    let Request {
+        options,
+        network,
+        stage,
+    } = request;
+    let has_addresses = stage > Stage::Keys && options.project.hosts == AddressForm::Deployed;
+    if let Some(lost) = lock_file::lost_ports(options, network, stores)? {
+        problems.push(lost);
+    } else if has_addresses {
+        lock_file::allot_ports(options, network, stores, problems);
+    }
+
+    // An export describes the new CAs, even while the network still runs with the old ones.
+    let mut lock = stores.old_lock.clone();
+    if stage == Stage::Keys {
+        lock.replacing
+            .retain(|_, replacing| !replacing.unfinished.is_empty());
+    }
+    let request = crypto::Request {
+        network,
+        store: &stores.keys,
+        lock: &lock,
+        consenter_keys: &history.consenter_keys,
+        orgs_in_blocks: &history.orgs_in_blocks,
+        is_frozen: options.mode == Mode::Frozen,
+        private_keys: options.private_keys,
+        checks_hosts: has_addresses,
+    };
+    let material = crypto::provision(&request, options.progress, problems)?;
+    // A run that saves first makes git ignore the keys, and then warns about the rest.
+    if !matches!(options.mode, Mode::Generate(_)) {
+        crypto::warn_of_committable_keys(&stores.keys, problems);
+    }
+
+    stores.key_lifetime = KeyLifetime::of(&material, options, network, &stores.old_lock);
+    material.remember(network, &mut stores.new_lock);
+    lock_file::remember_choices(network, &mut stores.new_lock);
+    stores.additions.keys = material.made().to_vec();
+    Ok(material)
+}
+
+/// The existing keys of a network, whose certificates must fit its addresses.
+pub fn deployed_material(
+    project: &Project,
+    network: &Network,
+    problems: &mut Problems,
+) -> Result<Material, Stop> {
+    let options = Options::new(project, Mode::Frozen);
+    let (material, _) = keys(options, network, Stage::Deployment, problems)?;
+    Ok(material)
+}
+
+/// The orderers in the stored blocks of the channels that a network follows.
+pub fn imported_orderers(
+    project: &Project,
+    network: &Network,
+    problems: &mut Problems,
+) -> Result<Vec<channel::ImportedOrderer>, Stop> {
+    let store = Store::open(&project.artifacts_store())?;
+    channel::imported_orderers(network, &store, problems)
+}
+
+/// The existing keys of a network, whatever its blocks and addresses are.
+pub(crate) fn stored_material(
+    project: &Project,
+    network: &Network,
+    problems: &mut Problems,
+) -> Result<Material, Stop> {
+    let stores = Stores::open(Options::new(project, Mode::Frozen), problems)?;
+    let request = crypto::Request {
+        checks_hosts: false,
+        ..crypto::Request::new(network, &stores.keys, &stores.old_lock)
+    };
+    crypto::warn_of_committable_keys(&stores.keys, problems);
+    crypto::provision(&request, &Silent, problems)
+}

@@ -1,0 +1,85 @@
+//! Refuses first blocks that lead to the orderers of another namespace.
+
+use crate::channel::first_block;
+use fabkube_model::diag::{Code, Place, Problem, Stop, start_again_or};
+use fabkube_model::network::{Channel, HostPort, Network, Node, Role, addresses};
+use fabkube_model::project::Project;
+use fabkube_model::store::Store;
+use fabkube_model::{advice, command};
+use std::path::PathBuf;
+
+/// An orderer that a block expects in another namespace.
+struct Moved<'a> {
+    node: &'a Node,
+    from: String,
+}
+
+/// Fails if nodes would dial the orderers of another network. Peers may move, because an update
+/// corrects the anchor peers.
+pub(crate) fn check_blocks(
+    project: &Project,
+    network: &Network,
+    blocks: &Store,
+) -> Result<(), Stop> {
+    let mut first = None;
+    let mut places = Vec::new();
+    for channel in network.channels_with_block() {
+        let file = PathBuf::from(channel.file());
+        // A later step reports blocks that cannot be read.
+        if let Ok(Some(bytes)) = blocks.read(&file)
+            && let Ok(block) = first_block(&bytes)
+            && let Some(moved) = moved(network, channel, &block.addresses)
+        {
+            first.get_or_insert(moved);
+            places.push(Place::file(&blocks.path(&file)));
+        }
+    }
+    let Some(Moved { node, from }) = first else {
+        return Ok(());
+    };
+    let to = &node.namespace;
+    let message = format!(
+        "the genesis blocks were generated for orderers in the namespace `{from}`, not in `{to}`"
+    );
+    let help = start_again_or(advice!(
+        "leave its orderers in `{from}`: use the same `-f`, `--set` and `-n` as before, or set \
+         `namespaces` in {}\n\
+         to run a second network, add an environment (`fabkube explain environments`)\n\
+         to delete the old network and all its ledgers, run {}, and then start again",
+        project.env_path("values.yaml").display(),
+        command::on_cluster(format!("destroy --delete-volumes -n {from}")).without("-n")
+    ));
+    Err(Problem::new(Code::BlockForOtherNamespace, message)
+        .at_all(places)
+        .help(help)
+        .into())
+}
+
+fn moved<'a>(network: &'a Network, channel: &Channel, in_block: &[HostPort]) -> Option<Moved<'a>> {
+    let mut moved = None;
+    for node in network.nodes().filter(|node| node.role == Role::Orderer) {
+        for HostPort { host, .. } in in_block {
+            if host.split('.').next() != Some(&node.name) || !addresses::is_service(host) {
+                continue;
+            }
+            let Some(namespace) = addresses::namespace_of(host) else {
+                continue;
+            };
+            if namespace == node.namespace {
+                return None;
+            }
+            // The orderer of another company can have the same name.
+            if !channel
+                .config
+                .addresses()
+                .any(|known| known.deployed().host == *host)
+            {
+                moved = Some(Moved {
+                    node,
+                    from: namespace.to_owned(),
+                });
+            }
+        }
+    }
+    moved
+}

@@ -1,0 +1,287 @@
+//! Keeps the environments of a project apart. It reads only public files, so it also works in a
+//! clone without keys.
+
+use crate::crypto;
+use crate::pipeline::save::lock_file;
+use crate::render::Manifest;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::{self, Dir};
+use fabkube_model::input::environments;
+use fabkube_model::lock::{Lock, LockPolicy};
+use fabkube_model::network::{HostPort, Network, Stage, StateDatabase, addresses, backup};
+use fabkube_model::project::Project;
+use fabkube_model::{advice, command};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+/// Fails if the selected environment has something that belongs to another one. A new network
+/// may have its keys, because it replaces them.
+pub(crate) fn check_isolation(
+    project: &Project,
+    network: &Network,
+    lock: &Lock,
+    policy: LockPolicy,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let Some(name) = &project.environment else {
+        return Ok(());
+    };
+    let mut others = environments::names(&project.dir)?;
+    others.retain(|other| other != name);
+    if others.is_empty() {
+        return Ok(());
+    }
+    let own = Footprint::new(project, Some(network), lock);
+    for other in others {
+        let other = Footprint::read(&Project {
+            environment: Some(other),
+            crypto_config: project.crypto_config.clone(),
+            configtx: project.configtx.clone(),
+            network: project.network.clone(),
+            ..Project::in_dir(&project.dir)
+        });
+        // Each of these causes the next.
+        let shared_key = match policy {
+            LockPolicy::Replace => None,
+            _ => own.shared_key(&other),
+        };
+        problems.extend(
+            shared_key
+                .or_else(|| own.shared_namespace(&other))
+                .or_else(|| own.shared_secret_namespace(&other))
+                .or_else(|| own.foreign_address(network, &other)),
+        );
+        problems.extend(own.shared_backups(&other));
+    }
+    problems.stop_on_errors()
+}
+
+/// The objects of the environments that have been checked so far.
+#[derive(Default)]
+pub struct RenderedObjects {
+    /// The environment that renders each kind, namespace and name.
+    owners: BTreeMap<(String, Option<String>, String), String>,
+}
+
+impl RenderedObjects {
+    /// Adds those of an environment. Reports one for each template with objects that are taken.
+    pub fn add(&mut self, environment: &str, manifests: &[Manifest], problems: &mut Problems) {
+        let mut reported = BTreeSet::new();
+        for manifest in manifests {
+            let Manifest {
+                kind,
+                namespace,
+                name,
+                ..
+            } = manifest;
+            let key = (kind.clone(), namespace.clone(), name.clone());
+            if let Some(other) = self.owners.insert(key, environment.to_owned())
+                && reported.insert(&manifest.template)
+            {
+                let mut message = format!(
+                    "the environments `{other}` and `{environment}` both render the {kind} `{name}`"
+                );
+                message.extend(namespace.iter().map(|name| format!(" in `{name}`")));
+                let help = "in the values.yaml of each environment, give it another namespace, or \
+                            enable it in only one; in your own template, make the network's \
+                            namespace part of its name";
+                problems.report_at(Code::SharedNamespace, &manifest.place, message, help);
+            }
+        }
+    }
+}
+
+/// What only one environment may have.
+struct Footprint {
+    name: String,
+    project: Project,
+    /// Public keys, or their fingerprints.
+    keys: BTreeSet<String>,
+    namespaces: BTreeSet<String>,
+    /// Where applications get the keys of users.
+    secret_namespaces: BTreeSet<String>,
+    /// Of exposed nodes and external databases.
+    addresses: BTreeSet<HostPort>,
+    /// A URL or an absolute path, with `/` at its end.
+    backups: Option<String>,
+}
+
+impl Footprint {
+    /// A mistake in one environment must not stop the others. Its lock file still protects it.
+    fn read(project: &Project) -> Self {
+        let lock = lock_file::load(project, &mut Problems::new()).unwrap_or_default();
+        let ignored = &mut Problems::new();
+        let network = fabkube_model::input::load(project, ignored).and_then(|inputs| {
+            fabkube_model::network::resolve(&inputs, &lock, Stage::Keys, ignored)
+        });
+        let mut footprint = Self::new(project, network.ok().as_ref(), &lock);
+        footprint
+            .namespaces
+            .extend(lock.namespaces().map(str::to_owned));
+        footprint
+    }
+
+    fn new(project: &Project, network: Option<&Network>, lock: &Lock) -> Self {
+        let mut orgs: BTreeSet<_> = lock.orgs.keys().map(PathBuf::from).collect();
+        let mut namespaces = BTreeSet::new();
+        let mut secret_namespaces = BTreeSet::new();
+        for org in network.iter().flat_map(|network| &network.orgs) {
+            orgs.insert(org.dir());
+            namespaces.insert(org.namespace.clone());
+            for user in &org.users {
+                secret_namespaces.extend(user.secret_namespace().map(str::to_owned));
+            }
+        }
+        let mut keys = Dir::named(&project.crypto_store())
+            .map(|dir| crypto::public_keys(&dir, &orgs))
+            .unwrap_or_default();
+        for org in lock.orgs.values() {
+            keys.extend([&org.ca, &org.tlsca, &org.admin].map(String::clone));
+        }
+        keys.remove("");
+        Self {
+            name: project.environment.clone().unwrap_or_default(),
+            project: project.clone(),
+            keys,
+            namespaces,
+            secret_namespaces,
+            addresses: network.map(outer_addresses).unwrap_or_default(),
+            backups: network.and_then(|network| place_of_backups(project, network)),
+        }
+    }
+
+    /// It is the same from both sides, so that `check` reports it once.
+    fn clash(&self, other: &Self, code: Code, what: &str, file: &str) -> Problem {
+        let mut both = [self, other];
+        both.sort_by_key(|one| &one.name);
+        let message = format!(
+            "the environments `{}` and `{}` have the same {what}",
+            both[0].name, both[1].name
+        );
+        Problem::new(code, message).at_all(both.map(|one| Place::file(&one.project.env_path(file))))
+    }
+
+    fn shared_key(&self, other: &Self) -> Option<Problem> {
+        self.keys.intersection(&other.keys).next()?;
+        Some(
+            self.clash(other, Code::SharedEnvironmentKey, "keys", "crypto-config")
+                .help(advice!(
+                    "if one is a copy that has never run, start it again: {}; if both run, keep \
+                     them in separate projects",
+                    command::fabkube("-e NAME render --new-network").without("-e")
+                )),
+        )
+    }
+
+    fn shared_namespace(&self, other: &Self) -> Option<Problem> {
+        let name = self.namespaces.intersection(&other.namespaces).next()?;
+        let what = format!("namespace `{name}`");
+        Some(self.clash(other, Code::SharedNamespace, &what, "values.yaml").help(
+            "give the new one its own, even in another cluster: write `namespaces: {name: NAME}` \
+             in its values.yaml, or `namespaces.of` with `mode: per-org`",
+        ))
+    }
+
+    /// Even Secrets with different names cannot share a namespace, because `apply` deletes those
+    /// that its own files do not have.
+    fn shared_secret_namespace(&self, other: &Self) -> Option<Problem> {
+        let [own, theirs] = [self, other].map(|one| &one.namespaces | &one.secret_namespaces);
+        let name = own.intersection(&theirs).next()?;
+        let what = format!("namespace `{name}` for Secrets");
+        let help = "give each environment its own `secretNamespace`: write `orgs: {DOMAIN: \
+                    {users: {USER: {secretNamespace: NAME}}}}` in its values.yaml";
+        Some(
+            self.clash(other, Code::SharedNamespace, &what, "values.yaml")
+                .help(help),
+        )
+    }
+
+    fn foreign_address(&self, network: &Network, other: &Self) -> Option<Problem> {
+        if let Some(address) = self.addresses.intersection(&other.addresses).next() {
+            let what = format!("address `{address}`");
+            let help = "give the new one its own host or port, in its values.yaml";
+            return Some(
+                self.clash(other, Code::OtherEnvironmentAddress, &what, "values.yaml")
+                    .help(help),
+            );
+        }
+        let mut named = Vec::new();
+        for channel in &network.channels {
+            named.extend(
+                channel
+                    .config
+                    .addresses()
+                    .map(|address| (address.deployed(), &channel.place)),
+            );
+        }
+        let lock = Place::file(&self.project.lock_file());
+        for node in &network.external_nodes {
+            named.extend([(&node.address, &lock), (&node.at, &lock)]);
+        }
+        let (address, place) = named.into_iter().find(|(address, _)| other.has(address))?;
+        let message = format!("`{address}` belongs to the environment `{}`", other.name);
+        Some(Problem::new(Code::OtherEnvironmentAddress, message).at(place).help(
+            "name your own nodes as in crypto-config.yaml, which works in every environment; \
+             networks that share a channel need separate projects (`fabkube explain parties`)",
+        ))
+    }
+
+    fn has(&self, address: &HostPort) -> bool {
+        let host = addresses::plain(&address.host);
+        self.addresses.contains(address)
+            || addresses::namespace_of(&host).is_some_and(|name| self.namespaces.contains(name))
+    }
+
+    fn shared_backups(&self, other: &Self) -> Option<Problem> {
+        let own = self.backups.as_ref()?;
+        let theirs = other.backups.as_ref()?;
+        (own.starts_with(theirs) || theirs.starts_with(own)).then(|| {
+            self.clash(
+                other,
+                Code::SharedBackupStore,
+                "place for backups",
+                "values.yaml",
+            )
+            .help(
+                "set `backup` in the values.yaml of each, with a folder or URL that is not in the \
+                 other's, such as `https://HOST/BUCKET/NAME`",
+            )
+        })
+    }
+}
+
+fn outer_addresses(network: &Network) -> BTreeSet<HostPort> {
+    let mut all = BTreeSet::new();
+    for exposure in network.exposures() {
+        all.extend(
+            exposure
+                .ports
+                .iter()
+                .filter_map(|port| exposure.address(port.name)),
+        );
+    }
+    for node in network.nodes() {
+        if let Some(StateDatabase::External(database)) = &node.state_database {
+            all.extend(database.address.parse::<HostPort>());
+        }
+    }
+    // These mean something else in each namespace, or on each machine.
+    all.retain(|address| {
+        address.host.contains(['.', ':']) && !addresses::is_loopback(&address.host)
+    });
+    all
+}
+
+/// `None` for a claim, which is in the environment's own namespace.
+fn place_of_backups(project: &Project, network: &Network) -> Option<String> {
+    let place = match &network.agents.backups.store {
+        backup::Store::Claim { .. } => return None,
+        backup::Store::Folder { path } => fs::slashed(
+            Dir::named(&project.named(project.env_path(path)))
+                .ok()?
+                .real(),
+        ),
+        backup::Store::S3 { url, .. } | backup::Store::Azure { url, .. } => url.clone(),
+    };
+    Some(format!("{}/", place.trim_end_matches('/')))
+}

@@ -1,0 +1,155 @@
+//! Reads a project. Nothing here generates or writes anything.
+
+pub(crate) mod environments;
+
+use crate::pipeline::Options;
+use crate::pipeline::load::environments::check_isolation;
+use crate::{chaincode, channel, crypto};
+use fabkube_model::diag::{Code, Place, Problems, Stop};
+use fabkube_model::fs::Dir;
+use fabkube_model::input::Inputs;
+use fabkube_model::lock::{Lock, LockPolicy};
+use fabkube_model::network::{Addressing, Network, Stage};
+use fabkube_model::project::{ChannelChoice, Project};
+use fabkube_model::store::Store;
+
+/// The network that a project describes.
+pub fn network(project: &Project, problems: &mut Problems) -> Result<Network, Stop> {
+    network_for(project, Stage::Deployment, problems)
+}
+
+impl Options<'_> {
+    /// Like [`network`], with the lock file as these options treat it.
+    pub fn network(&self, problems: &mut Problems) -> Result<Network, Stop> {
+        read(
+            self.project,
+            Stage::Deployment,
+            self.lock_policy(),
+            problems,
+        )
+    }
+}
+
+/// The part of a network that a command needs. It never leaves the pipeline, so all other code can
+/// rely on a whole network.
+pub(crate) fn network_for(
+    project: &Project,
+    stage: Stage,
+    problems: &mut Problems,
+) -> Result<Network, Stop> {
+    read(project, stage, LockPolicy::Use, problems)
+}
+
+pub(crate) fn read(
+    project: &Project,
+    stage: Stage,
+    policy: LockPolicy,
+    problems: &mut Problems,
+) -> Result<Network, Stop> {
+    let mut of_lock = Problems::new();
+    let (inputs, lock) = rayon::join(
+        || fabkube_model::input::load(project, problems),
+        || Lock::load(&project.lock_file(), policy, &mut of_lock),
+    );
+    let inputs = inputs?;
+    problems.append(of_lock);
+    let mut lock = match lock {
+        // Its problems are reported together with those of the network.
+        Err(Stop::Reported) => Lock::default(),
+        loaded => loaded?,
+    };
+
+    Dir::named(&project.crypto_store())?.check_keys_are_not_linked()?;
+    let mut network = resolve(project, &inputs, &mut lock, stage, problems)?;
+    if revise_servers(project, &network, stage, &mut lock)? {
+        network = resolve(project, &inputs, &mut lock, stage, problems)?;
+    }
+    check_isolation(project, &network, &lock, policy, problems)?;
+    match &project.channel {
+        Some(choice) => only(network, choice, problems),
+        None => Ok(network),
+    }
+}
+
+/// The network that the files describe. Without keys in `fabkube.lock`, keys from other tools
+/// decide how nodes are dialled, and a stored genesis block has the name of the system channel.
+pub(crate) fn resolve(
+    project: &Project,
+    inputs: &Inputs,
+    lock: &mut Lock,
+    stage: Stage,
+    problems: &mut Problems,
+) -> Result<Network, Stop> {
+    if !lock.orgs.is_empty() {
+        return fabkube_model::network::resolve(inputs, lock, stage, problems);
+    }
+    let blocks = Store::open(&project.artifacts_store())?;
+    lock.system_channel = channel::stored_system_channel(&blocks)?.unwrap_or_default();
+    let mut found = Problems::new();
+    let network = fabkube_model::network::resolve(inputs, lock, stage, &mut found);
+    let keys = Store::open(&project.crypto_store())?;
+    if let Ok(network) = &network
+        && network.addressing == Addressing::Service
+        && crypto::lacks_service_sans(network, &keys)?
+    {
+        lock.addressing = "domain".into();
+        // This finds the same problems again.
+        return fabkube_model::network::resolve(inputs, lock, stage, problems);
+    }
+    problems.append(found);
+    network
+}
+
+/// Gives a new revision to the chaincode servers in `lock` whose package has changed, and returns
+/// whether there are any. The network must then be resolved again, because their names change.
+fn revise_servers(
+    project: &Project,
+    network: &Network,
+    stage: Stage,
+    lock: &mut Lock,
+) -> Result<bool, Stop> {
+    if lock.deployed.is_empty() || network.chaincodes.is_empty() {
+        return Ok(false);
+    }
+
+    // Later stages report the same problems, if they matter for the command.
+    let problems = &mut Problems::new();
+    let store = Store::open(&project.crypto_store())?;
+    let ids = crypto::stored_tls_chains(network, &store)
+        .and_then(|chains| chaincode::ids(network, &chains, problems));
+    match ids {
+        Err(Stop::Reported) => Ok(false),
+        Err(_) if stage < Stage::Deployment => Ok(false),
+        ids => Ok(ids?.revise(network, lock)),
+    }
+}
+
+/// Keeps only the channel that the user named.
+fn only(
+    mut network: Network,
+    choice: &ChannelChoice,
+    problems: &mut Problems,
+) -> Result<Network, Stop> {
+    let names: Vec<String> = network
+        .channels
+        .iter()
+        .map(|channel| channel.name.clone())
+        .collect();
+    network
+        .channels
+        .retain(|channel| channel.name == choice.channel);
+    if network.channels.is_empty() {
+        let message = format!("unknown channel `{}`", choice.channel);
+        let help = match names.as_slice() {
+            [] => "select its profile in configtx.yaml with `--profile P`".to_owned(),
+            names => format!(
+                "use one of `{}`, or select a profile of configtx.yaml with `--profile P`",
+                names.join("`, `")
+            ),
+        };
+        let place = Place::option(&format!("--channel {}", choice.channel));
+        problems.report_at(Code::ChannelNotSelected, &place, message, help);
+        return Err(Stop::Reported);
+    }
+    Ok(network)
+}

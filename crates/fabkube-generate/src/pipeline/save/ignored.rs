@@ -1,0 +1,168 @@
+//! Tells the user what to commit, and reports files that a clone needs, but that git ignores.
+
+use super::input_files;
+use crate::crypto;
+use crate::pipeline::Saved;
+use crate::render::Templates;
+use fabkube_model::advice;
+use fabkube_model::advice::Advice;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::{self, Dir};
+use fabkube_model::input::sources;
+use fabkube_model::network::{CreatedBy, MspSource, Network};
+use fabkube_model::project::Project;
+use fabkube_model::store::Store;
+use fabkube_model::words::count;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// What to commit after a render has saved a new lock file; `None` if git ignores that file. Warns
+/// about private keys that git would commit, even if the project is not a repository yet.
+pub fn commit_advice(
+    project: &Project,
+    saved: &Saved,
+    problems: &mut Problems,
+) -> Result<Option<Advice>, Stop> {
+    let dir = Dir::named(&project.named(&project.dir))?;
+    let keys = Store::with_keys(&project.crypto_store())?;
+    let mut key_problems = Problems::new();
+    let committable = keys.dir().committable_after_init(&dir);
+    crypto::warn_of_keys_among(committable, &keys, &mut key_problems);
+    let ignores_keys = key_problems.is_empty();
+    problems.append(key_problems);
+
+    let lock_file = project.lock_file().to_path_buf();
+    let ignored = dir.ignored_among(&[lock_file.clone()].into());
+    if ignored.is_ok_and(|files| !files.is_empty()) {
+        return Ok(None);
+    }
+    let other_files = if saved.additions.keys.is_empty() && saved.additions.blocks.is_empty() {
+        ""
+    } else if ignores_keys {
+        " and the new files; git ignores private keys (`fabkube explain sealing`)"
+    } else {
+        " and the new files, but no private key"
+    };
+    Ok(Some(advice!(
+        "commit `{}`{other_files}",
+        lock_file.display()
+    )))
+}
+
+/// Adds one warning with all files that a clone needs, but that git ignores. Git can only be asked about files that exist, so a call
+/// after saving replaces the warning of an earlier call.
+pub fn warn_of_ignored(
+    project: &Project,
+    network: &Network,
+    templates: &Templates,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    problems.retain(|problem| problem.code != Code::MissingInClone);
+    let dir = Dir::named(&project.named(&project.dir))?;
+    let mut ignored = ignored_files(&dir, project, network, templates).unwrap_or_else(|error| {
+        problems.push(error.into());
+        Vec::new()
+    });
+    if ignored.is_empty() {
+        return Ok(());
+    }
+
+    // Hundreds of certificates must not hide the lock file.
+    ignored.sort_by_key(|file| file.iter().count());
+    let message = format!(
+        "git ignores {} that a clone needs",
+        count(ignored.len(), "file")
+    );
+    let places = ignored.iter().map(|file| {
+        let below = file.strip_prefix(dir.real()).unwrap_or(file);
+        Place::file(&project.at(below))
+    });
+    let help = "find the rule with `git check-ignore -v FILE`, and remove or narrow it; private keys \
+                (`*_sk`, `*.key`) must stay ignored";
+    problems.push(
+        Problem::new(Code::MissingInClone, message)
+            .at_all(places)
+            .help(help),
+    );
+    Ok(())
+}
+
+fn ignored_files(
+    dir: &Dir,
+    project: &Project,
+    network: &Network,
+    templates: &Templates,
+) -> Result<Vec<PathBuf>, fs::GitError> {
+    let is_outside_git = |folder: &Path| {
+        Dir::named(&project.named(folder))
+            .is_ok_and(|dir| dir.committable().is_ok_and(|files| files.is_empty()))
+    };
+
+    let mut generated = dir.ignored_among(&generated_paths(project, network))?;
+    generated.retain(|file| is_public(file));
+    // Without any generated file, each clone has a network of its own, as for a sample.
+    if generated.iter().any(|file| file.ends_with("fabkube.lock"))
+        && is_outside_git(&project.crypto_store())
+        && is_outside_git(&project.artifacts_store())
+    {
+        generated.clear();
+    }
+    let mut ignored = dir.ignored_among(&user_files(project, network, templates))?;
+    ignored.append(&mut generated);
+    if !ignored.is_empty() && is_outside_git(&project.env_path("")) {
+        ignored.clear();
+    }
+    Ok(ignored)
+}
+
+/// The user's own files. Those of `-f` are left out, because they are often personal.
+fn user_files(project: &Project, network: &Network, templates: &Templates) -> BTreeSet<PathBuf> {
+    let mut files = input_files::paths(project, network, templates);
+    for chaincode in &network.chaincodes {
+        for collection in &chaincode.collections {
+            files.insert(collection.required_peers.place.name().into());
+        }
+    }
+    for marker in network.builds().map(|build| build.sources.context.marker()) {
+        files.extend([marker.with_file_name(sources::DOCKERIGNORE), marker]);
+    }
+    files
+}
+
+/// The lock file, the genesis blocks, and the folders of certificates, also of other companies.
+fn generated_paths(project: &Project, network: &Network) -> BTreeSet<PathBuf> {
+    let keys = project.crypto_store().to_path_buf();
+    let blocks = project.artifacts_store().to_path_buf();
+    let mut paths = BTreeSet::from([project.lock_file().to_path_buf()]);
+    paths.extend(
+        ["ordererOrganizations", "peerOrganizations", "backup.pub"].map(|name| keys.join(name)),
+    );
+    for channel in &network.channels {
+        if channel.created_by != CreatedBy::Transaction {
+            paths.insert(blocks.join(channel.file()));
+        }
+        for (_, org) in channel.config.orgs() {
+            if let MspSource::Folder(msp) = &org.msp {
+                paths.insert(msp.clone());
+            }
+        }
+    }
+    paths
+}
+
+/// Only known names count, because a private key can have any other, and must stay ignored.
+fn is_public(file: &Path) -> bool {
+    let name = fs::slashed(file);
+    let folder = fs::slashed(fs::parent(file));
+    let has_ending = |text: &str, endings: &[&str]| endings.iter().any(|end| text.ends_with(end));
+    let endings = [
+        "/fabkube.lock",
+        "/backup.pub",
+        "/config.yaml",
+        ".block",
+        ".crt",
+        "-cert.pem",
+    ];
+    let is_in_msp = has_ending(&folder, &["certs", "/crls"]) && has_ending(&name, &[".pem"]);
+    (is_in_msp || has_ending(&name, &endings)) && !fs::is_key_file(file)
+}

@@ -1,0 +1,89 @@
+//! Notices that one of the user's files is gone. Most of them are optional, so their channels,
+//! chaincodes, settings or objects would otherwise leave the manifests without a message.
+
+use crate::pipeline::Stores;
+use crate::render::{Origin, Templates};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::{self, Dir};
+use fabkube_model::lock::Lock;
+use fabkube_model::network::Network;
+use fabkube_model::project::Project;
+use fabkube_model::{advice, command};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// The paths of crypto-config.yaml, configtx.yaml, the user's templates, network.yaml and
+/// values.yaml. The last two need not exist.
+pub(crate) fn paths(
+    project: &Project,
+    network: &Network,
+    templates: &Templates,
+) -> BTreeSet<PathBuf> {
+    let mut places: Vec<&Place> = network.orgs.iter().map(|org| &org.place).collect();
+    for channel in &network.channels {
+        places.extend(channel.config.orgs().map(|(_, org)| &org.place));
+    }
+    let mut files: BTreeSet<PathBuf> = places.iter().map(|place| place.name().into()).collect();
+    files.extend(project.values_files());
+    files.insert(project.network_file());
+    for template in templates.iter() {
+        if let Origin::User(file) = &template.origin {
+            files.insert(file.clone());
+        }
+    }
+    files
+}
+
+/// Warns about each file that the lock file lists, but that is gone.
+pub(crate) fn warn_of_missing(
+    project: &Project,
+    lock: &Lock,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let dir = Dir::named(&project.named(&project.dir))?;
+    for name in &lock.files {
+        // A path that leaves the project is refused, and so reveals nothing about other files.
+        if dir.exists(Path::new(name)).is_ok_and(|exists| !exists) {
+            let file = project.at(name);
+            let message = format!(
+                "`{}` is missing, but the last render used it",
+                file.display()
+            );
+            let help = advice!(
+                "restore it, or the manifests lack what it defined; if you have deleted or moved it \
+                 on purpose, commit the `fabkube.lock` that {} writes",
+                command::fabkube("render")
+            );
+            problems.push(Problem::new(Code::InputFileGone, message).help(help));
+        }
+    }
+    Ok(())
+}
+
+/// Lists the present files in the new lock file. Call it after all other changes of that file.
+pub(crate) fn record(
+    project: &Project,
+    network: &Network,
+    templates: &Templates,
+    stores: &mut Stores,
+) -> Result<(), Stop> {
+    // An older lock file has no list. It gets one only together with another change.
+    if stores.old_lock.files.is_empty() && stores.new_lock == stores.old_lock {
+        return Ok(());
+    }
+
+    let mut files = paths(project, network, templates);
+    // A file that an option names belongs to a single run.
+    let from_options = project.crypto_config.iter().chain(&project.configtx);
+    for file in from_options.chain(&project.network) {
+        files.remove(file);
+    }
+    let top = project.at("");
+    let below = files.iter().filter_map(|file| file.strip_prefix(&top).ok());
+
+    let dir = Dir::named(&project.named(&project.dir))?;
+    let names = &mut stores.new_lock.files;
+    names.extend(below.map(fs::slashed));
+    names.retain(|name| dir.exists(Path::new(name)).unwrap_or(false));
+    Ok(())
+}

@@ -1,0 +1,133 @@
+//! Remembers previous runs: the lock file and the node ports in it. `crypto` and `channel` read the
+//! stored keys and blocks.
+
+use crate::channel::AddressForm;
+use crate::crypto;
+use crate::pipeline::{Mode, Options, Stores};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, start_again_or};
+use fabkube_model::lock::{Lock, LockPolicy, Replacements};
+use fabkube_model::network::{Addressing, CreatedBy, Network};
+use fabkube_model::project::Project;
+use fabkube_model::{advice, command};
+use std::collections::BTreeSet;
+
+/// The lock file of a project; empty if it has none.
+pub(crate) fn load(project: &Project, problems: &mut Problems) -> Result<Lock, Stop> {
+    Lock::load(&project.lock_file(), LockPolicy::Use, problems)
+}
+
+/// Records how far the cluster has come with new CAs, so that commands without access to the
+/// cluster use the same keys.
+pub fn save_stages(
+    project: &Project,
+    replacing: &Replacements,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let mut lock = load(project, problems)?;
+    lock.replacing.clone_from(replacing);
+    lock.save(&project.lock_file())
+}
+
+/// [`crate::desired::Desired::first_blocks`], for commands that do not read the blocks.
+pub fn locked_blocks(project: &Project, problems: &mut Problems) -> Result<BTreeSet<String>, Stop> {
+    Ok(load(project, problems)?.first_blocks())
+}
+
+/// The namespaces that nodes were rendered for. They are only for messages, because an edit of the
+/// lock file must not widen what a command changes.
+pub fn locked_namespaces(
+    project: &Project,
+    problems: &mut Problems,
+) -> Result<BTreeSet<String>, Stop> {
+    let lock = load(project, problems)?;
+    Ok(lock.namespaces().map(str::to_owned).collect())
+}
+
+/// Only `plan` and `apply` can see whether the cluster is in the same stage.
+pub(crate) fn warn_of_ca_rotation(lock: &Lock, problems: &mut Problems) {
+    for org in lock.replacing.keys() {
+        let message = format!("a CA of `{org}` is being replaced, so old keys are still in use");
+        let help = advice!(
+            "run {} until it has dropped the old CA, and commit `fabkube.lock`",
+            command::apply()
+        );
+        let problem =
+            Problem::new(Code::CaBeingReplaced, message).at(&fabkube_model::lock::place());
+        problems.push(problem.help(help));
+    }
+}
+
+/// Records choices that later runs cannot see in the files: how nodes are dialled, and the name of
+/// the system channel.
+pub(crate) fn remember_choices(network: &Network, lock: &mut Lock) {
+    lock.addressing = match network.addressing {
+        Addressing::Domain => "domain".to_owned(),
+        Addressing::Service => String::new(),
+    };
+    if let Some(system) = network.system_channel() {
+        lock.system_channel.clone_from(&system.name);
+    }
+}
+
+/// Records [`Lock::guessed_channels`].
+pub(crate) fn remember_guesses(network: &Network, lock: &mut Lock) {
+    lock.guessed_channels = network
+        .channels
+        .iter()
+        .filter(|channel| {
+            channel.created_by == CreatedBy::Transaction && channel.has_guessed_name()
+        })
+        .map(|channel| (channel.name.clone(), channel.profile.clone()))
+        .collect();
+}
+
+/// Reports node ports that are not allotted yet. Others use these ports, so they must not change,
+/// and this command cannot record new ones.
+pub(crate) fn needs_ports(
+    project: &Project,
+    network: &Network,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    if project.hosts == AddressForm::Deployed {
+        network.refuse_new_ports(problems);
+    }
+    problems.stop_on_errors()
+}
+
+/// If the lock file is lost, the previous node ports are unknown, and others may use them.
+pub(crate) fn lost_ports(
+    options: Options<'_>,
+    network: &Network,
+    stores: &Stores,
+) -> Result<Option<Problem>, Stop> {
+    let is_lost = options.lock_policy() != LockPolicy::Replace && stores.old_lock.is_empty();
+    if !is_lost || network.allotted_ports.is_empty() {
+        return Ok(None);
+    }
+    let message = "`fabkube.lock` is missing, so the node ports of this network are unknown";
+    let help = start_again_or("restore `fabkube.lock` from git");
+    let problem =
+        Problem::new(Code::PortsLost, message).at(&Place::file(&options.project.lock_file()));
+    let certificate = crypto::own_tls_certificate(network, &stores.keys)?;
+    Ok(certificate.map(|file| problem.at(&Place::file(&file)).help(help)))
+}
+
+/// Adds new node ports to the lock file, because others use them and they must not change.
+pub(crate) fn allot_ports(
+    options: Options<'_>,
+    network: &Network,
+    stores: &mut Stores,
+    problems: &mut Problems,
+) {
+    if options.mode == Mode::Frozen {
+        return network.refuse_new_ports(problems);
+    }
+    let known = &stores.old_lock.node_ports;
+    network.check_ports(known, &options.project.lock_file(), problems);
+    network.remember_ports(&mut stores.new_lock);
+    stores.additions.ports = network
+        .allotted_now(known)
+        .iter()
+        .map(ToString::to_string)
+        .collect();
+}
